@@ -81,7 +81,10 @@ export class SinkCopy {
   }
 }
 
-/** The value of a put. One that was left out is read from `store`. Undefined: the key is gone, and an event will say so. */
+/**
+ * Returns the value of a put, reading it from `store` if the event omits it. Returns undefined if
+ * the key is gone, and an event will say so.
+ */
 export async function readValue(
   { id, data }: CloudEvent,
   store: string,

@@ -5,7 +5,10 @@ import type { CallOptions } from './http/transport.ts';
 import type { KvClient } from './kv-client.ts';
 import { warnOnce } from './warnings.ts';
 
-/** They apply to each call of the adapter. With `retry: false` a call fails at once while the store is down. */
+/**
+ * Options that apply to each call of the adapter. With `retry: false` a call fails at once while
+ * the store is down.
+ */
 export type AdapterCallOptions = Pick<CallOptions, 'timeout' | 'retry'>;
 
 export const ADAPTER_RULES: Rules = {
@@ -14,13 +17,16 @@ export const ADAPTER_RULES: Rules = {
   retry: checkBoolean,
 };
 
-/** `chosen` is the adapter's option. Why not the client's namespace: programs have their data in `byDefault`. */
+/**
+ * `chosen` is the adapter's `namespace` option. The client's namespace is not used, because
+ * existing programs have their data in `byDefault`.
+ */
 export function adapterClient(
   kv: KvClient,
   chosen: string | undefined,
   byDefault: string,
 ): KvClient {
-  // A client of an older copy of this package does not tell its namespace.
+  // A client of an older copy of this package does not expose its namespace.
   const own = (kv as Partial<KvClient>).namespaceName ?? 'default';
   if (chosen === undefined && own !== 'default' && own !== byDefault) {
     warnOnce(

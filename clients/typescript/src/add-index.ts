@@ -13,11 +13,11 @@ import type { CallOptions } from './http/transport.ts';
 import type { Call } from './lease.ts';
 import { CALL_RULES, callOptionsOf } from './options.ts';
 
-/** `timeout` limits each request. `signal` ends the wait, and the build goes on. */
+/** `timeout` limits each request. `signal` ends the wait, but the build continues. */
 export interface IndexOptions extends CallOptions {
-  /** One to three, such as `/mail`, `nocase:/mail`, `each:/labels`, `number:/age` or `tag:team`. */
+  /** One to three fields, such as `/mail`, `nocase:/mail`, `each:/labels`, `number:/age` or `tag:team`. */
   readonly fields: readonly string[];
-  /** The index covers the keys that begin with it. By default, it covers all. */
+  /** The index covers only the keys with this prefix. Default: all keys. */
   readonly prefix?: string;
   /** A write that would give a second key the same values fails with `UNIQUE_VIOLATION`. */
   readonly unique?: boolean;
@@ -31,7 +31,7 @@ export interface ReadyIndex {
   readonly leftOutKeys: number | undefined;
   /** Set if all keys are left out, which suggests a misspelt field. */
   readonly warning: string | undefined;
-  /** The first revision at which it can be read. */
+  /** The first revision at which the index can be read. */
   readonly readyRevision: number;
 }
 

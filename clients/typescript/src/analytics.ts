@@ -4,7 +4,7 @@ import type { OperationName, ReplyOf, RequestOf } from './http/operation-call.ts
 import type { CallOptions } from './http/transport.ts';
 import { CALL_RULES } from './options.ts';
 
-/** What is needed of a client. */
+/** The part of the client that this module needs. */
 export interface Caller {
   call<Name extends OperationName>(
     name: Name,
@@ -15,18 +15,18 @@ export interface Caller {
 
 /** `timeout` is for each page. */
 export interface UsageOptions extends CallOptions {
-  /** It ends the name of a folder: `/` by default. Empty: there are no folders. */
+  /** The folder separator. Default: `/`. If empty, keys are not grouped into folders. */
   readonly delimiter?: string;
-  /** Of `groups`: 100 by default, at most 1,000. */
+  /** The maximum number of `groups`: 100 by default, at most 1,000. */
   readonly limit?: number;
   readonly revision?: number;
 }
 
 export interface Usage {
   readonly keys: number;
-  /** Of keys and values. */
+  /** The total size of keys and values. */
   readonly bytes: number;
-  /** Folders, and keys that are in none. The largest comes first. */
+  /** Folders, and keys outside any folder, largest first. */
   readonly groups: readonly {
     readonly name: string;
     readonly folder: boolean;
@@ -38,14 +38,17 @@ export interface Usage {
 
 /** `timeout` is for each page. */
 export interface AggregateOptions extends CallOptions {
-  /** A JSON pointer to a number, such as `/price`. Without it: the whole value, or with `groupBy` only counts. */
+  /**
+   * A JSON pointer to a number, such as `/price`. If absent, the whole value is used, or with
+   * `groupBy`, keys are only counted.
+   */
   readonly field?: string;
   /** A JSON pointer to a string, an integer or a boolean. */
   readonly groupBy?: string;
   readonly revision?: number;
 }
 
-/** Without a number, there is only the count. */
+/** Only `count` is set if no number was aggregated. */
 export interface Figures {
   readonly count: number;
   readonly sum?: number;
@@ -55,7 +58,7 @@ export interface Figures {
 
 export interface Aggregate extends Figures {
   readonly groups: readonly (Figures & { readonly group: string | number | boolean })[];
-  /** The keys that are not in the figures. */
+  /** The keys that were excluded from the figures, by reason. */
   readonly skipped: readonly {
     readonly reason: string;
     readonly keys: number;

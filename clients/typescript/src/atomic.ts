@@ -20,7 +20,7 @@ import { encodeValue, jsonBytesOf } from './value.ts';
 
 export interface Check {
   readonly key: string;
-  /** Of the entry that the change is based on; 0: the key does not exist. */
+  /** The revision of the entry that the change is based on. 0 requires that the key does not exist. */
   readonly revision: number;
 }
 
@@ -34,20 +34,20 @@ export type Committed =
   | {
       readonly ok: true;
       readonly revision: number;
-      /** Of the operations, in their order. */
+      /** One result for each operation, in order. */
       readonly results: readonly OperationResult[];
     }
   | { readonly ok: false; readonly revision: number };
 
 export interface OperationResult {
   readonly key: string;
-  /** Of a set and an addition. */
+  /** The key's new version, after `set` or `add`. */
   readonly version?: number;
-  /** Of a delete. */
+  /** Whether the key existed before `delete`. */
   readonly existed?: boolean;
-  /** Of an addition: the sum. */
+  /** The sum after `add`. */
   readonly number?: number;
-  /** Of a get; undefined when there is no such key. */
+  /** The entry that `get` has read, or undefined if there is no such key. */
   readonly entry?: Entry;
 }
 
@@ -79,7 +79,10 @@ export class Atomic {
     this.#namespace = namespace;
   }
 
-  /** The keys are as they were read: `check(entry)`, or `check({ key, revision: 0 })` for one that was not there. */
+  /**
+   * Requires that keys are unchanged since they were read: `check(entry)`, or `check({ key,
+   * revision: 0 })` for a key that did not exist.
+   */
   check(...checks: readonly Check[]): this {
     for (const check of checks) {
       checkIsCheck(check, 'a check');
@@ -136,7 +139,7 @@ export class Atomic {
     return this;
   }
 
-  /** Reads a key as the operations before this one leave it. */
+  /** Reads a key, including the effects of the earlier operations in this transaction. */
   get(key: string): this {
     checkName(key, 'the key');
     this.#success.push({ type: 'get', key });

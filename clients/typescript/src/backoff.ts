@@ -1,4 +1,7 @@
-/** The one formula for pauses between tries. It is that of `libs/std`, which this package cannot import. */
+/**
+ * The exponential backoff for all retries. It duplicates that of `libs/std`, which this package
+ * cannot import.
+ */
 
 export interface RetryPolicy {
   readonly pauseMsMin: number;
@@ -10,7 +13,7 @@ export function backoffMs({ pauseMsMin, pauseMsMax }: RetryPolicy, earlierPauses
   return Math.min(pauseMsMin * 2 ** earlierPauses, pauseMsMax);
 }
 
-/** For callers that do not count their attempts. */
+/** A backoff that counts the attempts for its caller. */
 export class Backoff {
   readonly #policy: RetryPolicy;
   #pauses = 0;
@@ -28,7 +31,7 @@ export class Backoff {
   }
 }
 
-/** So that clients which failed together do not retry together. */
+/** Randomizes a pause, so that clients which failed together do not retry together. */
 export function withJitter(ms: number): number {
   return ms * (0.5 + Math.random());
 }

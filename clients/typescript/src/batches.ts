@@ -1,6 +1,6 @@
 /**
- * Calls about single keys of one turn of the event loop go to the store together. A turn with one of them sends it as it
- * is. `CallOrder` lets a write come here only when no other call on its key is in progress.
+ * Batches the single-key calls of one event loop turn into one request. A lone call is sent
+ * unbatched. `CallOrder` passes a write here only when no other call on its key is in progress.
  */
 import { KvError } from './errors.ts';
 import type { Answer, CallOptions, HttpCall, Transport } from './http/transport.ts';
@@ -9,12 +9,12 @@ import type { Slots } from './slots.ts';
 import { rethrow } from './rethrow.ts';
 
 export interface BatchKind<Item> {
-  /** Of one request. */
+  /** The limits of one request. */
   readonly itemsMax: number;
   readonly bytesMax: number;
   readonly bytes: (item: Item) => number;
   readonly together: (items: readonly Item[]) => HttpCall;
-  /** In the order of the items; an error where one was refused. */
+  /** Returns the results in item order, with an error for each rejected item. */
   readonly readAll: (answer: Answer) => readonly unknown[];
 }
 
@@ -25,14 +25,14 @@ export interface AloneCall {
 
 export interface BatchItem {
   readonly key: string;
-  /** Items with another one go apart. */
+  /** Only items with the same scope are batched together. */
   readonly scope: string;
   readonly options: CallOptions;
-  /** The request for this item; undefined: it has the same form as for several. */
+  /** The request for sending this item alone. If undefined, it is sent as a batch of one. */
   readonly alone: AloneCall | undefined;
-  /** It needs what only a request of its own can say. */
+  /** Whether the item has options that need a request of its own. */
   readonly isAlone: boolean;
-  /** It has a large value: only some of these are sent at a time. */
+  /** Whether the item has a large value. Only a few such items are sent concurrently. */
   readonly isLarge?: boolean;
 }
 
@@ -60,7 +60,7 @@ export class Batches<Item extends BatchItem> {
   }
 
   #send(all: readonly Waiting<Item>[]): void {
-    // Why not `Map.groupBy`: Node.js 20 lacks it.
+    // `Map.groupBy` is not available in Node.js 20.
     const scopes = new Map<string, Waiting<Item>[]>();
     for (const each of all) {
       const { timeout = '', retry = '' } = each.item.options;
@@ -116,7 +116,7 @@ export class Batches<Item extends BatchItem> {
         else resolve(results[i]);
       });
     } catch (thrown) {
-      // One of them may be why all were refused: the others are not to suffer from it.
+      // One bad item may have caused the whole batch to be rejected, and must not fail the others.
       const isRefused =
         KvError.is(thrown) &&
         !thrown.retryable &&
@@ -132,7 +132,7 @@ export class Batches<Item extends BatchItem> {
   }
 }
 
-/** Rejects the others: they are not sent. */
+/** Rejects the aborted items, and returns the rest. */
 function withoutAborted<Item extends BatchItem>(all: readonly Waiting<Item>[]): Waiting<Item>[] {
   return all.filter(({ item: { options }, reject }) => {
     if (options.signal?.aborted !== true) return true;

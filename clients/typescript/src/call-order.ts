@@ -4,7 +4,7 @@
  * Invariants
  *   1. a write starts when all earlier calls on its keys have ended, a read when all earlier writes have
  *   2. a call that waits for none starts at once, so calls on different keys still share requests
- *   3. a call that was given up while it waited is never sent
+ *   3. a call that was abandoned while it waited is never sent
  */
 import { isThenable } from './checks.ts';
 import { clearTimeout, nowMs, setTimeout } from './clock.ts';
@@ -16,18 +16,21 @@ import { PendingCalls } from './pending-calls.ts';
 import { type Interval, intervalOf, isWithin, overlaps, type Range } from './range.ts';
 import { rethrow } from './rethrow.ts';
 
-/** What a call reads or writes. */
+/** The keys that a call reads or writes. */
 export interface Claim {
   readonly namespace: string;
   readonly keys: readonly string[];
-  /** Of a write. */
+  /** The key range of a write. */
   readonly range?: Range;
   readonly writes: boolean;
 }
 
-/** The place in the order of a call that has several steps, with code of the program between them. */
+/** The queue position of a call that has several steps, with application code between them. */
 export interface Position {
-  /** Awaits the program. That may itself wait for a later call on the key, so the position is given up after `HOLD_MS`. */
+  /**
+   * Awaits application code. That code may itself wait for a later call on the key, so the position
+   * is given up after `HOLD_MS`.
+   */
   hold<Result>(pending: Result | PromiseLike<Result>): Promise<Result>;
   /** Runs at once while the position is held, and otherwise after the calls that were made until now. */
   step<Result>(job: () => Promise<Result>): Promise<Result>;
@@ -35,10 +38,10 @@ export interface Position {
 
 const HOLD_MS = 1_000;
 
-/** Resolves when a call has ended, however it did. */
+/** Resolves when a call has finished, whether it succeeded or failed. */
 type End = Promise<void>;
 
-/** Of one key: the last write, and the reads since. */
+/** The last write of one key, and the reads since. */
 interface Queue {
   write?: End | undefined;
   reads?: Set<End> | undefined;
@@ -51,9 +54,9 @@ interface Pending {
 
 export class CallOrder {
   readonly #transport: Transport;
-  /** By namespace. Only what has not ended. */
+  /** The unfinished calls, by namespace. */
   readonly #pending = new Map<string, Pending>();
-  /** These may go on after they have given up their position. */
+  /** Multi-step calls, which may continue after giving up their position. */
   readonly #withSteps = new PendingCalls();
 
   constructor(transport: Transport) {
@@ -122,7 +125,10 @@ export class CallOrder {
     return this.#withSteps.track(call);
   }
 
-  /** Resolves when the calls made until now have ended. Code of the program gets one timeout: it may be waiting for this. */
+  /**
+   * Resolves when all calls made so far have finished. Application code within a call is awaited
+   * for only one timeout, because it may itself be waiting for this promise.
+   */
   async settled(): Promise<void> {
     const ends: End[] = [];
     for (const { keys, ranges } of this.#pending.values()) {

@@ -1,6 +1,7 @@
 /**
- * Checks of arguments, for programs without types and for what types cannot say. A call is checked before it joins others, so a
- * bad argument fails that call alone. Limits that the store may change are left to the store.
+ * Argument checks, for untyped callers and for constraints that types cannot express. A call is
+ * checked before it is batched, so a bad argument fails that call alone. Limits that the store may
+ * change are left to the store.
  */
 import { KvError } from './errors.ts';
 import { remedyFor, warnOnce } from './warnings.ts';
@@ -8,7 +9,7 @@ import { remedyFor, warnOnce } from './warnings.ts';
 /** Throws `INVALID_ARGUMENT`. `name` is that of the argument or option. */
 export interface Rule {
   (value: unknown, name: string): void;
-  /** It refuses every value, so no message recommends its option. */
+  /** Whether the rule rejects every value. Messages never suggest such an option. */
   readonly isUnsupported?: boolean;
 }
 
@@ -24,7 +25,7 @@ export function rule(expected: string, holds: (value: unknown) => boolean): Rule
   };
 }
 
-/** For an option that the caller would rely on, although this call cannot carry it out. */
+/** A rule that rejects an option which this call cannot honour, and which the caller would rely on. */
 export function unsupported(remedy: string): Rule {
   const refuse: Rule = (_value, name) => {
     throw invalid(`this call does not support ${name}: ${remedy}`);
@@ -32,7 +33,7 @@ export function unsupported(remedy: string): Rule {
   return Object.assign(refuse, { isUnsupported: true });
 }
 
-/** For an option that is checked where it is used. */
+/** A rule for an option that is checked where it is used. */
 export const checkedElsewhere: Rule = () => undefined;
 
 const SHOWN_MAX = 60;
@@ -48,7 +49,10 @@ export function shown(value: unknown): string {
   return `${/^[AEIO]/.test(type) ? 'an' : 'a'} ${type}`;
 }
 
-/** `Map`, `Date`, `Object` …. Why not `instanceof`: the value may be of another realm. */
+/**
+ * Returns `Map`, `Date`, `Object` and so on. Avoids `instanceof`, because the value may come from
+ * another realm.
+ */
 export function typeOf(value: unknown): string {
   return Object.prototype.toString.call(value).slice('[object '.length, -1);
 }
@@ -72,7 +76,7 @@ export const checkCount = rule(
 
 const checkString = rule('a string', (value) => typeof value === 'string');
 
-/** A string that UTF-8 can hold. */
+/** Requires a string that can be encoded as UTF-8. */
 export function checkText(value: unknown, name: string): void {
   checkString(value, name);
   if ((value as string).isWellFormed()) return;
@@ -84,13 +88,13 @@ export function checkName(value: unknown, name: string): void {
   if (value === '') throw invalid(`${name} is empty`);
 }
 
-/** A value of a header field. */
+/** Requires a string that is valid as an HTTP header value. */
 export const checkPrintable = rule(
   'a string of printable ASCII characters',
   (value) => typeof value === 'string' && /^[\x20-\x7e]*$/.test(value),
 );
 
-/** Members that are undefined are not given. Members without a rule are ignored, with a warning. */
+/** Undefined members count as absent. Members without a rule are ignored, with a warning. */
 export function checkOptions(options: unknown, rules: Rules): void {
   checkObject(options, 'options');
   for (const name in options as object) {
@@ -106,7 +110,10 @@ function warnOfUnknown(name: string, rules: Rules): void {
   warnOnce(`the option ${shown(name)} has no effect: ${remedyFor(name, known)}`);
 }
 
-/** As `checkOptions`, where a misspelled member would change which keys are affected. */
+/**
+ * Like `checkOptions`, but rejects unknown members. Used where a misspelled member would change
+ * which keys are affected.
+ */
 export function checkMembers(value: unknown, name: string, rules: Rules): void {
   checkObject(value, name);
   const members = value as Readonly<Record<string, unknown>>;

@@ -1,4 +1,7 @@
-/** Which keys an operation of the API is about, for the order of calls. The store checks the form of the request. */
+/**
+ * Determines which keys an API operation touches, so that calls can be ordered. The store validates
+ * the request itself.
+ */
 import type { Claim } from './call-order.ts';
 import type { OperationName } from './http/operation-call.ts';
 
@@ -17,7 +20,7 @@ const WRITES: ReadonlySet<OperationName> = new Set([
 /** Fields whose items are keys, or have one. */
 const LISTS = ['keys', 'entries', 'operations', 'compare', 'success', 'failure'];
 
-/** Undefined: it waits for no other call, as listings, leases and locks. */
+/** Returns undefined for operations that wait for no other call, such as listings, leases and locks. */
 export function claimOf(name: OperationName, request: object, own: string): Claim | undefined {
   const fields = request as Fields;
   const text = (field: string): string => (typeof fields[field] === 'string' ? fields[field] : '');

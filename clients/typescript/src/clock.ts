@@ -11,7 +11,7 @@ interface Engine {
   readonly process?: { readonly getBuiltinModule?: (name: string) => unknown };
 }
 
-/** Why not the global ones in Node.js: they may be fake before this module is loaded. */
+/** In Node.js, use the built-in modules, because the globals may have been faked before this module loads. */
 const builtin = (name: string) => (globalThis as Engine).process?.getBuiltinModule?.(name);
 const timers = (builtin('node:timers') ?? globalThis) as Timers;
 const { performance } = (builtin('node:perf_hooks') ?? globalThis) as typeof globalThis;

@@ -1,6 +1,6 @@
 /**
- * Typed values below a prefix, checked by a schema that the program brings: of Zod, Valibot, ArkType or any other library of
- * https://standardschema.dev. Keys are without the prefix here.
+ * Typed values below a prefix, checked by a schema from Zod, Valibot, ArkType or any other library
+ * that implements https://standardschema.dev. Keys are relative to the prefix.
  */
 import { checkFunction, checkObject, checkOptions, checkText } from './checks.ts';
 import type { Entry } from './entry.ts';
@@ -24,7 +24,7 @@ import { putEvent, type WatchEvent } from './watch/events.ts';
 import { Watch, type WatchOptions } from './watch/watch.ts';
 import type { Written } from './written.ts';
 
-/** What a collection needs of a client. */
+/** The part of the client that a collection needs. */
 interface Keys {
   get(key: string, options?: ReadOptions): Promise<Entry | undefined>;
   put(key: string, value: unknown, options?: PutOptions): Promise<Written>;
@@ -43,7 +43,7 @@ interface Keys {
   watch(prefix: string, options?: WatchOptions): Watch;
 }
 
-/** Takes its place in the order of calls now, and writes when the value is there. */
+/** Reserves a position in the call order now, and writes once the value has resolved. */
 type PutLater = (key: string, value: Promise<unknown>, options?: PutOptions) => Promise<Written>;
 
 export class Collection<Schema extends StandardSchema> {
@@ -84,7 +84,7 @@ export class Collection<Schema extends StandardSchema> {
     return this.#putLater(whole, checked, given);
   }
 
-  /** As `KvClient.patch`. It reads the key first, and refuses a result that does not fit the schema. */
+  /** Like `KvClient.patch`, but reads the key first, and refuses a result that does not fit the schema. */
   async patch(
     key: string,
     patch: MergePatch<InputOf<Schema>>,
@@ -101,7 +101,7 @@ export class Collection<Schema extends StandardSchema> {
     return this.#kv.delete(this.#keyOf(key), options);
   }
 
-  /** Changes a value that others change, too: see `KvClient.update`. Members that the schema does not know are kept. */
+  /** An atomic read-modify-write: see `KvClient.update`. Members that the schema does not know are kept. */
   async update(
     key: string,
     change: (value: OutputOf<Schema> | undefined) => InputOf<Schema> | undefined,
@@ -166,12 +166,15 @@ export class Collection<Schema extends StandardSchema> {
     return this.#kv.countMatches(index, match, { ...options, prefix: this.#prefix });
   }
 
-  /** As `KvClient.watch`. A value that does not fit the schema throws when it is read, and the watch continues. */
+  /**
+   * Like `KvClient.watch`. A value that does not fit the schema throws when it is read, and the
+   * watch continues.
+   */
   watch(options?: WatchOptions): Watch<OutputOf<Schema>> {
     return Watch.converted(this.#kv.watch(this.#prefix, options), (event) => this.#eventOf(event));
   }
 
-  /** As `KvClient.view`. Collections with the same prefix and the same schema object share their views. */
+  /** Like `KvClient.view`. Collections with the same prefix and the same schema object share their views. */
   view(options: ViewOptions = {}): View<Entry<OutputOf<Schema>>> {
     return watchView(this.#viewScope, [this.#prefix, this.#schemaId], options, (given) =>
       this.watch(given),
@@ -201,7 +204,8 @@ export class Collection<Schema extends StandardSchema> {
     try {
       void entry.value;
     } catch (thrown) {
-      // Invalid JSON, or a large value that was left out: a listing continues.
+      // The value is invalid JSON, or large and omitted. Defer the error, so that a listing can
+      // continue.
       return entry.unreadable(key, thrown);
     }
     return entry.as(key, await this.#schema.read(entry));

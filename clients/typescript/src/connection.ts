@@ -1,4 +1,7 @@
-/** What the clients of several namespaces share: gateways, the order of calls, batches in progress, and the socket of the watches. */
+/**
+ * The state that the clients of several namespaces share: gateways, the order of calls, batches in
+ * progress, and the socket of the watches.
+ */
 import { Batches } from './batches.ts';
 import { CallOrder } from './call-order.ts';
 import {
@@ -27,24 +30,25 @@ const LARGE_AT_ONCE = 4;
 
 export interface ConnectionOptions {
   /**
-   * Of a call with all of its tries; by default 10 seconds. A value that is sent has a second more for each 256 KiB, if the call
-   * has no time of its own. One that is received may take so long for each of its parts.
+   * The timeout of a call, including all retries. Default: 10 seconds. Unless the call sets its own
+   * timeout, an upload gets one more second for each 256 KiB. For a download, the timeout applies
+   * to each part.
    */
   readonly timeout?: Duration;
-  /** False: calls are tried once. */
+  /** If false, calls are not retried. */
   readonly retry?: boolean;
   /**
-   * Of a store that asks for one, also for watches. A function is asked before each request, so that the token can change while the
-   * client runs.
+   * The access token for requests and watches, if the store requires one. A function is called
+   * before each request, so that the token can change while the client runs.
    */
   readonly token?: Token;
-  /** In place of a token: a user of the store, with its password. */
+  /** A user name and password, as an alternative to `token`. */
   readonly user?: User;
   /** Sent with every request, but not when a watch connects. */
   readonly headers?: Readonly<Record<string, string>>;
-  /** By default that of the platform. */
+  /** Defaults to the platform's `fetch`. */
   readonly fetch?: Fetch;
-  /** For watches, where there is none: `import { WebSocket } from 'ws'`. */
+  /** The WebSocket class for watches, on platforms that have none: `import { WebSocket } from 'ws'`. */
   readonly WebSocket?: typeof WebSocket;
 }
 
@@ -58,7 +62,10 @@ export const CONNECTION_RULES: Rules = {
   WebSocket: (value, name) => value === null || checkFunction(value, name),
 };
 
-/** Why here: `fetch` would fail as if the store were unreachable. The message shows no value, which may be a secret. */
+/**
+ * Checks headers up front, because `fetch` would fail as if the store were unreachable. The message
+ * shows no value, which may be a secret.
+ */
 function checkHeaders(headers: unknown, name: string): void {
   if (headers === null) return;
   checkObject(headers, name);
@@ -74,7 +81,7 @@ function checkHeaders(headers: unknown, name: string): void {
 export class Connection {
   readonly transport: Transport;
   readonly order: CallOrder;
-  /** The calls that have no place in `order`. */
+  /** The pending calls that `order` does not track. */
   readonly unordered = new PendingCalls();
   readonly gets: Batches<GetItem>;
   readonly large: LargeValues;
@@ -102,14 +109,14 @@ export class Connection {
     this.readLogin = loginReader(this.transport, token);
     this.order = new CallOrder(this.transport);
     this.#webSocket = options.WebSocket;
-    // Large values wait for each other here, and not in the store, which has only so much room for them.
+    // Large uploads queue here instead of in the store, which has limited room for them.
     const slots = new Slots(LARGE_AT_ONCE);
     this.#writes = new Batches(this.transport, writes, slots);
     this.gets = new Batches(this.transport, gets, slots);
     this.large = new LargeValues(this.transport, slots);
   }
 
-  /** The caller holds the key's place in the order of calls. */
+  /** The caller holds the key's position in the order of calls. */
   write(item: WriteItem): Promise<unknown> {
     const { asJson } = item;
     const written = this.#writes.run(item);
@@ -120,7 +127,7 @@ export class Connection {
     });
   }
 
-  /** Why not before the first watch: Node.js loads a whole HTTP client with the class. */
+  /** Created on first use, because accessing the WebSocket class makes Node.js load a whole HTTP client. */
   get socket(): WatchSocket {
     if (this.#socket !== undefined) return this.#socket;
     const found: typeof WebSocket | undefined = this.#webSocket ?? globalThis.WebSocket;
@@ -136,12 +143,12 @@ export class Connection {
     return this.#socket;
   }
 
-  /** Watches end with it. */
+  /** Aborts when the connection closes, which ends its watches. */
   get closing(): AbortSignal {
     return this.#closing.signal;
   }
 
-  /** The lease expires with this connection. */
+  /** Grants a lease that is released when this connection closes. */
   async keep(grant: () => Promise<Lease>): Promise<Lease> {
     this.closing.throwIfAborted();
     const lease = await grant();
@@ -153,9 +160,9 @@ export class Connection {
 
   async close(): Promise<void> {
     this.#closing.abort(new KvError('UNAVAILABLE', 'the client was closed'));
-    // Why first: a lock has to outlast the writes that it guards.
+    // Wait for pending calls first, because a lock has to outlast the writes that it guards.
     await Promise.all([this.order.settled(), this.unordered.settled()]);
-    // Those that cannot be released now end by themselves.
+    // Leases that cannot be released now expire on their own.
     await Promise.allSettled([...this.#leases].map((lease) => lease.release()));
   }
 }

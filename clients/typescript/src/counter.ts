@@ -1,10 +1,13 @@
-/** An integer as a number. The store keeps one that `increment` has created as text, which `get` and `update` return as a string. */
+/**
+ * Reads and writes an integer key as a number. A key that `increment` has created is stored as
+ * text, so plain `get` and `update` return it as a string.
+ */
 import { checkFunction, checkInteger, checkName, invalid, shown } from './checks.ts';
 import type { Entry } from './entry.ts';
 import type { CallOptions } from './http/transport.ts';
 import type { IncrementOptions, ReadOptions } from './options.ts';
 
-/** What a counter needs of a client. */
+/** The part of the client that a counter needs. */
 interface Keys {
   get(key: string, options?: ReadOptions): Promise<Entry | undefined>;
   increment(key: string, by?: number, options?: IncrementOptions): Promise<number>;
@@ -42,7 +45,7 @@ export class Counter {
     const write = (value: unknown, entry: Entry | undefined) => {
       next = change(integerOf(entry));
       checkInteger(next, 'the new value of a counter');
-      // The content type stays, for programs that read the key with `get`.
+      // Keep the content type, for programs that read the key with `get`.
       return typeof value === 'number' ? next : String(next);
     };
     await this.#kv.update(this.key, write, options);

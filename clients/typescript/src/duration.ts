@@ -13,7 +13,7 @@ export function millisecondsOf(duration: Duration): number {
   return checkDuration(duration);
 }
 
-/** Its milliseconds. `name` is that of the option. */
+/** Returns the duration in milliseconds. `name` is the option's name, for errors. */
 export function checkDuration(duration: unknown, name?: string): number {
   const ms = parsed(duration);
   const given = (): string => `${name === undefined ? '' : `${name}: `}${shown(duration)}`;
@@ -22,7 +22,7 @@ export function checkDuration(duration: unknown, name?: string): number {
       `${given()} is not a duration: write '500ms', '30s', '15m', '24h', '7d', or a number of seconds`,
     );
   }
-  // Why: 0 means "none", so a key would never expire.
+  // Reject a duration that rounds to 0, which would mean that a key never expires.
   if (ms > 0 && Math.round(ms) === 0) throw invalid(`${given()} is less than a millisecond`);
   return Math.round(ms);
 }
@@ -33,7 +33,7 @@ export function checkTimeout(duration: unknown, name: string): void {
   throw invalid(`${name} must be 1 ms to ${TIMEOUT_DAYS_MAX} days, not ${shown(duration)}`);
 }
 
-/** Of a time to live, where the store takes no fractions. */
+/** Converts a time to live for operations that accept only whole seconds. */
 export function wholeSeconds(ttl: Duration): number {
   const ms = checkDuration(ttl, 'ttl');
   if (ms % 1_000 === 0) return ms / 1_000;

@@ -1,53 +1,59 @@
-/** A key with all that it has, at one revision. */
+/** A key with its value and metadata, at one revision. */
 import type { Entry as EntryMessage } from './gen/operations.ts';
 import { KvError } from './errors.ts';
 import { streamOf } from './parts.ts';
 import { decodeBytes, decodeValue, fromJsonBytes, storedAs } from './value.ts';
 
-/** As the store's JSON has it. */
+/** An entry in the store's JSON form. */
 export type JsonEntry = EntryMessage & { readonly key: string };
 
-/** What the JSON of an entry does not have. */
+/** The state of an entry beyond its JSON form. */
 interface More<Value> {
   /** The value, if it need not be decoded. */
   readonly is?: Value;
-  /** Of a large value. */
+  /** The bytes of a large value. */
   readonly bytes?: Uint8Array;
   /** Reads a large value. */
   readonly parts?: () => AsyncGenerator<Uint8Array, void>;
   /** Why a large value cannot be read. */
   readonly why?: KvError;
-  /** What `value` throws. */
+  /** The error that reading `value` throws. */
   readonly valueError?: unknown;
   /** The key in the store, if the entry has another name. */
   readonly fullKey?: string;
 }
 
-/** Its data are own properties, so that `toEqual`, a spread and `structuredClone` see them. */
+/** The fields of an entry are own properties, so that `toEqual`, a spread and `structuredClone` see them. */
 export class Entry<Value = unknown> {
   readonly key: string;
-  /** What was put: parsed JSON, a text, or bytes, as the content type says. Throws a `KvError` if its JSON is invalid. */
+  /**
+   * The stored value: parsed JSON, a text, or bytes, as the content type says. Throws a `KvError`
+   * if its JSON is invalid.
+   */
   declare readonly value: Value;
   readonly namespace: string;
   readonly contentType: string;
-  /** `gzip`, `br` or `zstd`: the value is compressed with it. */
+  /** The compression of the value, if any: `gzip`, `br` or `zstd`. */
   readonly contentEncoding: string | undefined;
   readonly tags: Readonly<Record<string, string>>;
-  /** Counts the writes of this key since it was made. */
+  /** The number of writes to this key since it was created. */
   readonly version: number;
-  /** Of the last write. It never repeats: conditions compare it. */
+  /** The revision of the last write. Revisions never repeat, so use this in conditions. */
   readonly revision: number;
   readonly createRevision: number;
   readonly expiresAt: Date | undefined;
   /** The lease that the key expires with. */
   readonly lease: number | undefined;
-  /** In a history: the key was removed at this revision, and has no value. */
+  /** Set in a history if the key was removed at this revision, and has no value. */
   readonly removed: 'delete' | 'expire' | undefined;
   readonly #json: JsonEntry;
   readonly #more: More<Value>;
   #value: { readonly is: Value } | undefined;
 
-  /** Why a getter: the value is decoded at its first use, and an invalid one must not end a listing. */
+  /**
+   * `value` is a getter, because the value is decoded at its first use, and an invalid one must not
+   * end a listing.
+   */
   static readonly #VALUE = {
     enumerable: true,
     get(this: Entry): unknown {
@@ -95,28 +101,28 @@ export class Entry<Value = unknown> {
     throw why ?? new KvError('VALUE_TOO_LARGE', message);
   }
 
-  /** The value in parts. That is how a large one is read that was left out. */
+  /** Streams the value. Use this to read a large value that was omitted. */
   stream(): ReadableStream<Uint8Array> {
     const { parts } = this.#more;
     return streamOf(this.hasValue || parts === undefined ? only(() => this.bytes()) : parts());
   }
 
-  /** Of the value, in bytes. */
+  /** The size of the value, in bytes. */
   get size(): number {
     return this.#json.omitted_bytes ?? this.bytes().length;
   }
 
-  /** False: a large value was left out, as `omitLarge` asks for. */
+  /** False if a large value was omitted because of `omitLarge`. */
   get hasValue(): boolean {
     return this.#json.omitted_bytes === undefined || this.#more.bytes !== undefined;
   }
 
-  /** The same with another name, and a value that was checked. */
+  /** Returns a copy with another key and a validated value. */
   as<Checked>(key: string, is: Checked): Entry<Checked> {
     return new Entry<Checked>({ ...this.#json, key }, { ...this.#more, is, fullKey: this.fullKey });
   }
 
-  /** The same with another name, and a value that throws when it is used. */
+  /** Returns a copy with another key, whose value throws when it is read. */
   unreadable<Checked>(key: string, why: unknown): Entry<Checked> {
     const { is: _, ...more } = this.#more;
     return new Entry<Checked>(
@@ -145,7 +151,10 @@ export class Entry<Value = unknown> {
     return dateOf(this.#json.updated_at);
   }
 
-  /** What `console.log` shows in Node.js: the value instead of `[Getter]`, and only the properties that are set. */
+  /**
+   * Makes `console.log` in Node.js show the value instead of `[Getter]`, and only the properties
+   * that are set.
+   */
   [Symbol.for('nodejs.util.inspect.custom')](): object {
     const shown: Record<string, unknown> = { key: this.key };
     for (const name of ['value', ...Object.keys(this)]) {

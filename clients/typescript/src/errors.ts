@@ -1,6 +1,6 @@
-/** What a call throws. */
+/** The errors that calls throw. */
 
-/** Of the store's error table; what the client itself finds has one of them too. */
+/** The codes of the store's error table. Errors that the client detects use them too. */
 export type KvErrorCode =
   | 'INVALID_ARGUMENT'
   | 'KEY_TOO_LONG'
@@ -32,7 +32,7 @@ export type KvErrorCode =
   | 'UNIMPLEMENTED'
   | 'INTERNAL';
 
-/** The document of an error, as the store answers it (RFC 9457). */
+/** A problem document from the store (RFC 9457). */
 export interface Problem {
   readonly code?: unknown;
   readonly detail?: unknown;
@@ -52,11 +52,11 @@ export class KvError extends Error {
   override readonly name = 'KvError';
   readonly code: KvErrorCode;
   readonly retryable: boolean;
-  /** By which the store's logs name the request. */
+  /** The id that identifies the request in the store's logs. */
   readonly requestId: string | undefined;
   /** With `UNIQUE_VIOLATION`: the name of the index. */
   readonly index: string | undefined;
-  /** What else the store reported, such as the `mod_revision` that a failed condition met. */
+  /** Further fields from the store, such as the actual `mod_revision` after a failed condition. */
   readonly details: Problem;
 
   constructor(
@@ -72,7 +72,10 @@ export class KvError extends Error {
     this.requestId = typeof problem.request_id === 'string' ? problem.request_id : undefined;
   }
 
-  /** `error instanceof KvError`, with a code; also across copies of this package. */
+  /**
+   * Like `error instanceof KvError`, optionally matching one of `codes`. Works across copies of
+   * this package.
+   */
   static is(error: unknown, ...codes: readonly KvErrorCode[]): error is KvError {
     if (!(error instanceof Error) || error.name !== 'KvError') return false;
     return codes.length === 0 || codes.includes((error as KvError).code);

@@ -26,19 +26,22 @@ import { type JsonPage, PAGE_MAX } from './page.ts';
 /** A value of the field's type. A `Date` stands for its ISO string, as in stored JSON. */
 export type FieldValue = string | number | bigint | boolean | Date;
 
-/** The value of the first field, the values of the first fields, or these and a range of the next one. */
+/**
+ * The value of the first field, the values of the leading fields, or such values plus a range of
+ * the next field.
+ */
 export type Match = FieldValue | readonly FieldValue[] | FieldRange;
 
 export interface FieldRange {
   readonly eq?: FieldValue | readonly FieldValue[];
-  /** Included. */
+  /** The inclusive lower bound. */
   readonly from?: FieldValue;
-  /** Excluded. */
+  /** The exclusive upper bound. */
   readonly to?: FieldValue;
 }
 
 export interface FindOptions extends ListOptions {
-  /** Leaves out the keys that do not begin with it. Permissions are needed only for the others. */
+  /** Finds only keys with this prefix. Permissions are needed only for those keys. */
   readonly prefix?: string;
 }
 
@@ -74,14 +77,18 @@ export function fieldsOf(match: Match): { eq: string[]; from?: string; to?: stri
   checkMembers(match, 'the range to find', { eq: textsOf, from: checkValue, to: checkValue });
   const range = match as FieldRange;
   return {
-    // Why by its presence: `{ eq: user.mail }` must not find everyone if that is undefined.
+    // Test whether `eq` is present: `{ eq: user.mail }` must not match everyone if the value is
+    // undefined.
     eq: 'eq' in range ? textsOf(range.eq, 'eq') : [],
     ...(range.from !== undefined && { from: textOf(range.from) }),
     ...(range.to !== undefined && { to: textOf(range.to) }),
   };
 }
 
-/** Why: `findOne('token', body.token)` must not return the first user for `{}`. */
+/**
+ * Rejects a match without a value or bound: `findOne('token', body.token)` must not return the
+ * first user for `{}`.
+ */
 export function checkSelective(match: Match): void {
   const { eq, from, to } = fieldsOf(match);
   if (eq.length > 0 || Boolean(from) || to !== undefined) return;
@@ -100,7 +107,7 @@ export async function* foundPages(
   checkOptions(options, FIND_RULES);
   const { reverse = false, limit = Infinity, prefix = '' } = options;
   const fields = { name, ...fieldsOf(match), ...readFields(options), reverse };
-  // In a request it would mean no bound.
+  // An empty upper bound matches nothing, but the store would read it as no bound.
   if (fields.to === '') return;
   let left = limit;
   let cursor: string | undefined = options.cursor ?? '';
@@ -134,7 +141,10 @@ export async function countMatches(
   return (await call('IndexQuery', request, callOptionsOf(options))).count ?? 0;
 }
 
-/** A gateway of 0.2.0 knows no prefix. It is asked for all keys instead, so the caller filters the page. */
+/**
+ * A 0.2.0 gateway does not support `prefix`. It is asked for all keys instead, so the caller
+ * filters the page.
+ */
 async function queryPart(
   call: Call,
   request: RequestOf<'IndexQuery'>,

@@ -3,8 +3,8 @@ import { invalid, shown, typeOf } from './checks.ts';
 import { KvError } from './errors.ts';
 
 /**
- * `JSON.stringify` that refuses what it would lose. `toJSON`, class instances and `undefined` members are written as
- * `JSON.stringify` writes them. Undefined for `undefined`.
+ * `JSON.stringify` that rejects data which JSON would lose. `toJSON`, class instances and
+ * `undefined` members are written as `JSON.stringify` writes them. Undefined for `undefined`.
  */
 export function toJson(value: unknown): string | undefined {
   try {
@@ -17,10 +17,10 @@ export function toJson(value: unknown): string | undefined {
   }
 }
 
-/** It also ends the walk through a cycle. */
+/** The depth limit also stops the walk on a cycle. */
 const PLAIN_DEPTH_MAX = 32;
 
-/** Only what `JSON.parse` could have returned, and `undefined`. */
+/** Whether the value contains only what `JSON.parse` could have returned, and `undefined`. */
 function isPlainData(value: unknown, depth: number): boolean {
   if (typeof value === 'number') return Number.isFinite(value);
   if (value === null || value === undefined) return true;
@@ -56,7 +56,8 @@ function isLost(value: unknown, holder: object): boolean {
   if (type === 'Number') return !Number.isFinite(Number(value));
   if (type === 'Error' || type === 'Map' || type === 'Set' || ArrayBuffer.isView(value))
     return true;
-  // Built-in objects, such as a RegExp or a Promise, have their content in no member.
+  // Built-in objects, such as a RegExp or a Promise, keep their content outside of enumerable
+  // members.
   return Object.keys(value).length === 0;
 }
 
@@ -77,7 +78,10 @@ export function fromJson(text: string): unknown {
   return text.includes('\\') && ESCAPED_NAME.test(text) ? build(text) : value;
 }
 
-/** The text is valid. An open object is a list of names and values in turn. */
+/**
+ * Parses a text that is known to be valid. An unfinished object is held as a list of alternating
+ * names and values.
+ */
 function build(text: string): unknown {
   const tokens = /[[\]{}"]|[\w.+-]+/g;
   const outer: unknown[][] = [];
@@ -105,7 +109,7 @@ function stringEnd(text: string, start: number): number {
   return at + 1;
 }
 
-/** Why not by assignment: a member may be named `__proto__`. */
+/** Avoids assignment, because a member may be named `__proto__`. */
 function objectOf(items: readonly unknown[]): object {
   const members: [string, unknown][] = [];
   for (let at = 0; at < items.length; at += 2) members.push([items[at] as string, items[at + 1]]);

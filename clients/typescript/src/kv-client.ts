@@ -1,4 +1,4 @@
-/** The store as a program has it: `const kv = new KvClient('http://127.0.0.1:8080')`. */
+/** The main client class: `const kv = new KvClient('http://127.0.0.1:8080')`. */
 /// <reference lib="esnext.disposable" preserve="true" />
 import { addIndex, type IndexOptions, type ReadyIndex } from './add-index.ts';
 import {
@@ -80,7 +80,7 @@ import { Watch, type WatchOptions } from './watch/watch.ts';
 import type { Written } from './written.ts';
 
 export interface KvClientOptions extends ConnectionOptions {
-  /** By default `default`. */
+  /** The namespace of the client's keys. Default: `default`. */
   readonly namespace?: string;
 }
 
@@ -113,7 +113,7 @@ export class KvClient implements AsyncDisposable {
     return this.#namespace;
   }
 
-  /** The same store with other keys. */
+  /** Returns a client for another namespace, which shares this connection. */
   namespace(name: string): KvClient {
     checkName(name, 'namespace');
     return new KvClient(this.#connection, { namespace: name });
@@ -131,7 +131,10 @@ export class KvClient implements AsyncDisposable {
     return entry === undefined || entry.hasValue ? entry : this.#complete(entry, options);
   }
 
-  /** The value in parts, each of which is read when the one before was taken. Undefined when there is no such key. */
+  /**
+   * Streams the value, reading each part only when the previous one is consumed. Returns undefined
+   * if there is no such key.
+   */
   async getStream(
     key: string,
     options: ReadOptions = {},
@@ -140,7 +143,7 @@ export class KvClient implements AsyncDisposable {
     return (await this.get(key, { ...options, omitLarge: true }))?.stream();
   }
 
-  /** In the order of the keys. */
+  /** Returns the entries in the order of `keys`, with undefined for each missing key. */
   async getMany<Value = unknown>(
     keys: readonly string[],
     options?: ReadOptions,
@@ -149,15 +152,15 @@ export class KvClient implements AsyncDisposable {
     return Promise.all(Array.from(keys, (key) => this.get<Value>(key, options)));
   }
 
-  /** `value`: a text, bytes, or anything that JSON can hold. */
+  /** `value` may be a string, bytes, or anything that JSON can hold. */
   async put(key: string, value: unknown, options: PutOptions = {}): Promise<Written> {
     const item = putOf({ namespace: this.#namespace, key }, value, options);
     return this.#write(item) as Promise<Written>;
   }
 
   /**
-   * Writes what a stream or a file has. It is read to its end first, so that the write can be retried: a value has at most
-   * 16 MiB.
+   * Writes the content of a stream or a file. The source is read to its end first, so that the
+   * write can be retried: a value has at most 16 MiB.
    */
   async putStream(key: string, source: ByteSource, options: PutOptions = {}): Promise<Written> {
     checkName(key, 'the key');
@@ -173,13 +176,13 @@ export class KvClient implements AsyncDisposable {
     return new Patch(this.#connection, { namespace: this.#namespace, key }, patch, options).apply();
   }
 
-  /** Whether it was there. */
+  /** Returns whether the key existed. */
   async delete(key: string, options: DeleteOptions = {}): Promise<boolean> {
     const item = deleteOf({ namespace: this.#namespace, key }, options);
     return (await orAbsent(this.#write(item))) === true;
   }
 
-  /** Adds to an integer, which a missing key has as 0, and answers the sum. */
+  /** Adds to an integer, and returns the sum. A missing key counts as 0. */
   async increment(key: string, by = 1, options: IncrementOptions = {}): Promise<number> {
     const item = additionOf({ namespace: this.#namespace, key }, by, options);
     return this.#write(item) as Promise<number>;
@@ -210,12 +213,15 @@ export class KvClient implements AsyncDisposable {
     return new Counter(this, key);
   }
 
-  /** Gives the key another time to live, from now on; `null`: it does not expire. False when it is not there. */
+  /**
+   * Sets the key's time to live, counted from now. `null` removes the expiry. Returns false if the
+   * key does not exist.
+   */
   async expire(key: string, ttl: Duration | null, options: CallOptions = {}): Promise<boolean> {
     checkName(key, 'the key');
     checkOptions(options, PLAIN_WRITE_RULES);
     const ttl_seconds = ttl === null ? 0 : wholeSeconds(ttl);
-    // Why: other stores delete the key then.
+    // Reject 0 as ambiguous, because other stores delete the key in that case.
     if (ttl !== null && ttl_seconds === 0) {
       throw invalid(
         `${ttl} is not a valid time to live here: remove the expiry (null), or delete the key`,
@@ -228,9 +234,9 @@ export class KvClient implements AsyncDisposable {
   }
 
   /**
-   * Changes a value that others change, too: `change` is given what is there, and is called again when another write came first.
-   * It may answer undefined, to leave the key as it is. Time to live or lease, tags and content type stay, unless the
-   * options have others.
+   * An atomic read-modify-write. `change` receives the current value, and is called again if
+   * another write came first. It may return undefined to leave the key unchanged. The time to live
+   * or lease, the tags and the content type are kept unless the options override them.
    */
   async update<Value = unknown>(
     key: string,
@@ -260,7 +266,7 @@ export class KvClient implements AsyncDisposable {
     });
   }
 
-  /** Entries in the order of their keys, of one revision: `for await (const entry of kv.list('users/'))`. */
+  /** Yields entries in key order, at one revision: `for await (const entry of kv.list('users/'))`. */
   async *list<Value = unknown>(
     range: KeyRange = '',
     options: ListOptions = {},
@@ -276,7 +282,10 @@ export class KvClient implements AsyncDisposable {
     }
   }
 
-  /** Entries in the order of an index, of one revision: `for await (const entry of kv.find('age', { from: 18 }))`. */
+  /**
+   * Yields entries in index order, at one revision: `for await (const entry of kv.find('age', {
+   * from: 18 }))`.
+   */
   async *find<Value = unknown>(
     index: string,
     match: Match,
@@ -317,7 +326,10 @@ export class KvClient implements AsyncDisposable {
     return countMatches(this.#call, index, match, options);
   }
 
-  /** Resolves when the index is ready. Throws `CONDITION_FAILED` if its build fails, or if the name has other settings. */
+  /**
+   * Resolves when the index is ready. Throws `CONDITION_FAILED` if its build fails, or if an index
+   * of this name exists with other settings.
+   */
   addIndex(name: string, options: IndexOptions): Promise<ReadyIndex> {
     return addIndex(this.#call, name, options);
   }
@@ -350,13 +362,13 @@ export class KvClient implements AsyncDisposable {
     return (await this.call('List', request, callOptionsOf(options))).count ?? 0;
   }
 
-  /** How many there were. More than 1,000 keys are removed in several steps. */
+  /** Returns the number of deleted keys. More than 1,000 keys are removed in several steps. */
   async deleteRange(range: KeyRange, options: CallOptions = {}): Promise<number> {
     checkOptions(options, PLAIN_WRITE_RULES);
     return (await this.call('DeleteRange', rangeOf(range), callOptionsOf(options))).deleted ?? 0;
   }
 
-  /** The versions of a key that are kept, the newest first; a removal is one, too. */
+  /** Yields the retained versions of a key, newest first, including removals. */
   async *history<Value = unknown>(
     key: string,
     options: CallOptions & Pick<ReadOptions, 'omitLarge'> = {},
@@ -376,7 +388,10 @@ export class KvClient implements AsyncDisposable {
     }
   }
 
-  /** Changes in order and once, also over interruptions: `for await (const event of kv.watch('users/'))`. */
+  /**
+   * Delivers each change once and in order, even across interruptions: `for await (const event of
+   * kv.watch('users/'))`.
+   */
   watch<Value = unknown>(range: KeyRange = '', options: WatchOptions = {}): Watch<Value> {
     const keys = rangeOf(range);
     const { socket, closing, transport } = this.#connection;
@@ -403,7 +418,7 @@ export class KvClient implements AsyncDisposable {
     return { connection, namespace: this.#namespace, readLogin: connection.readLogin };
   }
 
-  /** Several changes, all or none of them. */
+  /** Starts a transaction, whose changes are applied together or not at all. */
   atomic(): Atomic {
     return new Atomic(
       (transaction, options) => this.call('Transaction', transaction, callOptionsOf(options)),
@@ -417,7 +432,7 @@ export class KvClient implements AsyncDisposable {
     return this.atomic();
   }
 
-  /** Is kept alive until it is released. */
+  /** Grants a lease, and keeps it alive until it is released. */
   lease(ttl: Duration, options?: GrantOptions): Promise<Lease> {
     const connect = () => {
       const { socket, transport } = this.#connection;
@@ -426,15 +441,18 @@ export class KvClient implements AsyncDisposable {
     return this.#connection.keep(() => Lease.grant(this.#call, ttl, options, connect));
   }
 
-  /** `await using lock = await kv.lock('report')` releases it at the end of the block. */
+  /**
+   * `await using lock = await kv.lock('report')` acquires the lock, and releases it at the end of
+   * the block.
+   */
   async lock(name: string, options?: LockOptions): Promise<Lock> {
     const lock = await Lock.acquire(this, name, options);
-    // `close` is about to release it.
+    // If the client is closing, `close` is about to release the lock.
     this.#connection.closing.throwIfAborted();
     return lock;
   }
 
-  /** Runs `job` while it has the lock; the signal of the lock aborts when it is lost. */
+  /** Runs `job` while holding the lock. The lock's signal aborts if the lock is lost. */
   async withLock<Result>(
     name: string,
     job: (lock: Lock) => Promise<Result> | Result,
@@ -460,7 +478,7 @@ export class KvClient implements AsyncDisposable {
     );
   }
 
-  /** Any operation of the API by its name, with the fields that the reference of the API has. */
+  /** Calls any API operation by name, with the fields from the API reference. */
   async call<Name extends OperationName>(
     name: Name,
     request: RequestOf<Name>,
@@ -497,9 +515,9 @@ export class KvClient implements AsyncDisposable {
     return order.run(this.#claim(item.key, true), item.options, () => this.#connection.write(item));
   }
 
-  /** Takes its place in the order of calls now, and writes when the value is there. */
+  /** Reserves a position in the call order now, and writes once the value has resolved. */
   #putLater(key: string, value: Promise<unknown>, options: PutOptions = {}): Promise<Written> {
-    // Why: it may fail before it is awaited.
+    // Avoid an unhandled rejection if the value fails before it is awaited.
     value.catch(() => undefined);
     checkOptions(options, PUT_RULES);
     const given = { ...options };
@@ -510,7 +528,7 @@ export class KvClient implements AsyncDisposable {
     });
   }
 
-  /** Why no promise for most: a listing has many. */
+  /** Returns a promise only for a large value, to save one promise per entry in listings. */
   #entryOf<Value>(json: JsonEntry, options: ReadOptions): Entry<Value> | Promise<Entry<Value>> {
     const entry = new Entry<Value>(json);
     return entry.hasValue ? entry : this.#complete(entry, options);
@@ -527,7 +545,10 @@ export class KvClient implements AsyncDisposable {
   ): Promise<ReplyOf<Name>> => this.call(name, request, options);
 }
 
-/** Of a put that replaces exactly this entry, and keeps all of it that `options` does not change. */
+/**
+ * Returns the options for a put that replaces exactly this entry, and keeps the attributes that
+ * `options` does not override.
+ */
 function replacing(entry: Entry | undefined, value: unknown, options: PutOptions): PutOptions {
   if (entry === undefined) return { ...options, ifRevision: 0 };
   const { contentType, contentEncoding, tags, expiresAt, lease } = entry;

@@ -1,6 +1,6 @@
 /**
- * Values above 320 KiB. The store leaves them out of answers with entries, and says their size there. They are read by
- * themselves, in parts, and a read that is interrupted resumes where it stopped.
+ * Values above 320 KiB. The store omits them from entries, and reports only their size. They are
+ * read separately, in parts, and a read that is interrupted resumes where it stopped.
  */
 import { backoffMs } from './backoff.ts';
 import { Entry, type JsonEntry } from './entry.ts';
@@ -13,13 +13,13 @@ import { joined, type PartsReader, readerOf } from './parts.ts';
 import type { Slots } from './slots.ts';
 import { fromJsonBytes } from './value.ts';
 
-/** One version of a key, as it is read. */
+/** One version of a key that is being read. */
 interface Version {
   readonly revision: number;
   readonly reader: PartsReader;
 }
 
-/** Tries in a row that brought no further byte. */
+/** The maximum number of consecutive attempts that receive no new bytes. */
 const TRIES_MAX = 5;
 const RETRY = { pauseMsMin: 100, pauseMsMax: 500 };
 
@@ -36,7 +36,7 @@ export class LargeValues {
     this.#slots = slots;
   }
 
-  /** The entry with its value, or with a way to read it if large ones are to be left out. */
+  /** Returns the entry with its value or, with `omitLarge`, with a way to stream it. */
   async complete(
     entry: Entry,
     options: ReadOptions & { readonly revision?: number | undefined } = {},
@@ -95,7 +95,10 @@ export class LargeValues {
     }
   }
 
-  /** For an entry that was read at a revision. A fenced region serves the past, and refuses the present. */
+  /**
+   * Finds the version for an entry that was read at a revision. A fenced region serves past
+   * revisions, but not the current one.
+   */
   async #findAt(
     json: JsonEntry,
     at: number | undefined,
@@ -112,16 +115,17 @@ export class LargeValues {
     return undefined;
   }
 
-  /** Exactly the version of the entry, also if the key was written since. */
+  /** Finds exactly the version of the entry, even if the key was written since. */
   async #find(json: JsonEntry, options: CallOptions): Promise<Version> {
     const { key, mod_revision: revision = 0 } = json;
-    // Why the present first: history may begin after a version that is still the newest one.
+    // Try the current revision first, because a key's newest version may be older than the retained
+    // history.
     let at: number | undefined;
     for (;;) {
       const found = await this.#open(json, at, options).catch((thrown: unknown) => {
         if (KvError.is(thrown, 'KEY_NOT_FOUND')) return undefined;
         if (at !== revision || !KvError.is(thrown, 'REVISION_COMPACTED')) throw thrown;
-        // It may be the one that was the newest when history began.
+        // The version may still be readable at the oldest retained revision.
         const { oldest } = thrown.details;
         if (typeof oldest !== 'number') throw thrown;
         return oldest;
@@ -143,9 +147,11 @@ export class LargeValues {
   #open(json: JsonEntry, at: number | undefined, options: CallOptions): Promise<Version> {
     const { key, namespace = '', content_encoding: coding = '', mod_revision = 0 } = json;
     const place = { namespace, key, ...(at !== undefined && { revision: at }) };
-    // Why: `fetch` would decompress the value, and cannot name every key.
+    // Use a query, because `fetch` would decompress the value, and a URL path cannot name every
+    // key.
     if (coding !== '' || isDotSegment(key)) return this.#query(place, options);
-    // Why: at the address of the entry, a browser may answer with the JSON that it has from there. Both have the same ETag.
+    // Use a different URL from the entry's, or a browser may answer with the cached JSON, which has
+    // the same ETag.
     const asked = callOf('Get', { ...place, min_revision: mod_revision });
     const call = { ...asked, headers: {}, isStreamed: true };
     return this.#transport.run(call, options, ({ headers, body }) => {
@@ -183,7 +189,7 @@ async function* only(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
   yield bytes;
 }
 
-/** Nothing waits for it. */
+/** Cancels the reader without waiting. */
 function discard(reader: PartsReader): void {
   Promise.resolve(reader.cancel()).catch(() => undefined);
 }

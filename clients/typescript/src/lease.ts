@@ -1,6 +1,7 @@
 /**
- * A lease that is kept alive until it is released: keys that are written with it expire when this program exits. `signal` aborts
- * when it may have ended: what depends on it has to stop then.
+ * A lease that is kept alive until it is released: keys that are written with it expire when this
+ * program exits. `signal` aborts when the lease may have expired, and work that depends on it must
+ * then stop.
  */
 import { checkOptions, invalid, rule, type Rules } from './checks.ts';
 import { clearTimeout, nowMs, setTimeout } from './clock.ts';
@@ -21,7 +22,10 @@ export type Call = <Name extends OperationName>(
 ) => Promise<ReplyOf<Name>>;
 
 export interface LeaseOptions extends CallOptions {
-  /** Its signal aborts this long before it can expire: time to stop what depends on it. By default none. */
+  /**
+   * The signal aborts this long before the lease can expire, which gives dependent work time to
+   * stop. Default: no margin.
+   */
   readonly margin?: Duration;
 }
 
@@ -49,7 +53,7 @@ const GRANT_RULES: Rules = {
   ),
 };
 
-/** It is asked for more time so often within its time to live: two requests may be lost. */
+/** The number of renewals per time to live, so that two requests may be lost. */
 const RENEWALS = 3;
 
 export class Lease implements AsyncDisposable {
@@ -104,7 +108,7 @@ export class Lease implements AsyncDisposable {
     this.#endsAt = startedAt + ttlMs - marginMs;
   }
 
-  /** Ends the lease at once, and its keys and locks with it. */
+  /** Revokes the lease immediately, which deletes its keys and releases its locks. */
   async release(options: CallOptions = {}): Promise<void> {
     checkOptions(options, CALL_RULES);
     this.#lose('the lease was released');
@@ -190,7 +194,10 @@ export class Lease implements AsyncDisposable {
     return started.promise;
   }
 
-  /** By this machine's clock, from before the request that gave the lease its time. */
+  /**
+   * Schedules the local expiry, measured on this machine's clock from before the last grant or
+   * renewal was sent.
+   */
   #limit(): void {
     clearTimeout(this.#limitTimer);
     const leftMs = this.#endsAt - nowMs();

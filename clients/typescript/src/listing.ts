@@ -17,7 +17,7 @@ export async function* pagesOf(
   let left = limit;
   let { cursor } = options;
   while (left > 0) {
-    // Why the same limit for each: a cursor goes with the request that it came from.
+    // Every page uses the same limit, because a cursor is tied to the request that produced it.
     const request = {
       ...range,
       ...readFields(options),

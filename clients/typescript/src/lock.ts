@@ -1,6 +1,6 @@
 /**
- * A lock that has one holder at a time, over all programs that use the store. It is lost when its lease expires, and when its key
- * is deleted or replaced.
+ * A lock that has one holder at a time, across all programs that use the store. It is lost when its
+ * lease expires, and when its key is deleted or replaced.
  */
 import { checkedElsewhere, checkName, checkOptions, type Rules } from './checks.ts';
 import { nowMs } from './clock.ts';
@@ -13,7 +13,7 @@ import { callOptionsOf, type ReadOptions } from './options.ts';
 import { encodeValue, type JsonBytes, jsonBytesOf } from './value.ts';
 import { rethrow } from './rethrow.ts';
 
-/** What a lock needs of a client. */
+/** The part of the client that a lock needs. */
 interface Leasing {
   readonly call: Call;
   get(key: string, options?: ReadOptions): Promise<Entry | undefined>;
@@ -24,11 +24,11 @@ export interface LockOptions extends LeaseOptions {
   /** For how long the lock outlives a holder that crashes; by default 15 seconds. */
   readonly ttl?: Duration;
   /**
-   * How long to wait while another one holds it, by default for `timeout`, or else until it is free. When the time is over the error is
-   * `CONDITION_FAILED`; 0 asks once.
+   * How long to wait while another client holds the lock. Defaults to `timeout`, or else to no
+   * limit. If the wait runs out, the error is `CONDITION_FAILED`. 0 tries once.
    */
   readonly wait?: Duration;
-  /** What others read of the holder, such as its address. */
+  /** Information about the holder that others can read, such as its address. */
   readonly value?: unknown;
 }
 
@@ -39,7 +39,7 @@ const RULES: Rules = {
   value: checkedElsewhere,
 };
 
-/** Of one request that waits. */
+/** The maximum duration of one waiting request. */
 const WAIT_MS = 30_000;
 const ASK_MS = 5_000;
 /** The holder reads its key at this interval. */
@@ -47,10 +47,10 @@ const CHECK_MS = 500;
 
 export class Lock implements AsyncDisposable {
   readonly name: string;
-  /** It grows with each holder: what the lock guards can refuse those before. */
+  /** The fencing revision. It grows with each holder, so the guarded resource can reject earlier holders. */
   readonly revision: number;
   readonly lease: Lease;
-  /** Aborts when the lock may be lost: what it guards has to stop then. */
+  /** Aborts when the lock may be lost. The guarded work must then stop. */
   readonly signal: AbortSignal;
   readonly #end = new AbortController();
 
@@ -79,10 +79,10 @@ export class Lock implements AsyncDisposable {
       try {
         return new Lock(kv, name, await waiting.hold(lease, endsAt), lease);
       } catch (thrown) {
-        // It ends by itself at the latest.
+        // If the release fails, the lease expires anyway.
         void lease.release().catch(() => undefined);
         signal?.throwIfAborted();
-        // While this program was paused, or the store was away.
+        // The lease may have expired while this program was paused, or the store was unreachable.
         const isEnded = KvError.is(thrown, 'LEASE_NOT_FOUND');
         if (!isEnded || nowMs() >= endsAt) throw thrown;
       }
@@ -97,11 +97,14 @@ export class Lock implements AsyncDisposable {
     return this.release();
   }
 
-  /** Why no watch: its socket would keep the program running, and needs another permission. */
+  /**
+   * Polls instead of watching, because a watch's socket would keep the program running, and needs
+   * another permission.
+   */
   async #monitor(kv: Leasing): Promise<void> {
     while (!this.signal.aborted) {
       try {
-        // Why aligned: the reads of all locks of a client then share a request.
+        // Align the timers, so that the reads of all locks of a client share one request.
         await sleep(CHECK_MS - (nowMs() % CHECK_MS), this.signal, unref);
         if (await this.#isHeld(kv)) continue;
         this.#end.abort(new KvError('LEASE_NOT_FOUND', 'its key was deleted or replaced'));
@@ -120,7 +123,8 @@ export class Lock implements AsyncDisposable {
     } catch (thrown) {
       if (!KvError.is(thrown, 'PERMISSION_DENIED')) throw thrown;
     }
-    // A user who may only write acquires it again: the holder gets the same revision.
+    // A user who may only write checks by acquiring the lock again: the holder gets the same
+    // revision.
     try {
       const again = await kv.call('LockAcquire', { name, lease: lease.id }, { signal });
       return again.revision === revision;
@@ -144,7 +148,7 @@ class Waiting {
     this.#options = options;
   }
 
-  /** Its fencing revision. */
+  /** Acquires the lock, and returns its fencing revision. */
   async hold(lease: Lease, endsAt: number): Promise<number> {
     const options = callOptionsOf(this.#options);
     const signal = options.signal ? AbortSignal.any([options.signal, lease.signal]) : lease.signal;
@@ -152,7 +156,8 @@ class Waiting {
       const leftMs = endsAt - nowMs();
       const wait = leftMs > 0;
       const ask = { name: this.#name, lease: lease.id, wait, ...this.#value };
-      // Why more than is left: the store waits for three quarters of it.
+      // Ask for more than the remaining time, because the store waits for only three quarters of
+      // the timeout.
       const timeout = (wait ? Math.min((leftMs * 4) / 3 + 100, WAIT_MS) : ASK_MS) / 1_000;
       try {
         const { revision = 0 } = await this.#kv.call('LockAcquire', ask, {

@@ -1,4 +1,4 @@
-/** What calls can be given, and the rules that check it. */
+/** The options of calls, and the rules that validate them. */
 import {
   checkBoolean,
   checkCount,
@@ -16,36 +16,37 @@ import { checkDuration, checkTimeout, type Duration } from './duration.ts';
 import type { Conditions, Consistency } from './gen/operations.ts';
 import type { CallOptions } from './http/transport.ts';
 
-/** All that are given must hold, or the call throws `CONDITION_FAILED`. */
+/** All given conditions must hold, or the call throws `CONDITION_FAILED`. */
 export interface WriteConditions {
-  /** The revision of the entry that the change is based on; 0: the key does not exist. */
+  /** The revision of the entry that the change is based on. 0 requires that the key does not exist. */
   readonly ifRevision?: number;
-  /** 0: the key does not exist. */
+  /** The version that the key must have. 0 requires that the key does not exist. */
   readonly ifVersion?: number;
   readonly ifExists?: boolean;
 }
 
 export interface WriteOptions extends CallOptions, WriteConditions {
   /**
-   * The same write with the same key is applied once within 24 hours, or within the time at its end, as in `8f2c;ttl=10m`, also
-   * when another process retries it. By default each call has a key of its own.
+   * A write with the same idempotency key is applied only once, even if another process retries it.
+   * The key is remembered for 24 hours, or for the time in its suffix, as in `8f2c;ttl=10m`. By
+   * default each call gets its own key.
    */
   readonly idempotencyKey?: string;
 }
 
 export interface SetOptions {
-  /** 0: the key does not expire. */
+  /** The time to live. 0 means no expiry. */
   readonly ttl?: Duration;
   readonly contentType?: string;
-  /** `gzip`, `br` or `zstd`: the value is compressed so already. */
+  /** The compression that the caller has already applied to the value: `gzip`, `br` or `zstd`. */
   readonly contentEncoding?: string;
   readonly tags?: Readonly<Record<string, string>>;
-  /** The lease that the key ends with, or its id. */
+  /** The lease that the key expires with, or its id. */
   readonly lease?: number | { readonly id: number };
 }
 
 export interface PutOptions extends WriteOptions, Omit<SetOptions, 'ttl'> {
-  /** `keep` leaves the expiry that the key has; without, or 0: the key does not expire. */
+  /** The time to live. `keep` preserves the key's current expiry. If absent or 0, the key does not expire. */
   readonly ttl?: Duration | 'keep';
 }
 
@@ -60,28 +61,28 @@ export interface IncrementOptions extends CallOptions {
 }
 
 export interface ReadOptions extends CallOptions {
-  /** By default `linearizable`: all that any client has written before. */
+  /** Default: `linearizable`, which sees every earlier write of any client. */
   readonly consistency?: Consistency;
-  /** Not older than this revision. */
+  /** Reads a state that is at least as new as this revision. */
   readonly minRevision?: number;
-  /** As it was at this revision. */
+  /** Reads the state as of this revision. */
   readonly revision?: number;
   /**
-   * Values above 320 KiB are not read: `entry.size` says how large they are, and `entry.stream()` reads them. Without it entries
-   * are whole.
+   * Values above 320 KiB are not read: `entry.size` says how large they are, and `entry.stream()`
+   * reads them. By default, all values are read.
    */
   readonly omitLarge?: boolean;
 }
 
 export interface ListOptions extends ReadOptions {
   readonly reverse?: boolean;
-  /** Of what is listed, all pages together. */
+  /** The maximum number of items, across all pages. */
   readonly limit?: number;
-  /** Continues after the page that had it as `nextCursor`. */
+  /** The `nextCursor` of the previous page. */
   readonly cursor?: string | undefined;
 }
 
-/** Null is no signal, as in `fetch`. */
+/** Null means no signal, as in `fetch`. */
 export const checkSignal = rule(
   'an AbortSignal',
   (value) => value === null || (typeof value === 'object' && 'throwIfAborted' in value),
@@ -91,7 +92,7 @@ export function checkTags(tags: unknown, name: string): void {
   if (tags === null) return;
   checkObject(tags, name);
   for (const [tag, text] of Object.entries(tags as object)) {
-    // Why: in a URL, the name ends there.
+    // In a URL, the first `=` ends the name of the tag.
     if (tag.includes('=')) throw invalid(`the name of a tag cannot have "=": ${shown(tag)}`);
     checkText(text, `the tag ${shown(tag)}`);
   }
@@ -163,7 +164,10 @@ export const UPDATE_RULES: Rules = {
 
 export const SET_RULES: Rules = { ...CONTENT_RULES, ...noConditions('use atomic().check()') };
 
-/** Of writes other than `put` and `delete`. To ignore these options would write more, or for longer, than the caller allowed. */
+/**
+ * The rules for writes other than `put` and `delete`. Unsupported options are rejected, because
+ * ignoring them would write more, or for longer, than the caller allowed.
+ */
 export const PLAIN_WRITE_RULES: Rules = {
   ...CALL_RULES,
   ...noConditions('use atomic().check()'),
@@ -173,7 +177,7 @@ export const PLAIN_WRITE_RULES: Rules = {
 
 export const INCREMENT_RULES: Rules = { ...PLAIN_WRITE_RULES, ttl: checkTtlOrKeep };
 
-/** Without what else the options have. */
+/** Picks only the general call options. */
 export function callOptionsOf({ timeout, signal, retry }: CallOptions): CallOptions {
   return {
     ...(timeout !== undefined && { timeout }),

@@ -13,7 +13,7 @@ export interface Page<Item> {
 }
 
 export interface PageOptions extends ListOptions {
-  /** The most items in the page: 1 to 1,000, by default 100. */
+  /** The maximum number of items in the page: 1 to 1,000, by default 100. */
   readonly limit?: number;
 }
 

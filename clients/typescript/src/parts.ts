@@ -2,10 +2,10 @@
 import { typeOf } from './checks.ts';
 import { KvError } from './errors.ts';
 
-/** What `putStream` takes. A Node.js stream is an `AsyncIterable`, and a `File` is a `Blob`. */
+/** The sources that `putStream` accepts. A Node.js stream is an `AsyncIterable`, and a `File` is a `Blob`. */
 export type ByteSource = ReadableStream<Uint8Array> | AsyncIterable<Uint8Array> | Blob;
 
-/** The store takes no larger value. */
+/** The store's size limit for a value. */
 const VALUE_BYTES_MAX = 16 * 1_024 * 1_024;
 
 export interface PartsReader {
@@ -13,7 +13,7 @@ export interface PartsReader {
   cancel(): unknown;
 }
 
-/** Why not `for await`: web streams have no iterator in every browser. */
+/** Avoids `for await`, because web streams are not iterable in some browsers. */
 export function readerOf(
   source: ReadableStream<Uint8Array> | AsyncIterable<Uint8Array>,
 ): PartsReader {
@@ -34,7 +34,7 @@ function isBlob(value: object): value is Blob {
   return typeof Blob === 'function' && value instanceof Blob;
 }
 
-/** All of it. Reads no more than a value may have. */
+/** Reads the whole source. Throws once it exceeds the size limit for a value. */
 export async function collected(source: ByteSource): Promise<Uint8Array> {
   const reader = readerOf(isBlob(source) ? source.stream() : source);
   const parts: Uint8Array[] = [];
@@ -69,7 +69,7 @@ export function joined(parts: readonly Uint8Array[], bytes: number): Uint8Array 
   return whole;
 }
 
-/** The next part is asked for when the one before was taken. */
+/** Requests each part only when the previous one is consumed. */
 export function streamOf(parts: AsyncGenerator<Uint8Array, void>): ReadableStream<Uint8Array> {
   return new ReadableStream<Uint8Array>(
     {

@@ -28,7 +28,8 @@ type ResultCheck = (result: unknown) => unknown;
 
 const RULES: Rules = {
   ...WRITE_RULES,
-  // Why: given a time to live, a gateway without patches would set it, drop the patch, and report success.
+  // Given a time to live, a gateway without patch support would set it, drop the patch, and report
+  // success.
   ttl: unsupported('the key keeps its time to live, which expire() and update() change'),
   tags: unsupported('use update()'),
   lease: unsupported('use update()'),
@@ -61,10 +62,14 @@ export class Patch {
     return this.#connection.order.run(this.#claim, options, () => this.#send(options));
   }
 
-  /** Applies it to the revision whose result has passed `check`. It starts again if another write came first. */
+  /**
+   * Applies the patch to the revision for which its result has passed `check`. Retries if another
+   * write came first.
+   */
   #applyChecked(check: ResultCheck): Promise<Written> {
     const options = this.#options;
-    // Why: a repetition would name another revision, and so be another request.
+    // An idempotency key cannot work here: a retry would name another revision, and so be a
+    // different request.
     if (options.idempotencyKey !== undefined) {
       throw invalid('the patch of a collection does not support idempotencyKey: use kv.patch()');
     }

@@ -1,11 +1,11 @@
-/** Calls that have not ended, for `close` to wait for. */
+/** Tracks unfinished calls, so that `close` can wait for them. */
 import { clearTimeout, setTimeout } from './clock.ts';
 import { deferred } from './deferred.ts';
 
 export class PendingCalls {
   readonly #calls = new Set<Promise<unknown>>();
 
-  /** The caller uses the returned promise, so that a failure which nobody handles is still reported. */
+  /** The caller must use the returned promise, so that an unhandled rejection is still reported. */
   track<Result>(call: Promise<Result>): Promise<Result> {
     this.#calls.add(call);
     return call.finally(() => this.#calls.delete(call));

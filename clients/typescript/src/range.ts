@@ -1,14 +1,14 @@
-/** Which keys a listing, a watch or a removal is of. */
+/** The key range of a listing, a watch or a range delete. */
 import { checkMembers, checkText, rule, typeOf } from './checks.ts';
 
-/** A text is a prefix; '' is that of every key. */
+/** A string is a prefix. The empty string matches every key. */
 export type KeyRange = string | Range;
 
 export interface Range {
   readonly prefix?: string;
-  /** From it on. */
+  /** The inclusive lower bound. */
   readonly start?: string;
-  /** Before it. */
+  /** The exclusive upper bound. */
   readonly end?: string;
 }
 
@@ -29,13 +29,13 @@ export function rangeOf(range: KeyRange): Range {
   };
 }
 
-/** The keys from `from` on and before `to`, both as `sortable` has them. */
+/** The half-open interval `[from, to)`, with both bounds in `sortable` form. */
 export interface Interval {
   readonly from: string;
   readonly to: string;
 }
 
-/** Above the first unit of every character, as `sortable` has it. */
+/** Sorts after the first code unit of every character in `sortable` form. */
 const LAST = '\uffff';
 
 export function intervalOf({ prefix = '', start = '', end = '' }: Range): Interval {

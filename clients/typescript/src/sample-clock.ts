@@ -6,7 +6,7 @@ const AHEAD_MS_MAX = 1_000;
 const SERIES_MAX = 10_000;
 
 export class SampleClock {
-  /** The next free time of the series that were used last. */
+  /** The next free time of each recently used series. */
   readonly #next = new Map<string, number>();
 
   /** Returns the first of `count` consecutive milliseconds. */

@@ -22,13 +22,16 @@ import { SampleClock } from './sample-clock.ts';
 import { warnOnce } from './warnings.ts';
 
 export interface Sample {
-  /** Milliseconds since 1970. Of a bucket: its start. */
+  /** Milliseconds since 1970. A bucket has the time of its start. */
   readonly time: number;
   readonly value: number;
 }
 
 export interface NewSample {
-  /** By default the time of the call, by the clock of this machine. Such a sample replaces no other. */
+  /**
+   * By default the time of the call, by the clock of this machine. A sample without a time never
+   * replaces another.
+   */
   readonly time?: Date | number;
   readonly value: number;
 }
@@ -42,24 +45,24 @@ export interface AppendOptions extends CallOptions {
 /** A number is milliseconds since 1970. */
 export interface TimeRange {
   readonly from?: Date | number;
-  /** It is excluded. */
+  /** The exclusive end of the range. */
   readonly to?: Date | number;
 }
 
 /** `timeout` is for each page. */
 export interface SeriesReadOptions extends TimeRange, CallOptions {
-  /** The length of a bucket, such as `'5m'`. Without it, samples come as they are. */
+  /** The length of a bucket, such as `'5m'`. Without it, raw samples are returned. */
   readonly step?: Duration;
-  /** The value of a bucket: `avg` by default. */
+  /** The function that computes the value of a bucket. Default: `avg`. */
   readonly aggregate?: SeriesAggregate;
   readonly revision?: number;
   /** Newest first. */
   readonly reverse?: boolean;
-  /** At most so many samples or buckets. */
+  /** The maximum number of samples or buckets. */
   readonly limit?: number;
 }
 
-/** It follows the name in every key of a series. */
+/** The separator that follows the series name in each of its keys. */
 const MARK = '/@samples/';
 const PAGE = 10_000;
 
@@ -97,7 +100,7 @@ export class Series {
     this.#clock = clock;
   }
 
-  /** Up to 10,000 samples, all or none. A sample with a time replaces earlier ones with that time. */
+  /** Appends up to 10,000 samples atomically. A sample with a time replaces earlier ones with that time. */
   async append(
     samples: readonly NewSample[],
     options: AppendOptions = {},
@@ -136,7 +139,7 @@ export class Series {
     );
   }
 
-  /** In order of time, at one revision. Buckets without a sample are left out. */
+  /** Yields samples in time order, at one revision. Buckets without a sample are left out. */
   async *read(options: SeriesReadOptions = {}): AsyncGenerator<Sample, void> {
     checkMembers(options, 'options', READ_RULES);
     const { from, to, step, aggregate, revision = 0, reverse, limit = Infinity, ...call } = options;
@@ -174,7 +177,7 @@ export class Series {
     return value ?? undefined;
   }
 
-  /** It needs `from` or `to`. `deleted` also counts samples that later appends had replaced. */
+  /** Requires `from` or `to`. `deleted` also counts samples that later appends had replaced. */
   async deleteRange(
     range: TimeRange,
     options: CallOptions = {},
@@ -210,7 +213,7 @@ function boundOf(time: Date | number): string {
   return typeof time === 'object' ? time.toISOString() : String(time);
 }
 
-/** As seconds, these numbers are of the years 2001 to 2096. */
+/** Warns about numbers that, read as seconds, fall in the years 2001 to 2096. */
 function warnOfSeconds(time: Date | number | undefined, name: string): void {
   if (typeof time !== 'number' || time < 1e9 || time >= 4e9) return;
   warnOnce(
@@ -218,7 +221,7 @@ function warnOfSeconds(time: Date | number | undefined, name: string): void {
   );
 }
 
-/** It passes every other key with the prefix, too. */
+/** The listing also scans all non-series keys with the prefix. */
 export async function* seriesNames(
   kv: Caller,
   prefix: string,

@@ -1,6 +1,7 @@
 /**
- * How calls about one key are sent, alone and with others. Reads go together as a batch, in which each has a result of its own.
- * Writes go together as one transaction: the store remembers one request for all of them, and a retry repeats none.
+ * Sends single-key calls, alone or batched. Reads are combined into a batch, in which each has its
+ * own result. Writes are combined into one transaction, so the store remembers one request for all
+ * of them, and a retry applies none twice.
  */
 import type { BatchItem, BatchKind } from './batches.ts';
 import { checkInteger, checkName, checkOptions } from './checks.ts';
@@ -42,7 +43,7 @@ export interface Place {
 type KeyItem = BatchItem & Place;
 
 export interface WriteItem extends KeyItem {
-  /** Of a write that goes alone. */
+  /** The idempotency key of a write that is sent alone. */
   readonly once?: { readonly idempotency_key?: string };
   readonly operation: TransactionOperation;
   /** The write to send instead if a schema of the store refuses this one. */
@@ -54,7 +55,7 @@ export interface GetItem extends KeyItem {
 }
 
 const KIB = 1_024;
-/** Of a write in a transaction, beside its key, value and tags. */
+/** The size of a write in a transaction, apart from its key, value and tags. */
 const FIELDS_BYTES = 200;
 const TAG_BYTES = 330;
 
@@ -86,14 +87,14 @@ export function resultOf(
   return type === 'add' ? number : ({ version, revision } satisfies Written);
 }
 
-/** Of one item in the answer to a batch. */
+/** The result of one item in a batch response. */
 interface JsonResult extends Problem {
   readonly key: string;
   readonly status: 'ok' | 'error';
 }
 
 export const gets: BatchKind<GetItem> = {
-  // Why not more: what comes later is asked for while these are answered.
+  // Batches stay small, so that later reads are sent while earlier ones are being answered.
   itemsMax: 256,
   bytesMax: 1_000 * KIB,
   bytes: ({ key }) => 3 * key.length + 3,
@@ -106,14 +107,14 @@ export const gets: BatchKind<GetItem> = {
   readAll: ({ text }) => {
     const { results } = JSON.parse(text) as { readonly results: readonly JsonResult[] };
     const read = results.map(entryOrError);
-    // Reading again is harmless.
+    // Retry the whole batch if any item is retryable, since reading again is harmless.
     const open = read.find((each) => each instanceof KvError && each.retryable);
     if (open !== undefined) throw open;
     return read;
   },
 };
 
-/** Items have a code, and not what the error table says of it. */
+/** Batch items carry only an error code, so the retryable codes of the error table are repeated here. */
 const RETRYABLE: ReadonlySet<unknown> = new Set([
   'RATE_LIMITED',
   'OVERLOADED',
@@ -129,10 +130,10 @@ function entryOrError(result: JsonResult): Entry | KvError | undefined {
   return errorOf({ ...result, retryable: RETRYABLE.has(result.code) });
 }
 
-/** Bytes up to this size go together with others, in base64. */
+/** Binary values up to this size are batched, in base64. */
 const BYTES_TOGETHER_MAX = 8 * KIB;
 const TEXT_TOGETHER_MAX = 64 * KIB;
-/** Above it the store takes a value in parts, and only some of these at a time. */
+/** The store receives larger values in parts, and accepts only a few of them concurrently. */
 const SMALL_MAX = 320 * KIB;
 
 export function putOf(place: Place, value: unknown, options: PutOptions): WriteItem {
@@ -160,13 +161,13 @@ export function putOf(place: Place, value: unknown, options: PutOptions): WriteI
   return {
     ...itemOf(place, options),
     isAlone: needsRequest(options) || isApart || !isWhole || keeps,
-    // Of a text at least: it has up to three bytes for each unit.
+    // A string can take up to three bytes for each UTF-16 code unit.
     isLarge: bytes > SMALL_MAX || units > SMALL_MAX / 3,
     once,
     asJson: mayBeJson
       ? () => putOf(place, value, { ...options, contentType: JSON_TYPE })
       : undefined,
-    // Why not at once: a large value that goes alone is not written as text.
+    // Built lazily, because a large value that is sent alone is never converted to text.
     get operation() {
       const value = jsonBytesOf(encoded);
       return {
@@ -208,7 +209,7 @@ export function deleteOf(place: Place, options: DeleteOptions): WriteItem {
     isAlone: needsRequest(options),
     once,
     operation: { type: 'delete', key: place.key, ...conditionsIn(conditions) },
-    // Strict: it says whether the key was there.
+    // A strict delete reports whether the key existed.
     alone: isDotSegment(place.key)
       ? undefined
       : {
@@ -258,7 +259,10 @@ export function readOf(place: Place, options: ReadOptions): GetItem {
   };
 }
 
-/** A condition or a key of its own does not concern the other writes. */
+/**
+ * A write with a condition or an idempotency key needs its own request, so that these do not affect
+ * other writes.
+ */
 function needsRequest(options: WriteOptions): boolean {
   return conditionsOf(options) !== undefined || options.idempotencyKey !== undefined;
 }
@@ -271,7 +275,7 @@ function itemOf(place: Place, options: CallOptions) {
   return { ...place, scope: place.namespace, isAlone: false, options: callOptionsOf(options) };
 }
 
-/** The same conditions as a transaction has them. */
+/** Converts the conditions to the form that a transaction uses. */
 function conditionsIn(
   conditions: Conditions | undefined,
 ): Pick<TransactionOperation, 'conditions'> {

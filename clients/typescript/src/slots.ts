@@ -1,4 +1,4 @@
-/** Runs jobs, a few at a time and in their order. */
+/** Runs jobs in order, with limited concurrency. */
 export class Slots {
   #free: number;
   readonly #waiting: (() => void)[] = [];

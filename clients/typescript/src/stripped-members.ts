@@ -8,7 +8,7 @@
  */
 import { isRecord, isSame } from './plain-data.ts';
 
-/** What a stored object or array has beyond the schema's output. */
+/** The members of a stored object or array that are missing from the schema's output. */
 export interface Stripped {
   /** The output, as the program gets it. */
   readonly shown: unknown;
@@ -23,7 +23,7 @@ interface Marked {
   readonly [ORIGIN]?: () => Stripped;
 }
 
-/** Why a function: a log of the value does not print what is behind it. */
+/** The mark is a function, so that logging the value does not print the stripped members. */
 function marked(stripped: Stripped): unknown {
   return Object.assign(stripped.shown as object, { [ORIGIN]: () => stripped });
 }
@@ -69,7 +69,10 @@ function findInArray(stored: readonly unknown[], output: readonly unknown[]): St
   return nested.size === 0 ? undefined : { shown, members: [], nested };
 }
 
-/** Whether the output has the stored strings, numbers and booleans wherever both have a member. */
+/**
+ * Whether the output and the stored value have equal strings, numbers and booleans in all members
+ * that they share.
+ */
 function agrees(stored: unknown, output: unknown): boolean {
   if (typeof output !== 'object') return stored === undefined || stored === output;
   if (!isRecord(stored) || !isRecord(output)) return true;

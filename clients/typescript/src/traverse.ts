@@ -7,38 +7,41 @@ import { callOptionsOf, READ_RULES, readFields, type ReadOptions } from './optio
 export interface TraverseOptions extends Omit<ReadOptions, 'omitLarge'> {
   /** The field with the node that an edge leads to: `/to`, `number:/to`, `tag:to`, or `each:/to` for an array. */
   readonly follow: string;
-  /** The most edges between a start and a node: 1 to 5, which is the default. */
+  /** The maximum number of edges between a start and a node: 1 to 5. Default: 5. */
   readonly depth?: number;
-  /** The most nodes: 1 to 10,000, which is the default. */
+  /** The maximum number of nodes: 1 to 10,000. Default: 10,000. */
   readonly limit?: number;
   /** Only edges with these values in the further fields of the index. */
   readonly eq?: FieldValue | readonly FieldValue[];
-  /** Only edges whose keys begin with it. Permissions are needed only for these. */
+  /** Follows only edges whose keys have this prefix. Permissions are needed only for those keys. */
   readonly prefix?: string;
 }
 
 export interface GraphNode {
-  /** A number is text, too, as it is written in the edge. */
+  /** Always a string. A numeric id is spelled as in the edge. */
   readonly id: string;
   /** Number of edges on a shortest path from a start. */
   readonly depth: number;
-  /** The node before it on that path. A start has none. */
+  /** The previous node on that path. Absent for a start node. */
   readonly parent?: string;
   /** The key of the edge from the parent. */
   readonly edge?: string;
 }
 
 export interface Traversal {
-  /** Each once, by depth. The starts come first. */
+  /** Each reached node once, ordered by depth. The start nodes come first. */
   readonly nodes: readonly GraphNode[];
-  /** More nodes can be reached, or may be. */
+  /** Whether further nodes may be reachable. */
   readonly truncated: boolean;
   readonly truncatedBy: 'depth' | 'limit' | 'size' | 'time' | undefined;
   /** Number of edges that were looked at. */
   readonly edges: number;
-  /** Those of them that have no node in the field `follow`. `warning` names the first. */
+  /** The number of examined edges that have no node in the field `follow`. `warning` names the first. */
   readonly skippedEdges: number;
-  /** Keys that lack a field of the index, and so are never followed. Undefined for a part of an index, or one built by 0.2.0. */
+  /**
+   * The number of keys that lack a field of the index, and so are never followed. Undefined for a
+   * part of an index, or one built by 0.2.0.
+   */
   readonly leftOutKeys: number | undefined;
   /** Says why nodes may be missing. */
   readonly warning: string | undefined;
@@ -64,7 +67,7 @@ export async function traverse(
   checkName(index, 'the name of the index');
   checkOptions(options, TRAVERSE_RULES);
   const { follow, depth, limit, prefix } = options;
-  // In a request, 0 would mean the highest.
+  // The store would read 0 as the maximum.
   if (depth === 0 || limit === 0) throw invalid('depth and limit must be at least 1');
   const request = {
     index,

@@ -1,5 +1,6 @@
 /**
- * The schema of a collection, applied to what is read and written. Keys are whole here, and only appear in errors.
+ * The schema of a collection, applied to what is read and written. Keys include the prefix here,
+ * and only appear in errors.
  *
  * Invariant: a value that may be written can be read again.
  */
@@ -10,7 +11,7 @@ import { isSame } from './plain-data.ts';
 import { findStripped, restore, type Stripped, strippedNames } from './stripped-members.ts';
 import { asJson, bytesOf, decodeBytes, encodeValue } from './value.ts';
 
-/** What the standard has of a schema. */
+/** The Standard Schema interface. */
 export interface StandardSchema<Input = unknown, Output = Input> {
   readonly '~standard': {
     readonly version: 1;
@@ -86,7 +87,10 @@ export class ValueSchema {
     return next === undefined ? undefined : this.#restored(entry.key, next, stripped);
   }
 
-  /** A member that is missing from the output may still be known, as to a transform that renames it. Those stay out. */
+  /**
+   * Restores the stripped members, except those that the schema does know although its output lacks
+   * them, such as one that a transform renames.
+   */
   async #restored(key: string, next: unknown, stripped: Stripped): Promise<unknown> {
     const withMembers = (names: Iterable<string>) => restore(next, stripped, new Set(names));
     const bare = withMembers([]);

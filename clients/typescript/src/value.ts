@@ -6,7 +6,7 @@ import { checkText, invalid, shown, typeOf } from './checks.ts';
 import { fromJson, toJson } from './json.ts';
 import { isByteSource } from './parts.ts';
 
-/** As the store's JSON has bytes. */
+/** Bytes in the store's JSON form. */
 export interface JsonBytes {
   readonly value?: string;
   readonly encoding?: 'utf8' | 'base64';
@@ -21,12 +21,15 @@ export interface Encoded {
 const TEXT = 'text/plain';
 export const JSON_TYPE = 'application/json';
 const BYTES = 'application/octet-stream';
-/** Of JSON, or of a format that is written in it. */
+/** Matches the content types of JSON and of JSON-based formats. */
 const IS_JSON = /^application\/(json|[^;]+\+json)\s*(;|$)/i;
 
 const encoder = new TextEncoder();
 
-/** A copy: the caller may change the value before it is sent. Refuses what would not be read as it was. */
+/**
+ * Returns a copy, because the caller may change the value before it is sent. Rejects a value that
+ * would not be read back unchanged.
+ */
 export function encodeValue(value: unknown, contentType?: string): Encoded {
   if (isBytes(value)) return { bytes: copyOf(value), contentType: contentType || BYTES };
   if (contentType === '') throw invalid('contentType is empty: name a type, or leave it out');
@@ -45,7 +48,7 @@ function copyOf(value: ArrayBuffer | ArrayBufferView): Uint8Array {
   return new Uint8Array(value.buffer, value.byteOffset, value.byteLength).slice();
 }
 
-/** Whether a value that is stored with this type is read as it was. */
+/** Whether a value that is stored with this type is read back unchanged. */
 export function suits(value: unknown, contentType: string): boolean {
   if (IS_JSON.test(contentType)) return !isBytes(value);
   return isBytes(value) || (typeof value === 'string' && contentType !== BYTES);
@@ -75,7 +78,7 @@ export function decodeValue(stored: JsonBytes, contentType: string): unknown {
   return contentType === BYTES ? fromJsonBytes(stored) : (stored.value ?? '');
 }
 
-/** As `decodeValue`, of a value that did not come in JSON. */
+/** Like `decodeValue`, for a value that arrived as raw bytes. */
 export function decodeBytes(bytes: Uint8Array, contentType: string): unknown {
   const text = contentType === BYTES ? undefined : textIn(bytes);
   if (text === undefined) return bytes;
@@ -93,7 +96,7 @@ export function asJson(decoded: unknown, contentType = TEXT): unknown {
   }
 }
 
-/** As the store has these bytes in JSON. */
+/** Converts bytes to the store's JSON form. */
 export function storedAs(bytes: Uint8Array): JsonBytes {
   const text = textIn(bytes);
   return text === undefined
@@ -101,7 +104,7 @@ export function storedAs(bytes: Uint8Array): JsonBytes {
     : { value: text, encoding: 'utf8' };
 }
 
-/** Undefined when they are no UTF-8. */
+/** Returns undefined if the bytes are not valid UTF-8. */
 function textIn(bytes: Uint8Array): string | undefined {
   try {
     return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes);
@@ -110,7 +113,7 @@ function textIn(bytes: Uint8Array): string | undefined {
   }
 }
 
-/** Of newer engines. */
+/** The native base64 methods of newer JavaScript engines. */
 interface Base64Bytes {
   readonly toBase64?: () => string;
 }
@@ -118,7 +121,7 @@ interface Base64Decoder {
   readonly fromBase64?: (text: string) => Uint8Array;
 }
 
-/** As many arguments as a call may have everywhere. */
+/** An argument count that every engine supports in one call. */
 const CHUNK = 8_192;
 
 function toBase64(bytes: Uint8Array): string {

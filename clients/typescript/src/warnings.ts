@@ -22,7 +22,7 @@ export function warnOnce(message: string): void {
   console.warn(`kvstore: ${message}`);
 }
 
-/** What to use in place of an option that is not among the `known` ones of a call. */
+/** Suggests what to use in place of an option that is not among the `known` ones of a call. */
 export function remedyFor(unknown: string, known: readonly string[]): string {
   const name = unknown.toLowerCase().replaceAll('_', '');
   const respelled = known.find((option) => option.toLowerCase() === name);

@@ -1,7 +1,7 @@
-/** What a write has made of its key. */
+/** The state of a key after a write. */
 export interface Written {
-  /** Counts the writes of this key since it was made: 1 when this one has made it. */
+  /** The number of writes to this key since it was created: 1 if this write created it. */
   readonly version: number;
-  /** Of this write: a condition of the next one compares it. */
+  /** The revision of this write. Pass it as `ifRevision` to make the next write conditional. */
   readonly revision: number;
 }

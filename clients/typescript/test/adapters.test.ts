@@ -1,4 +1,4 @@
-/** A cache or a session store can fail at once, in place of waiting for the store. */
+/** A cache or a session store can fail immediately, instead of waiting for the store. */
 import { KvClient } from '@kvstore/client';
 import { KeyvKvStore } from '@kvstore/client/keyv';
 import { sessionStore } from '@kvstore/client/sessions';

@@ -1,7 +1,10 @@
-/** An argument is carried out as given, or its call alone is refused with the cause, and sends nothing. */
+/**
+ * An argument is either used as given, or its call fails with the cause. A failed call sends
+ * nothing, and does not affect other calls.
+ */
 import { Entry, KvClient, KvError, type StandardSchema } from '@kvstore/client';
 
-/** What a program without types can pass. */
+/** Bypasses type checking, to pass what plain JavaScript could. */
 const any = (value: unknown): never => value as never;
 
 const sent: { url: string; body: string }[] = [];

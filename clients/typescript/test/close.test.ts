@@ -6,7 +6,10 @@ import { rethrow } from '../src/rethrow.ts';
 
 const ANSWER = { key: 'k', lease: 1, revision: 1, succeeded: true, results: [{}] };
 
-/** Its store answers a turn later, and a request for changes never. `writes` lists those that were answered. */
+/**
+ * The fake store answers on the next event loop turn, but never answers a request for changes.
+ * `writes` lists the answered writes.
+ */
 function connect(options: KvClientOptions = {}) {
   const writes: string[] = [];
   const kv = new KvClient('store.invalid', {

@@ -1,4 +1,4 @@
-/** What tests and logs of a program see of an entry. */
+/** Tests how an entry behaves when a program compares, copies or logs it. */
 import { inspect } from 'node:util';
 import { Entry } from '@kvstore/client';
 

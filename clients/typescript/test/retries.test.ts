@@ -134,7 +134,7 @@ test('only the retry of a write that may have been applied sends its age', async
   await kv.put('a', 'x');
   const ages = asked.map(({ headers }) => headers['kv-retry-age']);
   expect(ages.slice(0, 2)).toEqual([undefined, undefined]);
-  // It counts from the start of the try that got no answer.
+  // The age counts from the start of the attempt that got no answer.
   expect(ages.slice(2).map((age) => Number(age) >= 500)).toEqual([true, true]);
 });
 
@@ -161,7 +161,7 @@ test('calls go to the region that is primary, and follow when that changes', asy
 test('a read whose answers are lost is refused with the reason', async () => {
   const store = await storeThat(() => 'drop');
   const error = await errorOf(new KvClient(store.address).get('a', { timeout: '300ms' }));
-  // The last try may be cut off by the time of the call.
+  // The last attempt may be cut short by the call's timeout.
   expect(['UNAVAILABLE', 'DEADLINE_EXCEEDED']).toContain(error.code);
   expect(error.message).toContain(store.address);
 });

@@ -1,4 +1,4 @@
-/** A gateway that answers as a test says. */
+/** A fake gateway whose responses are scripted by the test. */
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -6,13 +6,13 @@ import { rethrow } from '../src/rethrow.ts';
 
 export interface Asked {
   readonly method: string;
-  /** Without its query. */
+  /** The path without the query string. */
   readonly path: string;
   readonly headers: IncomingMessage['headers'];
   readonly body: string;
 }
 
-/** A document, a problem with its status, or `drop`: the connection breaks after the request was taken. */
+/** A document, a problem with its status, or `drop`: the connection breaks after the request was received. */
 export type Scripted =
   object | { readonly status: number; readonly code: string } | 'drop' | 'hang';
 
@@ -28,7 +28,7 @@ export class ScriptedStore {
     this.#answer = answer;
   }
 
-  /** `answer` is also told how many requests came before. */
+  /** `answer` also receives the number of earlier requests. */
   static async start(answer: (asked: Asked, count: number) => Scripted): Promise<ScriptedStore> {
     const store = new ScriptedStore(answer);
     store.#server.listen(0, '127.0.0.1');
@@ -47,7 +47,7 @@ export class ScriptedStore {
     for await (const chunk of request) chunks.push(chunk as Buffer);
     const { method = '', url = '', headers } = request;
     const [path = ''] = url.split('?');
-    // As a released gateway, which names no store.
+    // Behaves like a gateway of an earlier release, which sends no store id.
     if (path === '/livez') return void response.end();
     const asked = { method, path, headers, body: Buffer.concat(chunks).toString() };
     this.asked.push(asked);

@@ -1,4 +1,4 @@
-/** Calls of one turn of the event loop go together, and each has a result of its own. */
+/** Calls made in the same event loop turn are batched, and each gets its own result. */
 import { KvClient, KvError } from '@kvstore/client';
 import { type Asked, type Scripted, ScriptedStore } from './scripted-store.ts';
 
@@ -14,7 +14,10 @@ const REFUSED = { status: 400, code: 'INVALID_ARGUMENT' };
 let store: ScriptedStore;
 afterEach(() => store.close());
 
-/** Takes transactions, and writes of one key; what has the key `bad` is refused. */
+/**
+ * A fake store that accepts transactions and single-key writes, and refuses any request with the
+ * key `bad`.
+ */
 async function storeOfWrites(): Promise<KvClient> {
   store = await ScriptedStore.start((asked, count): Scripted => {
     if (asked.method === 'PUT')

@@ -1,4 +1,4 @@
-/** Programs without types get the form of a user wrong, too. */
+/** Plain JavaScript can pass a malformed user, so the client validates it. */
 import { KvClient, KvError, type KvClientOptions } from '@kvstore/client';
 
 test.each([

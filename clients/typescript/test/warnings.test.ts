@@ -1,4 +1,4 @@
-/** What has no effect is named once, with its remedy. Valid calls are silent. */
+/** An option that has no effect causes one warning, with a remedy. Valid calls cause none. */
 import { KvClient } from '@kvstore/client';
 import { KeyvKvStore } from '@kvstore/client/keyv';
 import { KvModule } from '@kvstore/client/nest';

@@ -3,7 +3,8 @@
  *
  * Invariants
  *   1. The node stops, and its temporary directory is removed, when this process ends in any way, SIGKILL included.
- *   2. It is configured by the options alone: no `kvstore.yaml` or `KVSTORE_` variable of the caller applies.
+ *   2. The node is configured by the options alone: no `kvstore.yaml` or `KVSTORE_` variable of the
+ *      caller applies.
  *   3. Nothing here uses a timer, so it works with fake timers.
  */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
@@ -22,14 +23,14 @@ export interface StoreOptions {
 }
 
 export interface Store extends AsyncDisposable {
-  /** Of REST, GraphQL and the console, such as `http://127.0.0.1:41234`. */
+  /** The base URL of REST, GraphQL and the console, such as `http://127.0.0.1:41234`. */
   readonly url: string;
   readonly client: KvClient;
   /** Closes the client and stops the node. Rejects if the node has crashed. */
   close(): Promise<void>;
 }
 
-/** It finds a Node.js that can run the store, which the caller's may not be. */
+/** The launcher finds a Node.js that can run the store, because the caller's may not be able to. */
 const LAUNCHER = join(import.meta.dirname, '../../../scripts/kvstore.sh');
 
 /**
@@ -120,7 +121,7 @@ export async function startStore(options: StoreOptions = {}): Promise<Store> {
   return { url, client, close, [Symbol.asyncDispose]: close };
 }
 
-/** Under jsdom, the WebSocket of watches names the origin of the simulated page. */
+/** Under jsdom, a watch's WebSocket sends the origin of the simulated page. */
 function pageOrigin(): readonly string[] {
   const { origin = '' } = (globalThis as { location?: { origin?: string } }).location ?? {};
   return origin.startsWith('http') ? ['--cors-origins', origin] : [];

@@ -1,4 +1,7 @@
-/** Live data over GraphQL, for Apollo Client, urql, graphql-ws and graphql-sse. It imports none of them. */
+/**
+ * Live data over GraphQL, for Apollo Client, urql, graphql-ws and graphql-sse. This module imports
+ * none of them.
+ */
 export { type KeyEvent, LiveView, type WatchChange } from '../graphql/live-view.ts';
 export { resuming } from '../graphql/resuming.ts';
 export type { ResumingHooks, SubscriptionClient } from '../graphql/resuming-subscription.ts';

@@ -1,8 +1,9 @@
 /**
- * The store below keyv and all that is built on it: `new Keyv({ store: new KeyvKvStore('http://127.0.0.1:8080') })`.
+ * A storage adapter for keyv and the libraries built on it: `new Keyv({ store: new
+ * KeyvKvStore('http://127.0.0.1:8080') })`.
  *
- * Keyv 5 and 6 ask a store for different things, and say in no call which of them asks. But only keyv 5 reads `opts`, before its
- * first call.
+ * Keyv 5 and 6 expect different behaviour, and no call reveals the version. The adapter detects it
+ * because only keyv 5 reads `opts`, before its first call.
  */
 import { ADAPTER_RULES, type AdapterCallOptions, adapterClient } from '../adapter-client.ts';
 import { checkOptions, checkText, invalid, shown } from '../checks.ts';
@@ -10,11 +11,14 @@ import { KvClient } from '../kv-client.ts';
 import { callOptionsOf } from '../options.ts';
 
 export interface KeyvKvStoreOptions extends AdapterCallOptions {
-  /** Of the store, not of keyv: it is to have nothing else, since `clear` removes all of it. By default `keyv`. */
+  /**
+   * The KVStore namespace, not keyv's. It must hold nothing else, because `clear` removes all of
+   * it. Default: `keyv`.
+   */
   readonly namespace?: string;
 }
 
-/** `ttl` is of keyv 5, `expires` of keyv 6. */
+/** Keyv 5 sets `ttl`, and keyv 6 sets `expires`. */
 interface KeyvEntry {
   readonly key: string;
   readonly value: unknown;
@@ -22,19 +26,25 @@ interface KeyvEntry {
   readonly expires?: number;
 }
 
-/** For one namespace of keyv: it is told the namespace once, and not with each call. */
+/**
+ * Serves a single keyv namespace, because keyv sets the namespace once instead of passing it with
+ * each call.
+ */
 export class KeyvKvStore {
-  /** Keyv 6 gives points in time to a store that has this. */
+  /** With this capability, keyv 6 passes absolute expiry times. */
   readonly capabilities = { expires: true };
   readonly #kv: KvClient;
   readonly #ownsClient: boolean;
   readonly #call: AdapterCallOptions;
   readonly #listeners: ((error: unknown) => void)[] = [];
-  /** Keyv 5 has an iterator for the dialects that it knows. */
+  /** Keyv 5 offers an iterator only for dialects that it knows. */
   readonly #opts = { dialect: 'etcd' };
   #isOfKeyv5 = false;
   #namespace: string | undefined;
-  /** A `Keyv` listens for errors, and then sets or reads the namespace. */
+  /**
+   * Whether a `Keyv` is attached. A `Keyv` first listens for errors, and then sets or reads the
+   * namespace.
+   */
   #hasKeyv = false;
   #hasSecondKeyv = false;
 
@@ -52,7 +62,7 @@ export class KeyvKvStore {
     return this.#opts;
   }
 
-  /** Why keyv 5 is told none: its iterator would drop keys by it. */
+  /** Returns undefined to keyv 5, whose iterator would otherwise filter out keys by the namespace. */
   get namespace(): string | undefined {
     this.#hasKeyv ||= this.#listeners.length > 0;
     return this.#isOfKeyv5 ? undefined : this.#namespace;
@@ -80,7 +90,7 @@ export class KeyvKvStore {
     try {
       return (await this.#kv.get(this.#placeOf(key), this.#call))?.value;
     } catch (thrown) {
-      // Keyv takes the error for a missing key, and does not pass it on.
+      // Keyv treats the error as a missing key and swallows it, so notify the listeners.
       if (this.#isOfKeyv5) for (const listener of this.#listeners) listener(thrown);
       throw thrown;
     }
@@ -104,7 +114,7 @@ export class KeyvKvStore {
     return entries.map((entry) => entry !== undefined);
   }
 
-  /** `end`: milliseconds from now on for keyv 5, and since 1970 for keyv 6. */
+  /** `end` is the expiry in milliseconds: from now for keyv 5, and since 1970 for keyv 6. */
   async set(key: string, value: unknown, end?: number): Promise<boolean> {
     const ttl = this.#secondsUntil(end);
     if (ttl === undefined) await this.#kv.put(this.#placeOf(key), value, this.#call);
@@ -133,14 +143,15 @@ export class KeyvKvStore {
 
   async *iterator(): AsyncGenerator<[key: string, value: unknown], void> {
     const prefix = this.#prefix;
-    // Keyv 5 takes all up to the first colon for the namespace. No key begins like this one.
+    // Keyv 5 treats everything up to the first colon as the namespace, so prepend a dummy that no
+    // real key begins with.
     const lead = this.#isOfKeyv5 ? '\0:' : '';
     for await (const { key, value } of this.#kv.list(prefix, this.#call)) {
       yield [lead + key.slice(prefix.length), value];
     }
   }
 
-  /** Waits for the calls in progress. A client that was given is left for its owner to close. */
+  /** Waits for the calls in progress. A client that was passed in is left for its owner to close. */
   async disconnect(): Promise<void> {
     if (this.#ownsClient) await this.#kv.close();
   }
@@ -164,12 +175,16 @@ export class KeyvKvStore {
     }
     if (this.#isOfKeyv5) return end === 0 ? undefined : Math.ceil(end) / 1_000;
     const seconds = Math.ceil(end - Date.now()) / 1_000;
-    // Why whole ones: such writes go together. Keyv itself looks at the end that is in the value.
+    // Round up to whole seconds, so that writes can be batched. Keyv itself checks the exact expiry
+    // stored in the value.
     return seconds < 1 ? seconds : Math.ceil(seconds);
   }
 }
 
-/** No namespace begins with that of another: `app:` is not the beginning of `app%3Aeu:`. */
+/**
+ * Escapes colons, so that no namespace's prefix begins with another's: `app%3Aeu:` does not begin
+ * with `app:`.
+ */
 function prefixOf(namespace: string | undefined): string {
   return namespace === undefined ? '' : `${namespace.replaceAll(/[%:]/g, encodeURIComponent)}:`;
 }

@@ -18,14 +18,17 @@ export type { Change } from '../gen/operations.ts';
 export interface KvSinkOptions {
   /** The name of a sink with the destination `pull`. */
   readonly sink: string;
-  /** For several instances of a service: only the one that has this lock reads, and the others stand by. */
+  /** If a service has several instances, only the holder of this lock reads, and the others stand by. */
   readonly lock?: string;
 }
 
-/** A page is acknowledged as a whole, so after a crash this many changes may come again. */
+/** A page is acknowledged as a whole, so after a crash this many changes may be redelivered. */
 const PAGE_CHANGES = 100;
 const WAIT_SECONDS = 10;
-/** With several gateways one attempt gets only a share of it, which has to exceed the wait. */
+/**
+ * With several gateways, one attempt gets only a share of this timeout, and that share must exceed
+ * the long-poll wait.
+ */
 const TIMEOUT = '60s';
 const RETRY = { pauseMsMin: 100, pauseMsMax: 10_000 };
 
@@ -46,7 +49,7 @@ export class KvSinkServer extends Server implements CustomTransportStrategy {
     this.#options = options;
   }
 
-  /** It does not wait for the store. Errors are logged, and retried. */
+  /** Does not wait for the store. Errors are logged, and retried. */
   listen(callback: () => void): void {
     for (const pattern of this.getHandlers().keys()) {
       if (pattern === '*' || !pattern.endsWith('*')) continue;
@@ -64,7 +67,7 @@ export class KvSinkServer extends Server implements CustomTransportStrategy {
     callback();
   }
 
-  /** Waits for the handler that runs. */
+  /** Waits for the running handler to finish. */
   async close(): Promise<void> {
     this.#closed.abort();
     await this.#running;
@@ -109,7 +112,7 @@ export class KvSinkServer extends Server implements CustomTransportStrategy {
     }
   }
 
-  /** Until `work` succeeds. Rejects when `signal` aborts. */
+  /** Retries until `work` succeeds. Rejects when `signal` aborts. */
   async #retry(what: string, work: () => Promise<void>, signal: AbortSignal): Promise<void> {
     for (;;) {
       signal.throwIfAborted();

@@ -1,4 +1,7 @@
-/** For NestJS: `KvModule.forRoot({ endpoints: 'http://127.0.0.1:8080' })` lets providers inject a `KvClient`. */
+/**
+ * The NestJS module: `KvModule.forRoot({ endpoints: 'http://127.0.0.1:8080' })` lets providers
+ * inject a `KvClient`.
+ */
 import {
   type DynamicModule,
   type FactoryProvider,
@@ -23,9 +26,9 @@ export interface KvModuleOptions extends KvClientOptions {
 }
 
 export interface KvPlace {
-  /** Of one of several connections: `@InjectKv(name)` gives it. */
+  /** Names one of several connections, for `@InjectKv(name)`. */
   readonly name?: string;
-  /** Every module can inject it without an import. By default true. */
+  /** Whether every module can inject the client without importing this module. Default: true. */
   readonly isGlobal?: boolean;
 }
 
@@ -33,7 +36,7 @@ type Factory = FactoryProvider<KvModuleOptions>;
 
 export interface KvModuleAsyncOptions extends KvPlace {
   readonly imports?: ModuleMetadata['imports'];
-  /** Tokens of what `useFactory` is given. */
+  /** The injection tokens for the arguments of `useFactory`. */
   readonly inject?: Factory['inject'];
   readonly useFactory: Factory['useFactory'];
 }
@@ -46,12 +49,12 @@ const ASYNC_RULES: Rules = {
   useFactory: checkFunction,
 };
 
-/** Of the connection: the class itself when it has no name. */
+/** Returns the injection token of a connection: the `KvClient` class itself if it has no name. */
 export function kvToken(name?: string): typeof KvClient | string {
   return name === undefined ? KvClient : `KvClient:${name}`;
 }
 
-/** `@InjectKv('sessions') private readonly sessions: KvClient` */
+/** Injects a client, as in `@InjectKv('sessions') private readonly sessions: KvClient`. */
 export function InjectKv(name?: string): PropertyDecorator & ParameterDecorator {
   return Inject(kvToken(name));
 }
@@ -98,13 +101,13 @@ export class KvModule {
 }
 Module({})(KvModule);
 
-/** As Terminus has it. */
+/** A health indicator result in the format of Terminus. */
 export interface KvHealth {
   readonly status: 'up' | 'down';
   readonly message?: string;
 }
 
-/** For `HealthCheckService` of Terminus: `health.check([() => kvHealth(kv)])`. */
+/** A health check for `HealthCheckService` of Terminus: `health.check([() => kvHealth(kv)])`. */
 export async function kvHealth(kv: KvClient, name = 'kvstore'): Promise<Record<string, KvHealth>> {
   try {
     await kv.get('health', { timeout: '2s' });

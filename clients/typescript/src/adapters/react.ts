@@ -14,7 +14,7 @@ export function useView<Item>(view: View<Item> | undefined): ViewSnapshot<Item> 
   return useSyncExternalStore(store.subscribe, store.getSnapshot, loading);
 }
 
-/** React reads a snapshot before it subscribes, and that one may be of a former login. */
+/** React reads a snapshot before it subscribes, and that snapshot may belong to a former login. */
 function checked<Item>(view: View<Item>): Pick<View<Item>, 'subscribe' | 'getSnapshot'> {
   let received: ViewSnapshot<Item> = LOADING;
   return {

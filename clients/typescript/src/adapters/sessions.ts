@@ -14,11 +14,14 @@ import { KvClient } from '../kv-client.ts';
 import { callOptionsOf } from '../options.ts';
 
 export interface SessionStoreOptions<Store> extends AdapterCallOptions {
-  /** That of `express-session`, which has methods that Express needs. Fastify needs none. */
+  /**
+   * The `Store` class of `express-session`, which has methods that Express needs. Fastify does not
+   * need it.
+   */
   readonly Store?: abstract new () => Store;
-  /** Of the store. By default `sessions`. */
+  /** The KVStore namespace. Default: `sessions`. */
   readonly namespace?: string;
-  /** Of sessions whose cookie does not say when it expires. By default a day; 0: they do not expire. */
+  /** The time to live of sessions whose cookie has no expiry. Default: one day. 0 means no expiry. */
   readonly ttl?: Duration;
 }
 
@@ -36,9 +39,9 @@ export interface SessionMethods {
   destroy(id: string, done?: (error?: unknown) => void): void;
 }
 
-/** Of a value in a transaction. */
+/** The maximum size of a value in a transaction. */
 const SMALL_MAX = 320 * 1_024;
-/** No request lasts longer. */
+/** How long the tombstone of a destroyed session is kept. No request lasts longer. */
 const REQUEST_MAX = '1h';
 
 function placeOf(id: string): string {
@@ -46,7 +49,7 @@ function placeOf(id: string): string {
   return `session/${id}`;
 }
 
-/** It is there after the session was destroyed. */
+/** The tombstone key, which exists after a session was destroyed. */
 const endOf = (id: string): string => `ended/${id}`;
 
 /** `store`: the addresses of one or more gateways, or a client. */
@@ -60,7 +63,10 @@ export function sessionStore<Store = object>(
   const kv = adapterClient(client, namespace, 'sessions');
   const call = callOptionsOf(options);
 
-  /** 0: it does not expire. Undefined: its cookie has expired. */
+  /**
+   * Returns the session's time to live in seconds: 0 for no expiry, or undefined if its cookie has
+   * expired.
+   */
   const secondsOf = (session: Session): number | undefined => {
     checkObject(session?.cookie, 'the cookie of a session');
     const { expires } = session.cookie;
@@ -69,7 +75,10 @@ export function sessionStore<Store = object>(
     if (Number.isNaN(ms)) throw invalid('cookie.expires of the session is not a date');
     return ms > 0 ? Math.ceil(ms / 1_000) : undefined;
   };
-  /** For a session that is too large for a transaction. It fails when another request has changed or destroyed the session since. */
+  /**
+   * Writes a session that is too large for a transaction. The conditional put fails if another
+   * request has changed or destroyed the session meanwhile.
+   */
   const writeLarge = async (id: string, session: Session, ttl: number): Promise<void> => {
     const place = placeOf(id);
     for (;;) {
@@ -77,7 +86,8 @@ export function sessionStore<Store = object>(
       if ((await kv.get(endOf(id), call)) !== undefined) return;
       let ifRevision = before?.revision;
       if (ifRevision === undefined) {
-        // Why written twice: destroying what is not there would change no revision.
+        // Create a stub first: destroying a session that does not exist would change no revision,
+        // and so go unnoticed.
         const make = kv
           .atomic()
           .check({ key: endOf(id), revision: 0 }, { key: place, revision: 0 });
@@ -116,7 +126,7 @@ export function sessionStore<Store = object>(
           if (!KvError.is(thrown, 'CONDITION_FAILED')) throw thrown;
         });
     }
-    // Why a third: a unit of a text may have so many bytes.
+    // Divide by 3, because a UTF-16 code unit can take three bytes in UTF-8.
     if ((toJson(session) ?? '').length > SMALL_MAX / 3) return writeLarge(id, session, ttl);
     return kv
       .atomic()
@@ -153,7 +163,7 @@ function callBack<Result>(
   call: () => Promise<Result>,
   done: (error: unknown, result?: Result) => void = () => undefined,
 ): void {
-  // Why a timer: what `done` throws is not of this call.
+  // Call `done` from a timer, so that its exceptions do not count as failures of this call.
   new Promise<Result>((resolve) => resolve(call())).then(
     (result) => setTimeout(done, 0, null, result),
     (error: unknown) => setTimeout(done, 0, error),

@@ -20,13 +20,13 @@ import { rethrow } from '../rethrow.ts';
 export interface KvDriverOptions extends KvClientOptions {
   /** The addresses of one or more gateways. */
   readonly endpoints?: string | readonly string[];
-  /** In place of `endpoints`. */
+  /** An existing client to use instead of `endpoints`. */
   readonly client?: KvClient;
-  /** Of the store, not of unstorage. By default `unstorage`. */
+  /** The KVStore namespace, not unstorage's. Default: `unstorage`. */
   readonly namespace?: string;
-  /** Before all keys. */
+  /** A prefix for all keys. */
   readonly base?: string;
-  /** In seconds, of items that are set without one. 0: they do not expire. */
+  /** The default time to live of items, in seconds. 0 means no expiry. */
   readonly ttl?: number;
   /** Gets the errors of watches, which are retried, and of their listeners. By default `console.error`. */
   readonly onError?: (error: unknown) => void;
@@ -56,7 +56,7 @@ const RULES: Rules = {
   ttl: (value, name) => value === null || checkDuration(value, name),
   onError: checkFunction,
 };
-/** A given client has its own. */
+/** Connection options, which do not apply if a client is passed in. */
 const CONNECTION = [
   'endpoints',
   'timeout',
@@ -68,7 +68,7 @@ const CONNECTION = [
   'WebSocket',
 ] as const;
 
-/** Before a watch that has failed is started again. */
+/** The backoff before a failed watch is restarted. */
 const RETRY = { pauseMsMin: 500, pauseMsMax: 30_000 };
 
 function logError(error: unknown): void {
@@ -76,7 +76,7 @@ function logError(error: unknown): void {
   console.error('kvstore: error in a watch of unstorage, which is retried:', error);
 }
 
-// Why: Nitro loads a driver by the name of its module.
+// A default export, because Nitro loads a driver by its module name.
 // oxlint-disable-next-line import/no-default-export
 export default function kvstore(options: KvDriverOptions) {
   checkOptions(options, RULES);
@@ -117,7 +117,8 @@ export default function kvstore(options: KvDriverOptions) {
         return;
       } catch (thrown) {
         onError(thrown);
-        // After a time longer than history is kept, it continues from now.
+        // After an outage longer than the history retention, the watch continues from the current
+        // revision.
         const isGap = KvError.is(thrown, 'REVISION_COMPACTED');
         fromRevision = isGap ? undefined : changes.revision || fromRevision;
         if (!isGap) await sleep(backoff.nextMs(), signal).catch(() => undefined);

@@ -1,6 +1,7 @@
 /**
- * A `fetch` for graphql-sse, which passes results on only when a chunk of the body ends with an event. On a
- * slow link hardly any chunk does, and a snapshot would look like a dead connection until all of it has come.
+ * A `fetch` that aligns body chunks with events. graphql-sse passes results on only when a chunk of
+ * the body ends with an event. On a slow link hardly any chunk does, and a snapshot would look like
+ * a dead connection until all of it has come.
  */
 
 const LINE_FEED = 0x0a;
@@ -8,7 +9,7 @@ const LINE_FEED = 0x0a;
 export function withEventChunks(fetchFn: typeof fetch | undefined): typeof fetch {
   return async (url, init) => {
     const response = await (fetchFn ?? fetch)(url, init);
-    // Some libraries answer with a stream of Node.js.
+    // Some `fetch` libraries return a Node.js stream.
     if (!response.ok || !(response.body instanceof ReadableStream)) return response;
     const splitter = new TransformStream({ transform: splitAfterLastEvent });
     return new Response(response.body.pipeThrough(splitter), response);

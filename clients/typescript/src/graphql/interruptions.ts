@@ -12,7 +12,10 @@ interface TransportError {
   readonly response?: { readonly status: number };
 }
 
-/** A message that is too large, a violation of the protocol, refused credentials, or another store. */
+/**
+ * Close codes that are not retried: a message that is too large, a violation of the protocol,
+ * refused credentials, or another store.
+ */
 const FINAL_CLOSE_CODES: readonly unknown[] = [
   1009, 4004, 4400, 4401, 4403, 4406, 4409, 4421, 4429,
 ];

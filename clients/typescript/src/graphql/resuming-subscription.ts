@@ -32,7 +32,7 @@ export interface Sink {
   complete(): void;
 }
 
-/** What the clients of graphql-ws and graphql-sse have in common. */
+/** The interface shared by the clients of graphql-ws and graphql-sse. */
 export interface SubscriptionClient {
   subscribe(payload: Payload, sink: Sink): () => void;
   dispose(): unknown;
@@ -46,7 +46,10 @@ export interface ResumingHooks {
 }
 
 const RETRY = { pauseMsMin: 100, pauseMsMax: 3_000 };
-/** The store sends a result every 30 seconds. After this time the connection is dead, although nothing has closed it. */
+/**
+ * The store sends a result every 30 seconds. After this much silence, the connection counts as
+ * dead, even if nothing has closed it.
+ */
 const SILENCE_MS = 75_000;
 const STRINGS_AND_COMMENTS = /"""[^]*?"""|"(?:[^"\\\n]|\\.)*"|#.*/g;
 const FROM_REVISION = /(?<![$\w])fromRevision\s*:\s*\$(\w+)/g;
@@ -59,15 +62,18 @@ export class ResumingSubscription {
   readonly #payload: Payload;
   readonly #sink: Sink;
   readonly #hooks: ResumingHooks;
-  /** These are updated in place, so that a client which is configured to retry by itself resumes too. */
+  /**
+   * The variables are updated in place, so that a client which is configured to retry by itself
+   * resumes too.
+   */
   readonly #variables: Record<string, unknown>;
   readonly #extensions: Record<string, unknown>;
   readonly #revisionVariable: string;
   readonly #backoff = new Backoff(RETRY);
   #attempt = 0;
-  /** The current attempt has had a result. */
+  /** Whether the current attempt has received a result. */
   #hasResults = false;
-  /** Any attempt has had one. */
+  /** Whether any attempt has received a result. */
   #wasAccepted = false;
   #isOver = false;
   #unsubscribe: (() => void) | undefined;
@@ -127,14 +133,15 @@ export class ResumingSubscription {
     try {
       this.#sink.next(result);
     } catch (error) {
-      // The client would report it as a broken connection, and a retry would hide it.
+      // Fail now: the client would report the sink's exception as a broken connection, and a retry
+      // would hide it.
       this.#fail(error);
     }
   }
 
   /** Returns false if the error is final. */
   #recover(error: unknown): boolean {
-    // Credentials that have expired may have successors, which only a new connection sends.
+    // Expired credentials may have been renewed, but only a new connection sends the new ones.
     const hasExpired = this.#hasResults && isUnauthenticated(error);
     const isOlderGateway = this.#wasAccepted && isNotUnderstood(error);
     if (hasExpired || isOlderGateway) this.#reconnect(error);
@@ -167,7 +174,7 @@ export class ResumingSubscription {
     if (this.#finish()) this.#sink.error(error);
   }
 
-  /** Returns false if it had ended before. */
+  /** Returns false if the subscription had already ended. */
   #finish(): boolean {
     if (this.#isOver) return false;
     this.#isOver = true;

@@ -58,7 +58,10 @@ export function resuming<Create extends (options: never) => SubscriptionClient>(
   return { ...client, subscribe, iterate, dispose } as ReturnType<Create>;
 }
 
-/** Neither library can pause a subscription, so results wait here until they are taken, as in their own `iterate`. */
+/**
+ * Neither library can pause a subscription, so results are buffered here until they are consumed,
+ * as in their own `iterate`.
+ */
 function iteratorOf(subscribe: (sink: Sink) => () => void): AsyncIterableIterator<Result> {
   let queue: ReadableStreamDefaultController<Result>;
   const reader = new ReadableStream<Result>({
@@ -69,7 +72,7 @@ function iteratorOf(subscribe: (sink: Sink) => () => void): AsyncIterableIterato
     next: (result) => queue.enqueue(result),
     complete: () => queue.close(),
     error(error) {
-      // An error of the stream would discard the results that came before it.
+      // Keep the error aside, because erroring the stream would discard the buffered results.
       failure = { error };
       queue.close();
     },

@@ -1,4 +1,7 @@
-/** The view of a `watch` subscription. It subscribes below Apollo and urql, whose late subscribers would miss the snapshot. */
+/**
+ * The view of a `watch` subscription. It bypasses Apollo and urql, whose late subscribers would
+ * miss the snapshot.
+ */
 import { checkText } from '../checks.ts';
 import { KvError, type KvErrorCode } from '../errors.ts';
 import { cachedView } from '../view/view-cache.ts';
@@ -16,8 +19,8 @@ interface GraphqlError {
 }
 
 /**
- * `client` is one of `resuming`. The subscription needs `current: true`, and the fields that `resuming` and
- * `LiveView` need. The same client, document and variables return the same view.
+ * `client` must come from `resuming`. The subscription needs `current: true`, and the fields that
+ * `resuming` and `LiveView` need. The same client, document and variables return the same view.
  */
 export function sharedView<Event extends KeyEvent = KeyEvent>(
   client: IteratingClient,

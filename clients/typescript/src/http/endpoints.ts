@@ -1,8 +1,9 @@
 /**
- * The gateways that a client knows. A request goes to the one that answers soonest, measured by its answers and by what is
- * in progress; one that failed is left alone for a time that doubles. One that was not used is asked again periodically:
- * what was measured counts half after a few seconds. One that let a request time out is asked only while the others fail,
- * because each try there may stall a call.
+ * Load balancing over the gateways that a client knows. A request goes to the gateway that is
+ * expected to answer soonest, based on its latency and its requests in flight. A gateway that has
+ * failed is skipped with exponential backoff. An unused gateway is tried again periodically,
+ * because its measured latency halves after a few seconds. A gateway that has timed out is used
+ * only while the others fail, because each attempt there may stall a call.
  */
 import { Backoff } from '../backoff.ts';
 import { checkText } from '../checks.ts';
@@ -10,21 +11,21 @@ import { nowMs } from '../clock.ts';
 import { KvError } from '../errors.ts';
 
 const HALF_LIFE_MS = 5_000;
-/** Of a new answer in the average. */
+/** The weight of a new sample in the moving average of latency. */
 const SHARE = 0.2;
 const REST = { pauseMsMin: 100, pauseMsMax: 10_000 };
 const AVOID_MS = 300_000;
 
 export interface Endpoint {
-  /** Without a slash at its end. */
+  /** The base URL, without a trailing slash. */
   readonly url: string;
   delayMs: number;
   usedAt: number;
   inFlight: number;
   readonly backoff: Backoff;
-  /** It failed, and is left alone until then. */
+  /** After a failure, the endpoint is skipped until this time. */
   restsUntil: number;
-  /** It let a request time out, and is the last choice until then. */
+  /** After a timeout, the endpoint is the last choice until this time. */
   avoidedUntil: number;
 }
 
@@ -46,7 +47,7 @@ export class Endpoints {
     }));
   }
 
-  /** `last`: where the try before failed; another one is preferred. */
+  /** `last` is the endpoint where the previous attempt failed. Other endpoints are preferred. */
   pick(last?: Endpoint): Endpoint {
     const now = nowMs();
     const cost = (each: Endpoint): number => {
@@ -86,7 +87,10 @@ export class Endpoints {
     endpoint.avoidedUntil = nowMs() + AVOID_MS;
   }
 
-  /** Its region is not the primary, or it serves another store. That seldom changes, so every other gateway is tried before it. */
+  /**
+   * Deprioritizes a gateway whose region is not the primary, or that serves another store. That
+   * seldom changes, so every other gateway is tried before it.
+   */
   setAside(endpoint: Endpoint): void {
     endpoint.restsUntil = nowMs() + REST.pauseMsMax;
   }

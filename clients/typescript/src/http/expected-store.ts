@@ -13,7 +13,7 @@ import type { Fetch } from './fetch.ts';
 
 export const STORE_ID_HEADER = 'kv-store-id';
 
-/** An endpoint that does not answer delays the first call by this time, or by half of the call's. */
+/** An endpoint that does not answer delays the first call by this time, or by half of the call's timeout. */
 const SURVEY_MS_MAX = 1_000;
 const IDS_MAX = 16;
 
@@ -27,13 +27,13 @@ interface SurveyOptions {
 
 export class ExpectedStore {
   needsSurvey = true;
-  /** For `KV-Store-Id`. Only a gateway that cannot name its store serves `none`. */
+  /** The value of `KV-Store-Id`. Only a gateway that cannot name its store accepts `none`. */
   header = 'none';
   readonly #endpoints: Endpoints;
   readonly #options: SurveyOptions;
   #ids: Ids = [];
   #survey: Promise<void> | undefined;
-  /** What gateways of other stores have reported since the last request was served. */
+  /** The ids that gateways of other stores have reported since the last request was served. */
   readonly #refusals = new Map<Endpoint, Ids>();
   readonly #warnings = new Map<Endpoint, string>();
 
@@ -54,7 +54,10 @@ export class ExpectedStore {
     if (this.#refusals.size > 0) this.#refusals.clear();
   }
 
-  /** `reported` is `store_ids` of a refusal. Undefined: the request may be sent there again at once. */
+  /**
+   * `reported` is `store_ids` of a refusal. Returns undefined if the request may be sent there
+   * again at once.
+   */
   refused(endpoint: Endpoint, reported: unknown): KvError | undefined {
     const ids = String(reported).split(',');
     if (areRelated(ids, this.#ids)) {
@@ -85,7 +88,7 @@ export class ExpectedStore {
     const answers = await Promise.all(all.map((endpoint) => this.#ask(endpoint, limitMs)));
     const reports = new Map<Endpoint, Ids>();
     for (const [i, endpoint] of all.entries()) {
-      // Why also refusals: a proxy may not pass `/livez` on.
+      // Fall back to the ids from refusals, because a proxy may not forward `/livez`.
       const ids = answers[i] ?? this.#refusals.get(endpoint);
       if (ids !== undefined) reports.set(endpoint, ids);
     }
@@ -134,7 +137,10 @@ function areRelated(some: Ids, others: Ids): boolean {
   return some.some((id) => others.includes(id));
 }
 
-/** All ids of the reports. Undefined: some are not related, directly or through others. */
+/**
+ * Returns all ids of the reports, or undefined if some reports are not related, directly or through
+ * others.
+ */
 function commonStore(reports: Reports): Ids | undefined {
   const [first = [], ...rest] = reports.values();
   const ids = [...first];

@@ -1,4 +1,4 @@
-/** What is used of `fetch`: a program may bring one that does no more. */
+/** The subset of `fetch` that the client uses. A custom implementation needs no more. */
 export type Fetch = (url: string, request: FetchRequest) => Promise<FetchAnswer>;
 
 export interface FetchRequest {
@@ -12,6 +12,6 @@ export interface FetchAnswer {
   readonly status: number;
   readonly headers: { get(name: string): string | null };
   text(): Promise<string>;
-  /** For large values. */
+  /** Needed only for large values. */
   readonly body?: ReadableStream<Uint8Array> | AsyncIterable<Uint8Array> | null;
 }

@@ -1,8 +1,11 @@
-/** Tells a renewed token from other credentials. Nothing is verified here: the result only decides when to reconnect. */
+/**
+ * Distinguishes a renewed token from other credentials. Nothing is verified here: the result only
+ * decides when to reconnect.
+ */
 import { currentToken, type Token } from './token.ts';
 import type { Transport } from './transport.ts';
 
-/** Returns the `loginOf` the present token. */
+/** Returns `loginOf` for the current token. */
 export type LoginReader = () => Promise<string>;
 
 const RENEWED_CLAIMS = new Set(['exp', 'iat', 'nbf', 'jti']);

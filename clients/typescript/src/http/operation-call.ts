@@ -1,4 +1,4 @@
-/** Any declared operation as a request of its HTTP route. */
+/** Builds the HTTP request for any declared operation. */
 import {
   checkArray,
   checkBoolean,
@@ -26,7 +26,7 @@ export type ReplyOf<Name extends OperationName> = Operations[Name]['reply'];
 type Fields = Record<string, unknown>;
 
 const ENTRY = 'application/vnd.kvstore.entry+json';
-/** They change nothing, so they are retried like any read. */
+/** These operations change nothing, so they are retried like any read. */
 const READS_WITH_A_BODY: ReadonlySet<OperationName> = new Set([
   'BatchGet',
   'SchemaCheck',
@@ -60,9 +60,9 @@ const checkScalar = rule(
 const checkEncoding = rule('utf8 or base64', (value) => value === 'utf8' || value === 'base64');
 
 interface Also {
-  /** Of an operation that has one and does not name it. */
+  /** The default namespace, if the operation takes one and the request names none. */
   readonly namespace?: string;
-  /** Of a put: the key expires when it did before. */
+  /** Whether a put keeps the key's existing expiry. */
   readonly keeps?: boolean;
 }
 
@@ -78,7 +78,7 @@ export function callOf<Name extends OperationName>(
   for (const [field, each] of Object.entries(request)) {
     if (each !== undefined && (each !== null || body === '*')) left[field] = each;
   }
-  /** A field that has a place of its own. */
+  /** Removes and returns a field that is sent separately from the remaining fields. */
   const take = (field: string, check = checkPrintable): string => {
     const value = left[field] ?? '';
     delete left[field];
@@ -151,15 +151,17 @@ export function replyOf<Name extends OperationName>(
 ): ReplyOf<Name> {
   const document = text === '' ? {} : (JSON.parse(text) as object);
   const { answer } = routes[name];
-  // A value comes as its entry, and else what the route answers is one field of the reply.
+  // A value arrives as its entry. Any other route with `answer` returns just that field of the
+  // reply.
   if (answer !== '' && answer !== 'value') return { [answer]: document };
   const revision = Number(headers.get('kv-revision') ?? 0);
   return { ...document, ...(revision > 0 && !('revision' in document) && { revision }) };
 }
 
 /**
- * A URL has no segments `.` and `..`, however they are written, so such a key goes into the query. Older gateways
- * refuse that: callers prefer a route with a body, where one does the same.
+ * A URL cannot have the segments `.` and `..`, however they are written, so such a key goes into
+ * the query. Older gateways refuse that: callers prefer a route with a body, where one does the
+ * same.
  */
 export function isDotSegment(key: string): boolean {
   return key === '.' || key === '..';
@@ -193,7 +195,7 @@ function tagsOf(revisions: readonly number[]): string {
   return revisions.map((revision) => `"${revision}"`).join(', ');
 }
 
-/** What is at the default of the declaration is left out. */
+/** Fields with their default value are omitted. */
 function queryInto(query: URLSearchParams, operation: string, name: string, value: unknown): void {
   if (name === 'tags') {
     checkTags(value, name);

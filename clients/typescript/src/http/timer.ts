@@ -1,7 +1,10 @@
-/** Time that ends a request. One controller for the time and the caller's signal costs less than combining two signals. */
+/**
+ * Request timeouts. One AbortController for both the timeout and the caller's signal costs less
+ * than combining two signals.
+ */
 import { clearTimeout, setTimeout } from '../clock.ts';
 
-/** Of Node: what only waits keeps no program running. */
+/** Keeps a timer from holding a Node.js process open. */
 export function unref(timer: unknown): void {
   (timer as { readonly unref?: () => void }).unref?.();
 }
@@ -33,7 +36,7 @@ export class Timer {
   readonly #abort = (): void => this.#controller.abort(this.#outer?.reason);
 }
 
-/** Rejects with the reason of the signal. `mark` is given the timer. */
+/** Rejects with the reason of the signal. `mark` is called with the timer. */
 export function sleep(
   ms: number,
   signal?: AbortSignal,

@@ -1,7 +1,4 @@
-/**
- * What shows to a store who asks, in the two ways in which a request carries it: a token, or a user
- * with its password.
- */
+/** The two forms of credentials that a request can carry: a token, or a user name and password. */
 import { invalid, isThenable } from '../checks.ts';
 import { KvError } from '../errors.ts';
 
@@ -10,13 +7,13 @@ export interface User {
   readonly password: string;
 }
 
-/** Tokens have no spaces, so what begins with it is none. */
+/** Tokens have no spaces, so a value with this prefix is never a token. */
 const BASIC = 'Basic ';
 
-/** A user, in the place of a token. */
+/** Encodes a user as Basic credentials, for use in place of a token. */
 export function userToken(user: User | null): string {
   const { username, password } = user ?? {};
-  // Programs without types may have given the name alone.
+  // Untyped callers may have passed only the user name.
   if (typeof username !== 'string' || typeof password !== 'string') {
     throw new KvError('INVALID_ARGUMENT', 'user needs the form { username, password }');
   }
@@ -30,7 +27,7 @@ function base64(bytes: Uint8Array): string {
   return btoa(String.fromCharCode(...bytes));
 }
 
-/** A function is asked before each request, so that a token can change while the client runs. */
+/** A function is called before each request, so that a token can change while the client runs. */
 export type Token = string | (() => string | Promise<string>);
 
 export function currentToken(token: Token): string | undefined | Promise<string | undefined> {
@@ -38,7 +35,7 @@ export function currentToken(token: Token): string | undefined | Promise<string 
   return isThenable(given) ? Promise.resolve(given).then(checkedToken) : checkedToken(given);
 }
 
-/** Without the line break that a file has at its end. The message never shows the token. */
+/** Trims the trailing line break of a token read from a file. The error message never shows the token. */
 export function checkedToken(token: unknown): string | undefined {
   if (token === undefined || token === null) return undefined;
   if (typeof token === 'string' && /^[\x20-\x7e]*$/.test(token.trim())) return token.trim();
@@ -51,7 +48,7 @@ export function authorizationOf(token: string): Readonly<Record<string, string>>
   return { authorization: token.startsWith(BASIC) ? token : `Bearer ${token}` };
 }
 
-/** As the protocol of a WebSocket, which can have no header fields in a browser. */
+/** Encodes the credentials as a WebSocket subprotocol, because browsers cannot set headers on a WebSocket. */
 export function protocolOf(token: string): string {
   const isUser = token.startsWith(BASIC);
   const text = isUser ? token.slice(BASIC.length) : btoa(token);

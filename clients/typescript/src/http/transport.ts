@@ -1,7 +1,8 @@
 /**
- * Requests that are tried again, at another gateway where there is one, until they are answered or their time is over.
- * Retrying is safe: a write has an idempotency key, under which it is applied once. Regions do not share these keys. So the
- * retry of a write that may have been applied says its age, and a region that was promoted since then refuses it.
+ * Sends requests and retries them, at another gateway if there is one, until they are answered or
+ * time out. Retrying is safe: a write has an idempotency key, under which it is applied once.
+ * Regions do not share these keys. So the retry of a write that may have been applied carries its
+ * age, and a region that was promoted since then refuses it.
  */
 import { Backoff, withJitter } from '../backoff.ts';
 import { clearTimeout, nowMs, setTimeout } from '../clock.ts';
@@ -14,24 +15,27 @@ import { idempotencyKey } from './idempotency-key.ts';
 import { sleep, Timer } from './timer.ts';
 import { authorizationOf, currentToken, type Token } from './token.ts';
 
-/** What a call of any kind can be given. */
+/** Options that every call accepts. */
 export interface CallOptions {
-  /** Of the whole call with all of its tries: by default that of the client. */
+  /** The timeout of the whole call, including retries. Defaults to the client's timeout. */
   readonly timeout?: Duration;
   readonly signal?: AbortSignal;
-  /** False: the call is tried once. */
+  /** If false, the call is not retried. */
   readonly retry?: boolean;
 }
 
 export interface HttpCall {
   readonly method: string;
-  /** With what it has of a query. */
+  /** The path, including any query string. */
   readonly path: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string | Uint8Array;
-  /** It changes something: when it is not answered, it may have been applied. */
+  /** Whether the call is a write, which may have been applied even if no answer arrives. */
   readonly writes: boolean;
-  /** It is to be applied once, and its caller gave it no idempotency key. */
+  /**
+   * Whether to generate an idempotency key, because the call must be applied once and its caller
+   * gave none.
+   */
   readonly needsKey: boolean;
   /** The caller reads the body of the answer, part by part. */
   readonly isStreamed?: boolean;
@@ -42,7 +46,7 @@ export interface Answer {
   readonly headers: FetchAnswer['headers'];
   /** Empty if the answer is streamed. */
   readonly text: string;
-  /** If the answer is streamed. */
+  /** Set if the answer is streamed. */
   readonly body?: FetchAnswer['body'];
 }
 
@@ -55,17 +59,23 @@ export interface TransportOptions {
 }
 
 const RETRY = { pauseMsMin: 10, pauseMsMax: 500 };
-/** A try at one of several gateways takes no more of the time: one that is paused does not answer. */
+/**
+ * With several gateways, one attempt gets a third of the remaining time, because a paused gateway
+ * never answers.
+ */
 const SHARE_OF_TRY = 3;
 const TRY_MIN_MS = 500;
-/** A refusal of the expected store can lead to a survey, and the next one to a region that the survey has missed. */
+/**
+ * A first wrong-store refusal can trigger a survey, and a second one can reveal a region that the
+ * survey missed.
+ */
 const RESENDS_MAX = 2;
-/** A client that sends less in a second needs a time of its own. */
+/** The assumed upload speed. A slower client must set its own timeout. */
 const BYTES_PER_SECOND = 256 * 1_024;
 
 export class Transport {
   readonly endpoints: Endpoints;
-  /** Undefined: there is one endpoint, or the program sends `KV-Store-Id` itself. */
+  /** Undefined if there is only one endpoint, or the program sends `KV-Store-Id` itself. */
   readonly store: ExpectedStore | undefined;
   readonly #options: TransportOptions;
   #progressAt = 0;
@@ -78,17 +88,17 @@ export class Transport {
     this.store = isChecked ? new ExpectedStore(this.endpoints, options) : undefined;
   }
 
-  /** Of calls without their own. */
+  /** The default timeout of calls. */
   get timeoutMs(): number {
     return this.#options.timeoutMs;
   }
 
-  /** When the store last gave a final answer, or until when a large value may take to be sent. */
+  /** The time of the store's last final answer, or the time until which a large upload may last. */
   get progressAt(): number {
     return this.#progressAt;
   }
 
-  /** `read` makes the result of an answer; a `KvError` of it that is `retryable` leads to another try. */
+  /** `read` converts an answer to the result. If it throws a retryable `KvError`, the call is retried. */
   async run<Result>(
     asked: HttpCall,
     options: CallOptions,
@@ -101,7 +111,7 @@ export class Transport {
     const endsAt = nowMs() + timeoutMs;
     if (sendMs(asked) > 0) this.#progress(sendMs(asked));
     const hasOthers = this.endpoints.all.length > 1;
-    /** When the first try began that may have been applied. */
+    /** The start time of the first attempt that may have been applied. */
     let unknownSince: number | undefined;
     let lastAnswer: KvError | undefined;
     const backoff = new Backoff(RETRY);
@@ -142,7 +152,7 @@ export class Transport {
     }
   }
 
-  /** Of a part of a streamed answer: each has the time of a call. */
+  /** Applies the call timeout to one part of a streamed answer. */
   within<Result>(part: Promise<Result>, options: CallOptions): Promise<Result> {
     const { signal } = options;
     return new Promise((resolve, reject) => {
@@ -181,7 +191,10 @@ export class Transport {
     return this.within(store.survey(leftMs), { timeout: `${leftMs}ms`, ...(signal && { signal }) });
   }
 
-  /** A request that is refused for its `KV-Store-Id` was not executed, so sending it again is no retry. */
+  /**
+   * A request that is refused for its `KV-Store-Id` was not executed, so sending it again does not
+   * count as a retry.
+   */
   async #tryInStore(
     endpoint: Endpoint,
     call: HttpCall,
@@ -214,7 +227,8 @@ export class Transport {
   ): Promise<Answer> {
     const { method, path, headers, body, writes, isStreamed = false } = call;
     const separator = path.includes('?') ? '&' : '?';
-    // Why less than the try has: the store's own answer says more than none.
+    // Give the store a slightly shorter timeout, because its error is more informative than a
+    // client-side timeout.
     const timeout = `timeout=${Math.max(Math.floor(Math.min(tryMs * 0.9, 60_000)), 1)}ms`;
     const startedAt = nowMs();
     const timer = new Timer(tryMs, signal);
@@ -287,7 +301,7 @@ function refusalIn(answer: Answer, endpoint: Endpoint, writes: boolean): KvError
     return errorOf({ ...problem, ...(seconds > 0 && { retry_after_seconds: seconds }) });
   }
   const message = foreignAnswer(answer, endpoint);
-  // Of a proxy that lost the answer, or never passed the request on.
+  // The error is from a proxy, which either lost the answer or never forwarded the request.
   if (status >= 500 && writes) return new KvError('COMMIT_UNKNOWN', message);
   return new KvError('UNAVAILABLE', message, { retryable: status >= 500 });
 }
@@ -296,7 +310,7 @@ function unanswered(thrown: unknown, { url }: Endpoint, writes: boolean, isOver:
   const cause = innermost(thrown as SystemError);
   const reason = isOver ? 'within the timeout of the call' : `(${cause.code ?? cause.message})`;
   const message = `no answer from ${url} ${reason}`;
-  // Nothing was sent then.
+  // A refused connection means that nothing was sent.
   const isRefused = cause.code === 'ECONNREFUSED';
   if (writes && !isRefused) return new KvError('COMMIT_UNKNOWN', message, { cause: thrown });
   const code = isOver ? 'DEADLINE_EXCEEDED' : 'UNAVAILABLE';
@@ -307,11 +321,14 @@ interface SystemError {
   readonly message: string;
   readonly code?: string;
   readonly cause?: SystemError;
-  /** Of the addresses of one name. */
+  /** One error for each address of a host name. */
   readonly errors?: readonly SystemError[];
 }
 
-/** `fetch` wraps what happened. Why not `instanceof`: the error may be of another realm. */
+/**
+ * Unwraps the root cause of a `fetch` error. Avoids `instanceof`, because the error may come from
+ * another realm.
+ */
 function innermost(error: SystemError): SystemError {
   const inner = error.cause ?? error.errors?.[0];
   return inner === undefined ? error : innermost(inner);
@@ -333,7 +350,7 @@ function withAnswer(last: KvError, answer: KvError | undefined): KvError {
   );
 }
 
-/** A try before may have been applied, whatever became of the last one. */
+/** An earlier attempt may have been applied, whatever the outcome of the last one. */
 function unknownAfter(last: KvError): KvError {
   return new KvError('COMMIT_UNKNOWN', `it may have been applied; at last: ${last.message}`, {
     cause: last,

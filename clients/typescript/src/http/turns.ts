@@ -1,4 +1,7 @@
-/** What comes within one turn of the event loop, together: at the end of the turn, or sooner when it is enough. */
+/**
+ * Collects the items of one event loop turn, and flushes them at the end of the turn, or earlier if
+ * there are enough.
+ */
 import { setImmediate, setTimeout } from '../clock.ts';
 
 const postTurn: (run: () => void) => void = turnsOf(globalThis);
@@ -10,10 +13,10 @@ interface Engine {
 function turnsOf(engine: Engine) {
   const immediate = setImmediate;
   if (immediate !== undefined) return (run: () => void) => void immediate(run);
-  // Why not sooner: Node.js loads its threads with the class.
+  // Accessed lazily, because this class makes Node.js load its worker threads module.
   const { MessageChannel: Channel } = engine;
   if (Channel === undefined) return (run: () => void) => void setTimeout(run);
-  // Why no timer: browsers make nested ones wait for 4 ms.
+  // Use a channel, because browsers delay nested timers by 4 ms.
   const { port1, port2 } = new Channel();
   const waiting: (() => void)[] = [];
   port1.addEventListener('message', () => waiting.shift()?.());

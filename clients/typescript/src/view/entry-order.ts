@@ -1,4 +1,7 @@
-/** Sorts the entries of a view as the store does: by their place in an index, if they have one, and then by key. */
+/**
+ * Sorts the entries of a view as the store does: by their position in an index, if they have one,
+ * and then by key.
+ */
 
 export interface Ordered {
   readonly key: string;

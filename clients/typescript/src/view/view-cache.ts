@@ -1,5 +1,5 @@
 /**
- * Finds the one view of a query, so that a component can ask for it in every render.
+ * Caches one view per query, so that a component can ask for it in every render.
  *
  * Views belong to a connection, so different clients never share one. They are held weakly, because a render
  * may ask for a view and never subscribe.
@@ -29,7 +29,7 @@ export function cachedView<Item>(
   return view;
 }
 
-/** Stands for an object in a query. */
+/** Returns a stable id that represents an object in a query. */
 export function identityOf(object: object): number | undefined {
   if (!ids.has(object)) ids.set(object, ++lastId);
   return ids.get(object);

@@ -46,7 +46,7 @@ export class View<Item> {
   #running: AbortController | undefined;
   /** The login that the watch has started with. Undefined after a failure. */
   #login: Promise<string | undefined> | undefined;
-  /** The snapshot is that of an earlier watch. */
+  /** Whether the snapshot comes from an earlier watch. */
   #isStale = false;
   #stopTimer: ReturnType<typeof setTimeout> | undefined;
 
@@ -89,7 +89,8 @@ export class View<Item> {
     notify();
     return () => {
       if (!this.#listeners.delete(notify) || this.#listeners.size > 0) return;
-      // Why later: React unsubscribes one component just before it subscribes the next.
+      // Defer the stop, because React unsubscribes one component just before it subscribes the
+      // next.
       this.#stopTimer = setTimeout(() => this.#stop(), 0);
     };
   };
@@ -102,8 +103,8 @@ export class View<Item> {
   };
 
   /**
-   * Watches again if the login has changed. Earlier subscribers keep their snapshot meanwhile: `loading` could unmount
-   * the new subscriber, whose next mount would begin the same again.
+   * Watches again if the login has changed. Earlier subscribers keep their snapshot meanwhile:
+   * `loading` could unmount the new subscriber, whose next mount would repeat the cycle.
    */
   async #checkLogin(): Promise<void> {
     const running = this.#running;

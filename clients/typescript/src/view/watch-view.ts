@@ -13,7 +13,7 @@ import type { View, ViewSource } from './view.ts';
 
 export type ViewOptions = LiveQueryOptions & Pick<WatchOptions, 'omitLarge'>;
 
-/** Where views are shared. */
+/** The scope within which views are shared. */
 export interface ViewScope {
   readonly connection: object;
   readonly namespace?: string;
@@ -30,7 +30,8 @@ export function watchView<Value>(
   open: (options: WatchOptions) => Watch<Value>,
 ): View<Entry<Value>> {
   checkMembers(options, 'options', RULES);
-  // Why by its presence: `{ eq: user.id }` must not show everyone's entries if that is undefined.
+  // Test whether `eq` is present: `{ eq: user.id }` must not show everyone's entries if the value
+  // is undefined.
   const query = { ...options, ...('eq' in options && { eq: textsOf(options.eq, 'eq') }) };
   const source: ViewSource<Entry<Value>> = async (publish, signal) => {
     const byKey = new Map<string, PutEvent<Value>>();

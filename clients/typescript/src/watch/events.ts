@@ -1,16 +1,16 @@
-/** What a watch delivers. */
+/** The events that a watch delivers. */
 import { Entry, type JsonEntry } from '../entry.ts';
 
 export interface PutEvent<Value = unknown> {
   readonly type: 'put';
   readonly key: string;
-  /** Of the change. Several events have the same when one request made them. */
+  /** The revision of the change. Events from one request share a revision. */
   readonly revision: number;
   readonly value: Value;
   readonly entry: Entry<Value>;
   /** Set in a live query. Sorting by this opaque text, then by key, gives the order of the index. */
   readonly order?: string;
-  /** The entry before, for a watch that asks for it; undefined when there was none. */
+  /** The previous entry, if the watch has the option `previous`. Undefined if the key did not exist. */
   readonly previous?: Entry<Value> | undefined;
 }
 
@@ -46,7 +46,7 @@ export function eventOf(json: JsonEvent, revision: number): WatchEvent {
   return putEvent(new Entry(json), revision, before, order);
 }
 
-/** The same event with the values that were too large for it. */
+/** Returns the event with its omitted large values filled in. */
 export async function completed<Value>(
   event: WatchEvent<Value>,
   complete: (entry: Entry) => Promise<Entry>,
@@ -73,7 +73,8 @@ export function putEvent<Value>(
     key: entry.key,
     revision,
     entry,
-    // Why a getter: a value that is not JSON although its type says so must not end the watch.
+    // A getter, so that a value with invalid JSON throws when it is read, instead of ending the
+    // watch.
     get value() {
       return entry.value;
     },

@@ -5,9 +5,9 @@ import { type JsonEvent, putEvent, type WatchEvent } from './events.ts';
 type Listed = Omit<JsonEvent, 'type'>;
 
 export class KnownKeys {
-  /** The `stateOf` each key. */
+  /** The result of `stateOf` for each key. */
   readonly #states = new Map<string, number | string>();
-  /** The known keys that the current snapshot has not had yet. Undefined between snapshots. */
+  /** The known keys that have not appeared in the current snapshot yet. Undefined between snapshots. */
   #unseen: Set<string> | undefined = new Set();
   #since: number;
 
@@ -52,7 +52,7 @@ export class KnownKeys {
     return gone.map((key) => ({ type: 'delete', key, revision }));
   }
 
-  /** Equal revisions of a key mean nothing in another history. */
+  /** Forgets the revisions of the keys, which cannot be compared with those of another history. */
   forgetRevisions(): void {
     for (const key of this.#states.keys()) this.#states.set(key, 0);
   }

@@ -17,7 +17,7 @@ export const LIVE_QUERY_RULES: Rules = {
   to: checkValue,
 };
 
-/** The fields of the request. Undefined if the watch is no live query. */
+/** The fields of the request. Undefined if the watch is not a live query. */
 export function liveQueryFields(options: LiveQueryOptions): object | undefined {
   const given = Object.entries(options).filter(([name]) => ['eq', 'from', 'to'].includes(name));
   const { index, to } = options;
@@ -25,7 +25,7 @@ export function liveQueryFields(options: LiveQueryOptions): object | undefined {
     if (given.every(([, value]) => value === undefined)) return undefined;
     throw invalid('eq, from and to need the option index: to resume a watch, use fromRevision');
   }
-  // In a request it would mean no bound.
+  // The store would read an empty `to` as no bound.
   if (to === '') throw invalid('to is empty, so no key can ever match: leave it out for no bound');
   return { index, ...fieldsOf(Object.fromEntries(given)) };
 }

@@ -6,7 +6,7 @@ const READY = { method: 'GET', path: '/readyz', writes: false, needsKey: false }
 /** The codes of Node.js for a certificate that is not trusted. */
 const UNTRUSTED = /\(\w*(CERT|LEAF_SIGNATURE)\w*\)$/;
 
-/** Undefined: the store is down or not ready, which may pass. */
+/** Returns undefined if the store is down or not ready, which may be temporary. */
 export async function socketRefusal(transport: Transport): Promise<KvError | undefined> {
   try {
     await transport.run(READY, { retry: false }, () => undefined);

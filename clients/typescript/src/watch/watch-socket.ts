@@ -1,7 +1,8 @@
 /**
- * The WebSocket that all watches of a client share. It is opened with the first one, opened again when it breaks, and closed
- * when the last one has ended. A watch resumes after the last revision that it received: nothing is lost or comes twice.
- * Watches fail only if no socket has ever opened, for a cause that does not pass by itself.
+ * The WebSocket that all watches of a client share. It is opened with the first watch, reopened
+ * when it breaks, and closed when the last watch has ended. A watch resumes after the last revision
+ * that it received: nothing is lost or delivered twice. Watches fail only if no socket has ever
+ * opened, and the cause is permanent.
  *
  * Invariant: a new watch is sent only on a socket whose login the token function has returned since the watch was added.
  */
@@ -27,20 +28,20 @@ export interface Subscription {
   readonly selector: object;
   readonly namespace: string;
   readonly previous: boolean;
-  /** Changes above it follow; undefined: those from now on. */
+  /** Changes after this revision are delivered. If undefined, the watch starts from now. */
   from: number | undefined;
   /** The id of the store that `from` belongs to. Released gateways name none. */
   store: string | undefined;
   /** True once a gateway has accepted the watch. */
   hasBegun: boolean;
-  /** It has begun, or gone on after this revision. */
+  /** Called when the watch has started or resumed after this revision. */
   subscribed(revision: number): void;
   changed(revision: number, events: readonly JsonEvent[], snapshot?: SnapshotMarks): void;
-  /** Nothing else has happened up to this revision. */
+  /** Called when there are no further changes up to this revision. */
   progressed(revision: number): void;
   /** The subscription is not served until the next `subscribed`. May be called repeatedly. */
   interrupted?(): void;
-  /** With a `KvError`, or what the function for the token has thrown. */
+  /** Called with a `KvError`, or with the error that the token function has thrown. */
   failed(error: unknown): void;
 }
 
@@ -58,14 +59,20 @@ interface Message {
 }
 
 const PROGRESS_MS = 5_000;
-/** Without a word for so long, the connection is dead although nothing has closed it. */
+/** After this much silence, the connection counts as dead, even if nothing has closed it. */
 const SILENCE_MS = 4 * PROGRESS_MS;
 const RETRY = { pauseMsMin: 50, pauseMsMax: 5_000 };
 const REFUSED_PAUSE_MS_MIN = 1_000;
 const LIMITED_PAUSE_MS = 500;
-/** The store closes with it what it will not take back, such as a page of another origin. */
+/**
+ * The close code with which the store permanently rejects a socket, such as one from a page of
+ * another origin.
+ */
 const POLICY_VIOLATION = 1_008;
-/** In a row, for each gateway. One that starts just then refuses a socket and answers the next request. */
+/**
+ * The limit of consecutive refusals per gateway. A gateway that is just starting may refuse a
+ * socket, and then answer the next request.
+ */
 const REFUSALS_MAX = 3;
 
 export class WatchSocket {
@@ -96,7 +103,10 @@ export class WatchSocket {
     this.#WebSocket = webSocket;
   }
 
-  /** Returns its id. The subscription `replaced` ends first, so that both never count for a limit together. */
+  /**
+   * Returns the subscription's id. The subscription `replaced` ends first, so that the two never
+   * count toward a limit together.
+   */
   add(subscription: Subscription, replaced?: number): number {
     const id = ++this.#lastId;
     this.#subscriptions.set(id, subscription);
@@ -164,12 +174,12 @@ export class WatchSocket {
         this.#transport.store?.refused(endpoint, message.store_ids);
         return this.#reopen();
       }
-      // A function may return one refused token after another.
+      // Keep backing off, because a token function may return one rejected token after another.
       if (message.code !== 'UNAUTHENTICATED') this.#backoff.reset();
       this.#expect(socket);
       this.#take(message);
     });
-    // Why nothing for `error`: `close` follows it.
+    // `error` needs no listener, because `close` always follows it.
     socket.addEventListener('close', ({ code }) => {
       if (socket !== this.#socket) return;
       this.#lost(endpoint, code === POLICY_VIOLATION);
@@ -177,7 +187,7 @@ export class WatchSocket {
     });
   }
 
-  /** The store chooses the first one. */
+  /** The subprotocols to offer. The store chooses the first one. */
   #protocols(): string[] {
     const { store } = this.#transport;
     const offered = [
@@ -193,7 +203,7 @@ export class WatchSocket {
     if (this.#refusals >= REFUSALS_MAX * this.#endpoints.all.length) this.#endAll(refusal);
   }
 
-  /** Begins to wait for the next message. */
+  /** Restarts the silence timeout. */
   #expect(socket: WebSocket): void {
     clearTimeout(this.#timer);
     this.#timer = setTimeout(() => {
@@ -234,7 +244,7 @@ export class WatchSocket {
     return this.#socket?.readyState === this.#WebSocket.OPEN;
   }
 
-  /** Another login moves all watches to a new socket, where the store checks their permissions again. */
+  /** A changed login moves all watches to a new socket, where the store checks their permissions again. */
   async #checkLogin(id: number, subscription: Subscription): Promise<void> {
     const socket = this.#socket;
     const login = await this.#readLogin?.();
@@ -264,13 +274,13 @@ export class WatchSocket {
     this.#socket?.send(JSON.stringify(message));
   }
 
-  /** The token is not valid, or not any more. The watches continue if there is another one by now. */
+  /** Handles an invalid or expired token. The watches continue if a different token is available by now. */
   async #refused(detail: string): Promise<void> {
     const socket = this.#socket;
     let error: unknown = new KvError('UNAUTHENTICATED', detail);
     try {
       const token = await this.#readToken();
-      // Every watch on the socket gets the refusal, and the first one was enough.
+      // Every watch on the socket gets the refusal, but only the first one needs handling.
       if (socket === undefined || socket !== this.#socket) return;
       if (token !== this.#sent && this.#endpoint) return this.#lost(this.#endpoint, false);
     } catch (thrown) {
@@ -316,7 +326,8 @@ export class WatchSocket {
     } else if (op === 'error' && isPassing(code)) {
       this.#subscribeLater(id, subscription, RETRY.pauseMsMin);
     } else if (code === 'RATE_LIMITED' && subscription.hasBegun) {
-      // The watch of a lost connection counts for the user's limit until the gateway notices the loss.
+      // The watch of a lost connection counts toward the user's limit until the gateway notices the
+      // loss.
       this.#subscribeLater(id, subscription, withJitter(LIMITED_PAUSE_MS));
     } else if (op === 'error') {
       this.#end(id, new KvError(code as KvError['code'], String(detail)));
@@ -327,7 +338,7 @@ export class WatchSocket {
     const socket = this.#socket;
     subscription.interrupted?.();
     setTimeout(() => {
-      // A new socket has subscribed by itself.
+      // If the socket has changed, the new one has already resubscribed.
       if (this.#subscriptions.has(id) && socket === this.#socket) this.#subscribe(id, subscription);
     }, pauseMs);
   }

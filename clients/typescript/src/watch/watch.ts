@@ -1,6 +1,7 @@
 /**
- * Changes of keys, in order and once, for `for await`. It resumes by itself after an interruption. What the program has not
- * taken yet waits here up to a limit; then the store keeps it, and is asked for it again.
+ * Delivers key changes once and in order, for `for await`. A watch resumes automatically after an
+ * interruption. Unconsumed events are buffered up to a limit. Beyond that, the watch pauses, and
+ * later resumes from the store's history.
  */
 import { checkBoolean, checkCount, checkOptions, type Rules } from '../checks.ts';
 import { deferred } from '../deferred.ts';
@@ -25,13 +26,17 @@ import { rethrow } from '../rethrow.ts';
 
 export interface WatchOptions extends LiveQueryOptions {
   /**
-   * First the entries that are there, as puts, then what changes. When the program was away for longer than history is kept, it is
-   * told what is there then, and which keys are gone: it misses states in between, and never the last one.
+   * Delivers the existing entries first, as puts, and then the changes. After an outage longer than
+   * the history retention, the watch reports the current entries and the deleted keys: intermediate
+   * states are missed, but never the latest one.
    */
   readonly current?: boolean;
-  /** Changes above this revision; 0: all that history still has. By default those from now on. */
+  /**
+   * Delivers the changes after this revision. 0 means all retained history. By default, the watch
+   * starts from now.
+   */
   readonly fromRevision?: number;
-  /** Events have the entry from before, too. */
+  /** Includes the previous entry in each event. */
   readonly previous?: boolean;
   /** Ends the watch. */
   readonly signal?: AbortSignal;
@@ -41,7 +46,7 @@ export interface WatchOptions extends LiveQueryOptions {
 
 export interface WatchOf {
   readonly socket: WatchSocket;
-  /** Ends the watch, too. */
+  /** Aborts when the client closes, which also ends the watch. */
   readonly closing: AbortSignal;
   readonly namespace: string;
   readonly range: Range;
@@ -61,7 +66,7 @@ const RULES: Rules = {
 };
 
 const EVENTS_MAX = 10_000;
-/** Before a large value or a listing is asked for again. */
+/** The pause before retrying the read of a large value or a listing. */
 const PAUSE_MS = 200;
 /** Each failed listing doubles the extra time for a page: on a slow link it would otherwise never arrive. */
 const EXTRA_MS = { first: 30_000, max: 480_000 };
@@ -69,7 +74,7 @@ const EXTRA_MS = { first: 30_000, max: 480_000 };
 export class Watch<Value = unknown>
   implements AsyncIterableIterator<WatchEvent<Value>, undefined>, AsyncDisposable
 {
-  /** Resolves when changes are followed: what is written after that is delivered. With what was the revision then. */
+  /** Resolves with the current revision once the watch is established. Every later write is delivered. */
   readonly ready: Promise<number>;
   readonly #of: WatchOf;
   readonly #options: WatchOptions;
@@ -79,10 +84,10 @@ export class Watch<Value = unknown>
   readonly #known: KnownKeys | undefined;
   /** A live query gets its snapshots from the store, because a listing lacks `order`. Other watches list their keys. */
   readonly #getsSnapshots: boolean;
-  /** The revision of the last change or snapshot that the socket has brought. */
+  /** The revision of the last change or snapshot received on the socket. */
   #newest = 0;
   #extraMs = 0;
-  /** The store has accepted the range since the last failure. */
+  /** Whether the store has accepted the range since the last failure. */
   #wasAccepted = false;
   #convert: ((event: WatchEvent) => Promise<WatchEvent<Value>>) | undefined;
   #id: number | undefined;
@@ -92,7 +97,7 @@ export class Watch<Value = unknown>
   #isDone = false;
   #isPaused = false;
   #waiting: (() => void)[] = [];
-  /** A listing waits for room in the queue. */
+  /** Set while a listing waits for room in the queue. */
   #room: (() => void) | undefined;
 
   constructor(of: WatchOf, options: WatchOptions) {
@@ -103,7 +108,8 @@ export class Watch<Value = unknown>
     const liveQuery = liveQueryFields(options);
     this.#getsSnapshots = liveQuery !== undefined && options.current === true;
     this.ready = this.#ready.promise;
-    // Why: a program that does not wait for it hears of a failure as it reads.
+    // Avoid an unhandled rejection. A program that does not await `ready` gets the failure when it
+    // reads.
     this.ready.catch(() => undefined);
     this.#subscription = {
       selector: { ...of.range, ...liveQuery, ...(this.#getsSnapshots && { current: true }) },
@@ -130,7 +136,7 @@ export class Watch<Value = unknown>
     else this.#beginListing();
   }
 
-  /** For collections: `watch` delivers each event as `convert` returns it. */
+  /** Makes `watch` pass each event through `convert`. Used by collections. */
   static converted<Value>(
     watch: Watch,
     convert: (event: WatchEvent) => Promise<WatchEvent<Value>>,
@@ -140,7 +146,7 @@ export class Watch<Value = unknown>
     return typed;
   }
 
-  /** Everything up to it has been delivered. */
+  /** All changes up to this revision have been delivered. */
   get revision(): number {
     return this.#next < this.#queue.length
       ? (this.#queue[this.#next] as WatchEvent<Value>).revision - 1
@@ -163,8 +169,9 @@ export class Watch<Value = unknown>
   }
 
   /**
-   * Delivers all events that have arrived at once, for a view that must never show half of a transaction or of a snapshot.
-   * With `current`, the first batch is the whole snapshot, even an empty one. Use it instead of iterating over the watch.
+   * Delivers all events that have arrived so far as one batch, for a view that must never show half
+   * of a transaction or of a snapshot. With `current`, the first batch is the whole snapshot, even
+   * an empty one. Use it instead of iterating over the watch.
    */
   async *batches(): AsyncGenerator<WatchBatch<Value>, void, undefined> {
     let events: WatchEvent<Value>[] = [];
@@ -196,7 +203,10 @@ export class Watch<Value = unknown>
     return this.#convert ? this.#convert(whole) : whole;
   }
 
-  /** Why no error of the watch: a large value may be replaced, and its history dropped, before it can be read. */
+  /**
+   * An unreadable large value does not fail the watch, because it may be replaced, and its history
+   * dropped, before it can be read.
+   */
   async #completed(event: WatchEvent<Value>): Promise<WatchEvent<Value>> {
     const complete = async (entry: Entry): Promise<Entry> => {
       for (;;) {
@@ -248,7 +258,10 @@ export class Watch<Value = unknown>
     this.#id = this.#of.socket.add(subscription, this.#id);
   }
 
-  /** Keeps the place in the store's history instead of what is in it. */
+  /**
+   * Unsubscribes when the queue is full, keeping a position in the store's history instead of
+   * buffering more events.
+   */
   #pauseAt(length: number): void {
     if (length < EVENTS_MAX || this.#id === undefined) return;
     this.#of.socket.remove(this.#id);
@@ -315,7 +328,8 @@ export class Watch<Value = unknown>
     if (this.#getsSnapshots) return hasGap ? this.#startInOtherHistory() : this.#fail(error);
     if (hasGap) return this.#beginListing();
     if (!KvError.is(error, 'INVALID_ARGUMENT') || !this.#wasAccepted) return this.#fail(error);
-    // Only the revision has changed, so it is of another history.
+    // The same request was accepted before with another revision, so the rejected revision belongs
+    // to another history.
     this.#wasAccepted = false;
     this.#known.forgetRevisions();
     return this.#beginListing();
@@ -328,8 +342,8 @@ export class Watch<Value = unknown>
   }
 
   /**
-   * Subscribes before it lists. That waits through an outage, and tells which store the listing is of. The subscription
-   * stays until the listing has ended, so that the socket remains at its gateway.
+   * Subscribes before listing, which waits out an outage and identifies the store that is listed.
+   * The subscription stays until the listing has ended, so that the socket remains at its gateway.
    */
   #beginListing(): void {
     if (this.#isDone) return;
@@ -349,7 +363,7 @@ export class Watch<Value = unknown>
       },
       changed: () => undefined,
       failed: (error) => {
-        // A later failure is met again by the subscription after the listing.
+        // A failure during the listing is ignored, because the next subscription hits it again.
         if (!isListing) this.#fail(error);
       },
     };
