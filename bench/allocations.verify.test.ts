@@ -71,7 +71,7 @@ describe.each(['REST', 'gRPC'] as const)('over %s', (protocol) => {
   });
 });
 
-// Why last: it leaves the node without its optimized code.
+// This test runs last, because it deoptimizes the node's code.
 test('the functions of a put are counted, also those that were optimized before', async () => {
   const caller = await restCaller(system, 1);
   try {

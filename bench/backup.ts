@@ -1,6 +1,7 @@
 /**
- * A backup of one node into a folder, and its restore until a new one serves: how long they take, and what
- * small requests wait during the backup. Beside it the same of an etcd member, and a copy of the data directory.
+ * Measures how long it takes to back up one node into a folder and to restore it until a new node
+ * serves, and the latency of small requests during the backup. For comparison, measures the same
+ * for an etcd member, and a plain copy of the data directory.
  */
 import { execFile, spawnSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
@@ -23,8 +24,7 @@ import { Teardown } from './teardown.ts';
 
 const MIB = 1024 * 1024;
 const VALUE_BYTES = 64 * 1024;
-/** Of one core. */
-/** The default quota of its database is 2 GiB. */
+/** The default quota of etcd's database is 2 GiB. */
 const ETCD_MIB_MAX = 1_500;
 const COMMAND = join(import.meta.dirname, '../dist/cli/main.js');
 const run = promisify(execFile);
@@ -157,7 +157,7 @@ async function expectSmallKey(system: System): Promise<void> {
   await caller.call('get', SMALL_KEY).finally(() => caller.close());
 }
 
-/** Seconds, and the result. */
+/** Returns the duration in seconds, and the result. */
 async function timed<Value>(name: string, work: () => Value): Promise<[number, Awaited<Value>]> {
   progress(name);
   const begin = performance.now();

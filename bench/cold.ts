@@ -1,6 +1,7 @@
 /**
- * What writers wait for while the node that leads reads its disk: data several times the block cache, read at random at full
- * speed, and never from the page cache of the kernel. Writes come at a fixed rate, so that memtables are flushed meanwhile.
+ * Measures write latency while the leader reads from disk. The data is several times larger than
+ * the block cache, and is read at random at full speed, and never from the page cache of the
+ * kernel. Writes come at a fixed rate, so that memtables are flushed meanwhile.
  */
 import { realClock, realTimers } from '@kvstore/testing';
 import { join } from 'node:path';
@@ -20,7 +21,7 @@ import { Teardown } from './teardown.ts';
 
 const MIB = 1024 * 1024;
 const VALUE_BYTES = 4_096;
-/** So many times the block cache. */
+/** The size of the data, as a multiple of the block cache. */
 const EXCESS = 4;
 const READERS = 32;
 const DROP_MS = 2_000;

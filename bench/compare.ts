@@ -1,6 +1,6 @@
 /**
- * Two clusters of ours in turn, `head` and `base`: two checkouts or commits, or one checkout with two
- * sets of variables. Both get the load of this checkout's benchmark.
+ * Measures two KVStore clusters alternately, `head` and `base`: two checkouts or commits, or one
+ * checkout with two sets of variables. Both get the load of this checkout's benchmark.
  */
 import { join } from 'node:path';
 import { parseOptions } from './options.ts';

@@ -1,6 +1,7 @@
 /**
- * What `gateway_threads` gains and costs: the capacity of one node and of three beside that of a
- * single thread, listings beside etcd, and the memory of a thread. Each part alternates its two sides.
+ * Measures the gain and cost of `gateway_threads`: the capacity of one node and of three compared
+ * with a single thread, listings compared with etcd, and the memory per thread. Each part
+ * alternates between its two sides.
  */
 import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
@@ -35,7 +36,7 @@ interface Plan {
   readonly base: string;
   readonly seconds: number;
   readonly rounds: number;
-  /** For each thread that serves, because each compiles its own code. */
+  /** Warm-up time per serving thread, because each thread compiles its own code. */
   readonly warmUpSeconds: number;
   readonly idleSeconds: number;
   readonly clientsFactor: number;
@@ -53,7 +54,7 @@ interface Result {
 
 interface Case {
   readonly work: Work;
-  /** The multiple of the usual connections that each node of both sides gets. */
+  /** Multiplies the usual number of connections per node, on both sides. */
   readonly clientsFactor: number;
 }
 

@@ -1,6 +1,6 @@
 /**
- * How long one node takes to count `--keys` keys, beside one member of etcd, over REST. Each round
- * counts from another key on, so that no total that a store keeps can answer it.
+ * How long one node takes to count `--keys` keys, compared with one etcd member, over REST. Each
+ * round starts at a different key, so that a store cannot answer from a cached total.
  */
 import { restSender } from './load/calls.ts';
 import { putKeys } from './load/prefill.ts';
@@ -54,7 +54,7 @@ function keyAt(index: number): string {
   return `key-${String(index).padStart(KEY_DIGITS, '0')}`;
 }
 
-/** In milliseconds. Throws unless the count is the expected one. */
+/** Returns the duration in milliseconds. Throws unless the count is the expected one. */
 async function timeCount(system: System, first: number, expected: number): Promise<number> {
   const { send, close } = await restSender(system, 1);
   try {

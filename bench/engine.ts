@@ -1,6 +1,7 @@
 /**
- * The storage engine beside LevelDB and, for information, LMDB: same data, a process for each, and in each round the
- * other way round. See `engine/program.ts` for what is done, and `engine/stores.ts` for how each store is used.
+ * Compares the storage engine with LevelDB and, for information, LMDB. Each store gets the same
+ * data and its own process, and the order is reversed in every round. See `engine/program.ts` for
+ * what is done, and `engine/stores.ts` for how each store is used.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,6 +1,6 @@
 /**
- * The works of `peers` at our etcd port, beside our own API and etcd: three clusters of three members, of
- * which one is loaded at a time.
+ * Runs the workloads of `peers` against our etcd port, our own API and etcd. Uses three clusters of
+ * three members, and loads one at a time.
  */
 import { parseOptions, profileDirectory, UsageError } from './options.ts';
 import { PAIR_OPTIONS, readPairOptions, variablesOf } from './pair-options.ts';

@@ -3,7 +3,7 @@ import { KvClient } from '@kvstore/client';
 import { putEntries } from './load/put-entries.ts';
 import { benchScans } from './scans.ts';
 
-/** So a million edges have 10,000 nodes, the most in an answer. */
+/** With this ratio, a million edges have 10,000 nodes, which is the maximum in a response. */
 const EDGES_PER_NODE = 100;
 
 export function benchGraphs(args: readonly string[]): Promise<unknown> {

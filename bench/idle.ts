@@ -1,6 +1,6 @@
 /**
- * What a cluster costs that nobody uses: CPU of all its processes over 20 s, from 5 s after it is ready,
- * in percent of one core, and their memory as proportional set size.
+ * Measures the cost of an idle cluster: CPU of all its processes over 20 s, from 5 s after it is
+ * ready, in percent of one core, and their memory as proportional set size.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monitorCpu, proportionalMemory } from './measure/process-usage.ts';

@@ -1,6 +1,7 @@
 /**
- * What an index costs and gives on a cluster with a million keys: the latency of others during its build, a
- * lookup beside a GET, and the rate of writes under it, beside it and in a namespace without one.
+ * Measures the cost and benefit of an index on a cluster with a million keys: the latency of other
+ * clients during the build, a lookup compared with a GET, and the write rate for indexed keys, for
+ * other keys, and in a namespace without an index.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -18,7 +19,7 @@ import { cell, printTable, progress } from './report/table.ts';
 import { startKvstoreCluster } from './systems/kvstore-cluster.ts';
 import { Teardown } from './teardown.ts';
 
-/** Of the clients whose latency is measured during the build. */
+/** Connections of the clients whose latency is measured during the build. */
 const OTHERS_CONNECTIONS = 8;
 const PADDING = 'x'.repeat(60);
 
@@ -72,7 +73,7 @@ export async function benchIndexes(args: readonly string[]): Promise<unknown> {
     }));
     await settle(cluster);
     progress('writing without the index');
-    // It writes the addresses that the keys have, so that lookups find them.
+    // This run writes the addresses that the keys already have, so that lookups find them.
     const plain = await putRate(run, putTo('u/', '', '"m" .. n'), rounds);
     await settle(cluster);
     progress('building the index');
@@ -121,7 +122,10 @@ end
 ${WRK_REPORT}`;
 }
 
-/** Others read the indexed keys and write elsewhere, half and half. Each figure is the median of its runs. */
+/**
+ * During the build, other clients read the indexed keys and write elsewhere, half and half. Each
+ * figure is the median of its runs.
+ */
 async function build(kv: KvClient, run: Run, unique: boolean, rounds: number) {
   const mixed = `count % 2 == 0 and ${lookUp('keys/u/')} or ${putTo('o/')}`;
   const p99 = async () => (await run(mixed, OTHERS_CONNECTIONS)).latencyMs?.p99 as number;
@@ -143,12 +147,13 @@ async function build(kv: KvClient, run: Run, unique: boolean, rounds: number) {
   return { buildSeconds, others: figure(what, median(during), median(usual.slice(1))) };
 }
 
-/** Each pair alternates. */
+/** The two sides of each comparison are measured alternately. */
 async function afterBuild(run: Run, rounds: number): Promise<Figure[]> {
   const compare = async (what: string, one: () => Promise<number>, other: typeof one) => {
     const [ones, others]: [number[], number[]] = [[], []];
     for (let n = 0; n < rounds; n++) {
-      // The second of a pair meets the flushes of the first.
+      // The order alternates, because the second run of a pair is slowed by the flushes of the
+      // first.
       if (n % 2 === 0) ones.push(await one());
       others.push(await other());
       if (n % 2 === 1) ones.push(await one());

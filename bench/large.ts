@@ -15,7 +15,7 @@ import { Teardown } from './teardown.ts';
 
 const MB = 1e6;
 const MIB = 1024 * 1024;
-/** What a revision takes on disk besides its value. */
+/** The disk space of a revision, excluding its value. */
 const REVISION_BYTES = 150;
 
 type Options = ReturnType<typeof optionsOf>;
@@ -60,7 +60,7 @@ function optionsOf(args: readonly string[]) {
   };
 }
 
-/** The writers beside a replacement end after this much, so that the disk cannot fill up. */
+/** The writers that run during a replacement stop after this many bytes, so that the disk cannot fill up. */
 function overwrittenBytesMax(mb: number): number {
   return Math.max(1_000, mb / 4) * MB;
 }
@@ -82,7 +82,8 @@ async function runSize(mb: number, options: Options, teardown: Teardown): Promis
   const { checkout, memoryBytes, valueBytes, logLagBytes } = options;
   const variables = {
     KVSTORE_LOG_LAG_LIMIT: String(logLagBytes),
-    // Why less than the default for small sizes: the new node would replay the log, and take no snapshot.
+    // Small sizes use less than the default. Otherwise the new node would replay the log instead of
+    // fetching a snapshot.
     KVSTORE_LOG_RESERVE: String(Math.min(256 * MIB, logLagBytes, (mb * MB) / 4)),
   };
   const cluster = new LimitedCluster({ checkout, memoryBytes, variables }, teardown);

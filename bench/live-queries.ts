@@ -1,6 +1,7 @@
 /**
- * `subscriptions --live`: live queries beside prefix watches, on one node over graphql-ws. Subscriber n has its own connection,
- * and selects the card of owner n, by the index or by its folder. The index exists in every case, so writes do the same work.
+ * `subscriptions --live`: compares live queries with prefix watches, on one node over graphql-ws.
+ * Subscriber n has its own connection, and selects the card of owner n, by the index or by its
+ * folder. The index exists in every case, so writes do the same work.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -30,7 +31,7 @@ type Kind = (typeof KINDS)[number];
 
 const TICK_MS = 5;
 const DELIVERY_MS_MAX = 60_000;
-/** The node closes thousands of connections in this time. */
+/** Time for the node to close thousands of connections. */
 const SETTLE_MS = 1_000;
 const PADDING = MARK.padEnd(70, 'v');
 
@@ -96,7 +97,7 @@ interface Figures {
   readonly p99: number;
   /** Deliveries a second, with writes as fast as the node takes them. */
   readonly deliveries: number;
-  /** Writes a second beside idle watches, and their ratio to those without any. */
+  /** Writes per second while idle watches are open, and the ratio to the rate without watches. */
   readonly writes: number;
   readonly toNone: number;
 }
@@ -207,7 +208,7 @@ async function whileSubscribed<Result>(
   }
 }
 
-/** The growth of a new node after its first subscriber, which loads the code. */
+/** Measures the memory growth of a new node, starting after the first subscriber, which loads the code. */
 async function kibPerSubscriber(kind: Kind, count: number, teardown: Teardown): Promise<number> {
   const { node, url } = await startIndexedNode(teardown);
   const megabytes = async (): Promise<number> =>

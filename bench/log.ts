@@ -1,9 +1,10 @@
 /**
- * Durable appends: our log beside SQLite in WAL mode with `synchronous=FULL`, on one file system, in one
- * process, round about. One writer with one append in flight, then with 64: the log shares an fdatasync
- * among what waits, SQLite takes a transaction for every append, and for fairness also one for all 64.
- * Latency is that of each append until it is durable. Both make their own space on the way (our spare
- * segments, SQLite's checkpoints); entries are chained as the core does it.
+ * Compares durable appends to our log with SQLite in WAL mode with `synchronous=FULL`, alternately,
+ * in one process and on one file system. One writer keeps first one append in flight, then 64. The
+ * log shares an fdatasync among pending appends. SQLite uses a transaction per append and, for
+ * fairness, also one for all 64. Latency is the time until an append is durable. Both manage their
+ * disk space during the run (our spare segments, SQLite's checkpoints). Entries are chained as in
+ * the Raft core.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -161,7 +162,7 @@ function runSqlite({ directory, entryBytes, ms }: Plan, perTransaction: number):
   return Promise.resolve({ latenciesMs, ms: now - begin });
 }
 
-/** Nothing that a file system could compress. */
+/** Returns data that a file system cannot compress. */
 function bodyOf(bytes: number): Buffer {
   return Buffer.from(Uint8Array.from({ length: bytes }, (_, at) => (at * 2_654_435_761) >>> 13));
 }

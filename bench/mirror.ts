@@ -1,6 +1,6 @@
 /**
- * Whether a standby keeps up with writes at full rate, and how long a write takes to it at a moderate one.
- * Both clusters share this machine, so the standby takes CPU from the primary.
+ * Measures whether a standby keeps up with writes at full rate, and its replication lag at a
+ * moderate rate. Both clusters share this machine, so the standby takes CPU from the primary.
  */
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
@@ -65,7 +65,7 @@ export async function benchMirror(args: readonly string[]): Promise<unknown> {
         certificate,
         variables,
       });
-      // Why once: finding the leader is a request of its own.
+      // The endpoints are resolved only once, because finding the leader takes an extra request.
       const endpoints = await cluster.endpoints();
       return { ...cluster, endpoints: async () => endpoints };
     };
@@ -120,7 +120,7 @@ export async function benchMirror(args: readonly string[]): Promise<unknown> {
   }
 }
 
-/** It keeps up if its age stays low during the load, and it has everything soon after. */
+/** The standby keeps up if its age stays low during the load, and it has everything soon after. */
 async function atFullRate(bench: Bench) {
   const { primary, standby, load, seconds } = bench;
   const cpus = [primary, standby].map((each) => monitorCpu(() => each.processes()));
@@ -138,7 +138,7 @@ async function atFullRate(bench: Bench) {
   return { perSecond, catchUpMs, ageMsMax: Math.max(...ages), primaryMicros, standbyMicros };
 }
 
-/** Returns how long the standby takes to have what the primary has now. */
+/** Returns how long the standby takes to reach the primary's current state. */
 async function catchUp({ primary, standby }: Bench): Promise<number> {
   const startMs = performance.now();
   const { revision } = await call<{ revision: number }>(primary, 'admin/retention');
@@ -146,17 +146,17 @@ async function catchUp({ primary, standby }: Bench): Promise<number> {
     const { cursor = 0, is_incomplete: isIncomplete } = await call<Shown>(standby, 'admin/mirror');
     return isIncomplete !== true && cursor >= revision;
   };
-  // Why ignored: a request fails if the standby's own user is replaced meanwhile.
+  // Errors are ignored, because a request fails if the standby's own user is replaced meanwhile.
   await eventually('the standby has caught up', () => hasAll().catch(() => false), CATCH_UP_MS);
   return performance.now() - startMs;
 }
 
-/** From sending a write to the primary until a reader of the standby's feed has it. */
+/** Measures the time from sending a write to the primary until a reader of the standby's feed receives it. */
 async function lags(bench: Bench) {
   const { primary, standby, seconds } = bench;
   type Page = { readonly next: string; readonly changes?: readonly { readonly key: string }[] };
   const caller = await restCaller(primary, 64);
-  // Otherwise the first writes wait for their connections and TLS handshakes.
+  // Warm up, so that the first writes do not wait for their connections and TLS handshakes.
   await Promise.all(Array.from({ length: 64 }, () => caller.call('put', 'warm-up')));
   await catchUp(bench);
   const [sentMs, lagMs]: [number[], number[]] = [[], []];

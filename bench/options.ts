@@ -1,4 +1,4 @@
-/** Options of a benchmark: what `parseArgs` of Node reads, with errors that say how it is meant. */
+/** Parses the options of a benchmark with Node's `parseArgs`. Errors explain the correct usage. */
 import { mkdirSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { parseArgs, type ParseArgsOptionsConfig } from 'node:util';
@@ -20,13 +20,13 @@ export function parseOptions<const Options extends ParseArgsOptionsConfig>(
   }
 }
 
-/** Of at most so many digits. */
+/** Parses a positive integer of at most `digits` digits. */
 export function positiveInteger(name: string, text: string, digits = 6): number {
   if (/^[1-9]\d*$/.test(text) && text.length <= digits) return Number(text);
   throw new UsageError(`--${name} takes a positive whole number, not "${text}"`);
 }
 
-/** `128`, or `16-128`: the least and the most. */
+/** Parses `128` or `16-128` into a minimum and a maximum. */
 export function byteRange(name: string, text: string): readonly [number, number] {
   const parts = text.split('-');
   const [min = 0, max = min] = parts.map((part) => positiveInteger(name, part));
@@ -34,13 +34,13 @@ export function byteRange(name: string, text: string): readonly [number, number]
   throw new UsageError(`--${name} takes a number of bytes, or a range as 16-128, not "${text}"`);
 }
 
-/** `--layout`, as `npm run cluster` has it. */
+/** Parses `--layout`, which has the same values as in `npm run cluster`. */
 export function layoutOption(text: string): Layout {
   if (text === 'services' || text === 'nodes') return text;
   throw new UsageError(`--layout takes services or nodes, not "${text}"`);
 }
 
-/** `--cpu-prof DIR`, made when it is missing; absolute. */
+/** Returns the absolute path for `--cpu-prof DIR`, and creates the directory if it is missing. */
 export function profileDirectory(path: string | undefined): string | undefined {
   if (path === undefined) return undefined;
   mkdirSync(path, { recursive: true });

@@ -8,7 +8,8 @@ import type { PairsOptions } from './pairs.ts';
 export const PAIR_OPTIONS = {
   seconds: { type: 'string', default: '8' },
   rounds: { type: 'string', default: '3' },
-  // Why so long: a process that is woken 350 times a second has its hot functions compiled late.
+  // The warm-up is long, because a process that is woken 350 times a second has its hot functions
+  // compiled late.
   'warm-up': { type: 'string', default: '15' },
   clients: { type: 'string', default: '1' },
   only: { type: 'string', multiple: true },
@@ -20,14 +21,14 @@ export const PAIR_OPTIONS = {
 } as const;
 
 export interface ClusterPairOptions extends PairsOptions {
-  /** Both have TLS, and ask for a user. */
+  /** Both clusters use TLS and require authentication. */
   readonly tls: boolean;
   readonly layout: Layout;
-  /** Our clients ask a gateway beside a follower. */
+  /** Our clients connect to the gateway on a follower node. */
   readonly atFollower: boolean;
 }
 
-/** Also throws when a load generator for the chosen works is missing. */
+/** Also throws when a load generator for the chosen workloads is missing. */
 export function readPairOptions(
   given: ReturnType<typeof parseOptions<typeof PAIR_OPTIONS>>,
 ): ClusterPairOptions {

@@ -1,6 +1,7 @@
 /**
- * The rounds of a comparison: every work on one system, then on the other, at once, so that a ratio
- * compares two neighbouring moments of the machine. The order within a pair changes with the round.
+ * Runs the rounds of a comparison. Each workload runs on one system and immediately afterwards on
+ * the other, so that both sides of a ratio see similar machine conditions. The order within a pair
+ * alternates between rounds.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Load } from './load/load.ts';
@@ -22,7 +23,7 @@ import type { System } from './systems/system.ts';
 import type { Teardown } from './teardown.ts';
 
 const ONE_CLIENT_SECONDS_MAX = 4;
-/** Of the runs after the rounds: for latencies, and for counts. */
+/** The duration of the extra runs after the rounds, which measure latencies and counts. */
 const EXTRA_SECONDS = 1;
 /** Longer than the other extra runs, because unoptimized code answers fewer requests. */
 const CALL_COUNT_SECONDS = 3;
@@ -31,10 +32,10 @@ const IDLE_MS = 1_000;
 export interface PairsOptions {
   readonly seconds: number;
   readonly rounds: number;
-  /** Of every work, on all systems at once, before the rounds. */
+  /** Warm-up time per workload. All systems warm up concurrently, before the rounds. */
   readonly warmUpSeconds: number;
   readonly works: readonly Work[];
-  /** Multiplies the connections of the works under load. */
+  /** Multiplies the connections of the multi-client workloads. */
   readonly clientsFactor: number;
   /** Also counts system calls and allocated bytes. */
   readonly counts: boolean;
@@ -46,23 +47,26 @@ export interface SystemRun {
   readonly system: System;
   /** CPU before the first request, in percent of one core. */
   readonly idlePercent: number;
-  /** Before the first request. */
+  /** Memory before the first request. */
   readonly idleMemory: readonly ProcessMemory[];
-  /** After the last round. */
+  /** Memory after the last round. */
   readonly memory: readonly ProcessMemory[];
-  /** By name of the work. */
+  /** Results by workload name. */
   readonly results: ReadonlyMap<string, WorkResult>;
 }
 
 export interface WorkResult {
   readonly rounds: Measurement[];
-  /** Where the generator cannot measure latencies at full speed. */
+  /** A separate run, used if the generator cannot measure latencies at full speed. */
   latencyRun?: Measurement;
   counts?: Counts;
   callCounts?: CallCounts | undefined;
 }
 
-/** The teardown ends what it starts. Rejects when a system fails; single failed requests are counted. */
+/**
+ * The teardown stops everything that this function starts. Rejects when a system fails; single
+ * failed requests are counted.
+ */
 export async function runPairs(
   systems: readonly System[],
   options: PairsOptions,
@@ -109,7 +113,7 @@ export async function runPairs(
       if (options.counts) result.counts = await count(side.system, result.load, EXTRA_SECONDS);
     }
   }
-  // Why last: it leaves the systems without their optimized code.
+  // Calls are counted last, because counting deoptimizes the systems' code.
   for (const work of options.callCounts === true ? works : []) {
     for (const side of sides) {
       const result = of(side, work);
@@ -148,7 +152,7 @@ function of({ results }: Side, { name }: Work): WorkLoad & WorkResult {
   return results.get(name) as WorkLoad & WorkResult;
 }
 
-/** Names of different systems must not be taken for one another. */
+/** Prefixes the process names, so that those of different systems do not collide. */
 function prefixed(system: System) {
   return system.processes().map(({ name, pid }) => ({ name: `${system.name} ${name}`, pid }));
 }

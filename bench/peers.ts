@@ -1,7 +1,7 @@
 /**
- * Our three nodes beside three etcd members, on one machine in one run: REST, gRPC unary, and one
- * client alone. Both run all the time and one is loaded at a time. A peer that is absent is skipped by
- * name.
+ * Compares our three nodes with three etcd members, on one machine in one run: REST, gRPC unary,
+ * and one client alone. Both run all the time and one is loaded at a time. A peer that is absent is
+ * reported as skipped.
  */
 import type { CertificateFiles } from '../libs/tls/src/authority/index.ts';
 import { parseOptions, profileDirectory, UsageError } from './options.ts';
@@ -50,7 +50,7 @@ export async function benchPeers(args: readonly string[]): Promise<unknown> {
   }
 }
 
-/** The system, or why there is none. */
+/** Returns the running peer, or the reason why it is skipped. */
 export async function startPeer(
   withEtcd: boolean,
   directory: string,

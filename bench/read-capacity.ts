@@ -1,6 +1,7 @@
 /**
- * The capacity of 3, 5 and 7 nodes for linearizable reads, with REST clients at every node. The nodes share the cores of one
- * machine, so their rate cannot grow. Capacity is what can: requests for each CPU second of the busiest thread.
+ * The capacity of 3, 5 and 7 nodes for linearizable reads, with REST clients at every node. The
+ * nodes share the cores of one machine, so their rate cannot grow. Capacity can grow, because it is
+ * measured as requests per CPU second of the busiest thread.
  */
 import { join } from 'node:path';
 import { prefill } from './load/prefill.ts';
@@ -22,9 +23,12 @@ const SIZES = ['3', '5', '7'];
 interface Plan {
   readonly seconds: number;
   readonly rounds: number;
-  /** For each node, so that a node gets as many requests before the rounds in a cluster of any size. */
+  /**
+   * Warm-up time per node, so that each node gets the same number of warm-up requests in a cluster
+   * of any size.
+   */
   readonly warmUpSeconds: number;
-  /** To each node. */
+  /** Connections per node. */
   readonly connections: number;
 }
 

@@ -17,11 +17,11 @@ const PROBE_EVERY_MS = 5;
 const PROBED_KEY = 'probe';
 
 export interface Workload {
-  /** Makes the store ready for scans of `keys` keys. It was ready for `before`. */
+  /** Grows the store from `before` keys to `keys` keys, ready for scans. */
   prepare(url: string, keys: number, before: number): Promise<void>;
   /** The smaller size can still be scanned in the full store, where it is no longer in the memtable. */
   readonly keepsSmall?: boolean;
-  /** Each returns the number of keys that it has counted. */
+  /** Each scan returns the number of keys that it has counted. */
   readonly scans: Readonly<Record<string, (kv: KvClient, keys: number) => Promise<number>>>;
 }
 
@@ -93,7 +93,7 @@ async function measure(
       mostMB = Math.max(mostMB, memory(pid).residentMB);
     }
   })();
-  // After a failed scan, it ends with the node.
+  // If the scan fails, probing continues until the node stops, and then rejects.
   probing.catch(() => undefined);
   while (times.length < rounds) {
     const start = performance.now();

@@ -1,7 +1,8 @@
 /**
- * Appends to time series in batches over REST, on one node: samples a second, bytes a sample in the
- * files after an orderly stop, and the rate of a read in buckets. Each kind of value has a node of its own.
- * The log is counted apart: it is preallocated, and its size is bounded whatever is stored.
+ * Appends to time series in batches over REST, on one node: samples per second, bytes per sample in
+ * the files after an orderly stop, and the rate of a read in buckets. Each kind of value has a node
+ * of its own. The log is counted separately: it is preallocated, and its size is bounded whatever
+ * is stored.
  */
 import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
@@ -17,7 +18,7 @@ import { Teardown } from './teardown.ts';
 const SERIES = 8;
 const START_MS = Date.UTC(2026, 0, 1);
 
-/** The value of the n-th sample of a series. There is one each second, up to 20 ms late. */
+/** The value of the n-th sample of a series. There is one sample per second, up to 20 ms late. */
 const VALUES: Readonly<Record<string, (n: number) => number>> = {
   'two decimals': (n) => Math.round(2_000 + 500 * Math.sin(n / 600) + 50 * Math.random()) / 100,
   'random floats': () => Math.random(),
@@ -25,7 +26,7 @@ const VALUES: Readonly<Record<string, (n: number) => number>> = {
 
 interface Size {
   readonly batch: number;
-  /** For each series. */
+  /** Batches per series. */
   readonly batches: number;
 }
 

@@ -1,6 +1,7 @@
 /**
- * What a sink costs writes at full rate, with a JetStream receiver and with one that is down, and how long a
- * change takes to its receiver. Rounds with and without the sink alternate on one cluster.
+ * Measures how much a sink slows writes at full rate, with a JetStream receiver and with one that
+ * is down, and how long a change takes to reach its receiver. Rounds with and without the sink
+ * alternate on one cluster.
  */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -23,7 +24,7 @@ import { Teardown } from './teardown.ts';
 
 const WARM_UP_SECONDS = 10;
 const MODERATE = { rate: 200, seconds: 10 } as const;
-/** '': no sink. */
+/** The empty string means no sink. */
 const DESTINATIONS = ['', 'jetstream', 'down'] as const;
 
 interface Bench {
@@ -37,7 +38,7 @@ interface Round {
   /** CPU for each write. */
   readonly storeMicros: number;
   readonly brokerMicros: number;
-  /** From the last write until the stored cursor has reached it. The cursor is stored once a second. */
+  /** Time from the last write until the stored cursor has reached it. The cursor is stored once a second. */
   readonly catchUpMs: number;
 }
 
@@ -107,7 +108,7 @@ function measure({ cluster, load, broker }: Bench, destination: string, seconds:
   });
 }
 
-/** From sending a write until the broker passes its event on. */
+/** Measures the time from sending a write until the broker delivers its event. */
 async function latencies({ cluster, broker }: Bench) {
   const [nats, caller] = [await connect({ servers: broker.url }), await restCaller(cluster, 64)];
   try {
@@ -129,7 +130,7 @@ async function latencies({ cluster, broker }: Bench) {
   }
 }
 
-/** Of all processes, after each sixth of the time. */
+/** Samples the memory of all processes six times, at equal intervals. */
 async function memoryUnderLoad({ cluster, load }: Bench, seconds: number): Promise<number[]> {
   const loading = load(seconds);
   const samples: number[] = [];

@@ -1,6 +1,7 @@
 /**
- * One node that is written as fast as it takes it, repeatedly over the same keys, with a history of two minutes, while
- * others read: whether its memory, its files and the rate of reads stay where they are. Then how long a start takes.
+ * Soak test: overwrites the same keys on one node at full speed, with two minutes of history, while
+ * other clients read. Checks whether memory, file sizes and the read rate stay stable. Then
+ * measures the startup time.
  */
 import { spawn } from 'node:child_process';
 import { basename, dirname, join } from 'node:path';
@@ -25,14 +26,14 @@ const HISTORY = { age_seconds: 120, revisions: 0 };
 const READERS = 32;
 const SAMPLE_MS = 10_000;
 const SAMPLES_A_MINUTE = 6;
-/** Not in the line: caches fill, and history has no end yet. */
+/** The first minutes are excluded from the trend, because caches are filling and history is still growing. */
 const WARM_UP_MINUTES = 5;
 
 interface Sample {
   readonly minute: number;
   readonly residentMB: number;
   readonly diskMB: number;
-  /** By the name of the folder that the files are in. */
+  /** File sizes by folder name. */
   readonly folderMB: Readonly<Record<string, number>>;
   readonly puts: number;
   readonly gets: number;
@@ -100,9 +101,9 @@ async function keepShortHistory(http: string): Promise<void> {
   if (!response.ok) throw new Error(`retention: ${response.status} ${await response.text()}`);
 }
 
-/** Callers in a process of their own. */
+/** Clients that run in a separate process. */
 class SoakLoad {
-  /** The newest that it has reported. */
+  /** The latest count that the process has reported. */
   count: SoakCount = { answered: 0, failed: 0, atMs: 0 };
   #last: SoakCount = this.count;
   readonly #name: string;
@@ -123,7 +124,7 @@ class SoakLoad {
     });
   }
 
-  /** Per second, since the last call. */
+  /** Returns the rate and the failures since the last call. */
   read(): { readonly perSecond: number; readonly failed: number } {
     const { answered, failed, atMs } = this.#last;
     this.#last = this.count;
@@ -192,7 +193,7 @@ function megabytesByFolder(directory: string): Readonly<Record<string, number>> 
   );
 }
 
-/** Answers the trends. */
+/** Prints the samples, and returns their trends. */
 function print(samples: readonly Sample[]): Readonly<Record<string, Trend | undefined>> {
   const folders = [...new Set(samples.flatMap(({ folderMB }) => Object.keys(folderMB)))].filter(
     (folder) => samples.some(({ folderMB }) => (folderMB[folder] ?? 0) > 0),

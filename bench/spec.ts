@@ -1,6 +1,6 @@
 /**
- * The latency table of the specification, with what a cluster of three takes on this machine beside its figures. Requests come
- * at a fixed rate, one kind of operation after the other.
+ * Measures the latencies of a three-node cluster on this machine, and shows them next to the
+ * targets. Requests come at a fixed rate, one kind of operation after the other.
  */
 import { realClock, realTimers } from '@kvstore/testing';
 import { grpcSender, restSender } from './load/calls.ts';

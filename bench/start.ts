@@ -1,6 +1,7 @@
 /**
- * How long a new cluster takes, already built: from spawning the command to `/readyz` of the gateway
- * answering 200, and to the first acknowledged write; five times, each in an empty directory.
+ * Measures the startup time of a new cluster, excluding the build: from spawning the command to
+ * `/readyz` of the gateway answering 200, and to the first acknowledged write; five times, each in
+ * an empty directory.
  */
 import { restCaller } from './load/calls.ts';
 import { median, round } from './measure/statistics.ts';

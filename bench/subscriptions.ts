@@ -1,6 +1,7 @@
 /**
- * GraphQL subscriptions beside the server-sent events of the REST API, on one node: deliveries a second
- * to many subscribers of one prefix, and the memory for each idle subscriber. `--live` measures live queries instead.
+ * Compares GraphQL subscriptions with the server-sent events of the REST API, on one node:
+ * deliveries a second to many subscribers of one prefix, and the memory for each idle subscriber.
+ * `--live` measures live queries instead.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { benchLiveQueries } from './live-queries.ts';
@@ -87,7 +88,7 @@ export async function benchSubscriptions(args: readonly string[]): Promise<unkno
   }
 }
 
-/** The time counts until every subscriber has every write. */
+/** The clock runs until every subscriber has received every write. */
 async function deliveriesPerSecond(
   transport: Transport,
   url: string,
@@ -118,7 +119,7 @@ async function deliveriesPerSecond(
   return (delivered * 1_000) / elapsedMs;
 }
 
-/** The growth of a new node after its first subscriber, which loads the code. */
+/** Measures the memory growth of a new node, starting after the first subscriber, which loads the code. */
 async function kibPerSubscriber(
   transport: Transport,
   count: number,

@@ -1,7 +1,7 @@
 /**
- * What a benchmark started and has to end: processes, temporary files. Steps run once, the last added first,
- * when the benchmark ends, when it fails, and on Ctrl-C or SIGTERM. A step that fails is reported
- * and does not keep the others from running.
+ * Cleans up a benchmark's processes and temporary files. Steps run once, in reverse order, when the
+ * benchmark ends, when it fails, and on Ctrl-C or SIGTERM. A step that fails is reported and does
+ * not keep the others from running.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { constants, tmpdir } from 'node:os';
@@ -15,18 +15,21 @@ export class Teardown {
   #running: Promise<void> | undefined;
   #ending = false;
 
-  /** Also on signals and uncaught errors; the process exits as they would have ended it. */
+  /**
+   * The teardown also runs on signals and uncaught errors. The process then exits with the usual
+   * status for that cause.
+   */
   constructor() {
     for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
       process.on(signal, () =>
         this.#end(`${signal}: cleaning up`, 128 + constants.signals[signal]),
       );
     }
-    // Why: a reader that goes away (`| head`) is an uncaught error too.
+    // Why: a closed pipe (`| head`) causes an uncaught error too.
     process.on('uncaughtException', (error) => this.#end(error.stack ?? String(error), 1));
   }
 
-  /** What is added while the teardown runs is ended at once. */
+  /** A step that is added during the teardown runs immediately. */
   add(step: Step): void {
     if (this.#running === undefined) this.#steps.push(step);
     else attempt(step).catch(crash);
@@ -44,7 +47,7 @@ export class Teardown {
   }
 
   #end(why: string, code: number): void {
-    // Why: what fails after that, fails because of it.
+    // Only the first failure is printed, because later ones are its consequences.
     if (!this.#ending) process.stderr.write(`${why}\n`);
     this.#ending = true;
     this.run()

@@ -1,4 +1,7 @@
-/** What traces cost a request on the thread that serves, in process and without a network: off, not sampled, and sampled. */
+/**
+ * Measures the cost of tracing per request on the serving thread, in process and without a network:
+ * off, not sampled, and sampled.
+ */
 import { MetricRegistry } from '@kvstore/metrics';
 import { RequestMonitor } from '@kvstore/service';
 import { Tracer } from '@kvstore/tracing';
@@ -14,11 +17,11 @@ const CASES = [
   { name: 'traces are off', rate: undefined, parent: undefined, requests: 500_000 },
   { name: 'not sampled', rate: 0, parent: undefined, requests: 500_000 },
   { name: 'not sampled, as its traceparent says', rate: 1, parent: PARENT, requests: 500_000 },
-  // More are not traced in a second.
+  // At most this many requests are traced per second.
   { name: 'sampled', rate: 1, parent: undefined, requests: 1_000 },
 ];
 
-/** All that an edge and the client of the cluster do for it, with its metrics. */
+/** Returns the µs that an edge and the cluster client spend on tracing a request, including its metrics. */
 async function microsEach({ rate, parent, requests }: (typeof CASES)[number]): Promise<number> {
   const tracer = rate === undefined ? undefined : new Tracer(rate, () => undefined);
   const monitor = new RequestMonitor(new MetricRegistry(), { tracer });

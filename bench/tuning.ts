@@ -1,7 +1,8 @@
 /**
- * `tuning: auto` beside fixed divisions of the same memory, on loads that write, read and write again. It counts cache
- * misses and merged bytes, so the result is the same on every machine. All sizes are scaled down by one factor, and blocks to
- * 4 KiB, so that a phase has many merges within seconds.
+ * Compares `tuning: auto` with fixed divisions of the same memory, on loads that write, read and
+ * write again. It counts cache misses and merged bytes, so the result is the same on every machine.
+ * All sizes are scaled down by one factor, and blocks to 4 KiB, so that a phase has many merges
+ * within seconds.
  */
 import { type LsmConfig, lsmConfig, DEFAULT_LSM_CONFIG } from '@kvstore/lsm';
 import { budgetMemory, type MemoryBudget } from '../libs/process/src/memory/memory-budget.ts';
@@ -11,10 +12,13 @@ import { LOADS, PHASES } from './tuning/loads.ts';
 import { type Counts, runLoad } from './tuning/run-load.ts';
 
 const MIB = 1024 ** 2;
-/** What the pool is scaled down to. The live keys take about 1.3 times as much, and their history 3 times more. */
+/**
+ * The scaled-down size of the pool. The live keys take about 1.3 times as much, and their history 3
+ * times more.
+ */
 const POOL_BYTES = 1.5 * MIB;
 const SIZES = { keys: 12_500, revisions: 31_250 };
-/** Fixed settings beside the default: the part of the pool that is reserved for memtables. */
+/** Fixed settings in addition to the default: the percentage of the pool that is reserved for memtables. */
 const MEMTABLE_PERCENTS = [15, 40, 97];
 
 export async function benchTuning(args: readonly string[]): Promise<unknown> {

@@ -1,4 +1,4 @@
-/** What small requests wait while large values are written, before, during and after the uploads. */
+/** Measures the latency of small requests before, during and after uploads of large values. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';

@@ -1,17 +1,18 @@
 /**
- * Keys and values that are made when they are needed, the same ones in every process. Keys are text, and sort as their
- * numbers do. Values are pieces of JSON records; `compressionOf` says how well they compress.
+ * Keys and values that are generated on demand, identically in every process. Keys are text, and
+ * sort in numeric order. Values are pieces of JSON records; `compression` says how well they
+ * compress.
  */
 import { constants, zstdCompressSync } from 'node:zlib';
 import { SeededRandom } from '@kvstore/std';
 
 export interface DataSetOptions {
   readonly keys: number;
-  /** The least and the most. */
+  /** The minimum and maximum size of a value. */
   readonly valueBytes: readonly [number, number];
 }
 
-/** As all of the stores take it. */
+/** A key and value in the form that all stores accept. */
 export interface Pair {
   readonly key: Buffer;
   readonly value: Buffer;
@@ -38,7 +39,7 @@ export class DataSet {
     this.#pool = jsonRecords(Math.max(POOL_BYTES_MIN, 16 * valueBytes[1]));
   }
 
-  /** 16 to 32 bytes. */
+  /** A key has 16 to 32 bytes. */
   key(at: number): Buffer {
     return keyOf(2 * at);
   }
@@ -48,7 +49,7 @@ export class DataSet {
     return keyOf(2 * at + 1);
   }
 
-  /** Another one for each version. */
+  /** Each version of a key has a different value. */
   value(at: number, version: number): Buffer {
     const [min, max] = this.#valueBytes;
     const hash = mix(at, version);
@@ -57,12 +58,13 @@ export class DataSet {
     return this.#pool.subarray(start, start + length);
   }
 
-  /** A number below `keys` for each `at` below it: a random order, which `seed` selects. */
+  /** Maps `at` through a random permutation of the numbers below `keys`, selected by `seed`. */
   shuffled(at: number, seed: number): number {
     const bits = Math.max(2, Math.ceil(Math.log2(this.keys)));
     const mask = 2 ** bits - 1;
     let found = at;
-    // Each step maps the numbers of so many bits onto themselves. Why repeated: those from `keys` on are no keys.
+    // Each step permutes the numbers of `bits` bits. The loop repeats until the result is below
+    // `keys`.
     do {
       for (let step = 0; step < 3; step++) {
         found = Math.imul(found + seed, 0x9e37_79b1) & mask;
@@ -72,7 +74,7 @@ export class DataSet {
     return found;
   }
 
-  /** How many times smaller zstd makes blocks of 16 KiB of entries, at its fastest level. */
+  /** The compression ratio of zstd at its fastest level, on 16 KiB blocks of entries. */
   get compression(): number {
     let plain = 0;
     let compressed = 0;

@@ -1,4 +1,4 @@
-/** What is measured of a store, what LevelDB is to be beaten by, and how the figures are shown. */
+/** The figures measured for each store, their targets relative to LevelDB, and their formatting. */
 import { median } from '../measure/statistics.ts';
 import { cell } from '../report/table.ts';
 
@@ -7,32 +7,32 @@ export interface EngineFigures {
   readonly putRandom: number;
   readonly putAscending: number;
   readonly overwrite: number;
-  /** A thousand keys, repeatedly. */
+  /** Repeated reads of the same 1,000 keys. */
   readonly getCached: number;
-  /** Any key; its block may have to come from the page cache. */
+  /** Reads of random keys, whose blocks may have to come from the page cache. */
   readonly getAny: number;
   readonly getCold: number;
   readonly getMissing: number;
   readonly scan100: number;
   readonly scanAll: number;
-  /** p99.9 in ms, while the store is written. */
+  /** The p99.9 event loop delay during writes, in ms. */
   readonly loopDelay: number;
   /** Bytes written per byte of overwritten keys and values. */
   readonly writeAmplification: number;
-  /** Bytes from the disk per byte of keys and values that cold gets answered. */
+  /** Bytes read from disk per byte of keys and values that cold gets returned. */
   readonly readAmplification: number;
-  /** Bytes of files, when they were largest between two passes, per byte of live keys and values. */
+  /** The peak size of the files between passes, per byte of live keys and values. */
   readonly spaceAmplification: number;
   readonly peakMB: number;
-  /** Before the store is opened. */
+  /** Memory use before the store is opened. */
   readonly baseMB: number;
   /** Whether the files had stopped growing when the store was read. */
   readonly isSettled: boolean;
-  /** Of the files: after the first pass over all keys, and after each further one. */
+  /** The total file size after each pass over all keys. */
   readonly sizes: readonly number[];
   /** How the page cache was emptied. */
   readonly cold: string;
-  /** As the store gives them. */
+  /** The store's own statistics, unchanged. */
   readonly statistics: unknown;
 }
 
@@ -44,9 +44,9 @@ export interface Measure {
 }
 
 export type Target =
-  /** So many times faster than LevelDB. */
+  /** The required speedup over LevelDB. */
   | { readonly times: number }
-  /** Our own figure. */
+  /** An upper bound on our own figure. */
   | { readonly max: number };
 
 export const MEASURES: readonly Measure[] = [
@@ -85,7 +85,7 @@ export function ratioOf(
   );
 }
 
-/** `≥ 1.5: met`; empty without a target or what it needs. */
+/** Returns text such as `≥ 1.5: met`, or an empty string if the target or its figure is missing. */
 export function verdict({ target }: Measure, ours: number, ratio: number): string {
   if (target === undefined) return '';
   const [bound, figure, isMet] =
@@ -99,7 +99,7 @@ const GROWTH_MAX = 0.05;
 
 /** Whether the last pass over all keys left no more bytes in files than an earlier one, give or take 5 %. */
 export function hasSettled(sizes: readonly number[]): boolean {
-  // Why not from the second on: the first pass writes each key once.
+  // Two passes are not enough to compare, because the first pass overwrites nothing.
   if (sizes.length < 3) return false;
   return (sizes.at(-1) as number) <= (1 + GROWTH_MAX) * Math.max(...sizes.slice(1, -1));
 }

@@ -7,7 +7,7 @@ export interface EngineOptions {
   readonly data: DataSetOptions;
   readonly rounds: number;
   readonly systems: readonly StoreName[];
-  /** How often all keys are written again, at most. */
+  /** The maximum number of passes that overwrite all keys. */
   readonly passes: number;
 }
 

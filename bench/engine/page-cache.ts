@@ -1,4 +1,4 @@
-/** Files and the page cache of the kernel. */
+/** Syncs files, and evicts them from the kernel's page cache. */
 import { execFile, execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
@@ -8,14 +8,14 @@ import { filesBelow } from '../measure/disk-use.ts';
 const DROP_CACHES = '/proc/sys/vm/drop_caches';
 const run = promisify(execFile);
 
-/** Writes all that the kernel still has to write to the file system of this directory. */
+/** Flushes all dirty pages of the file system that holds this directory. */
 export function syncFiles(directory: string): void {
   execFileSync('sync', ['--file-system', directory]);
 }
 
-/** The next read of a file in this directory comes from the disk. Answers how that was done. */
+/** Makes the next read of any file in this directory come from disk. Returns the method used. */
 export async function dropPageCache(directory: string): Promise<string> {
-  // Why: the kernel keeps pages that are not written yet.
+  // Sync first, because the kernel does not drop dirty pages.
   await run('sync', ['--file-system', directory]);
   try {
     await writeFile(DROP_CACHES, '1');
@@ -30,7 +30,7 @@ export async function dropPageCache(directory: string): Promise<string> {
 export async function evictFiles(directory: string): Promise<void> {
   for (const { path } of filesBelow(directory)) {
     await run('dd', [`if=${path}`, 'iflag=nocache', 'count=0']).catch((error: unknown) => {
-      // A compaction may have removed it.
+      // A compaction may have removed the file.
       if (existsSync(path)) throw error;
     });
   }

@@ -2,8 +2,9 @@
  * `node program.ts PLAN`: measures one store once, in a process of its own. PLAN is JSON; so are the figures, which are
  * the last line of its output.
  *
- * First all keys are put in random order. Then each is put again in another order, until the files stop growing; so the
- * reads meet a store as it is after a while, and not one that was written once.
+ * First all keys are put in random order. Then each is put again in another order, until the files
+ * stop growing; so the reads run against a store in its steady state, and not one that was written
+ * once.
  */
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -34,15 +35,15 @@ const COLD_READS = 250;
 
 const { system, directory, data: dataOptions, passes } = JSON.parse(process.argv[2] ?? '') as Plan;
 const data = new DataSet(dataOptions);
-/** By how many µs timers are late while the store is written. */
+/** Timer delays during writes, in µs. */
 const lateMicros = createHistogram();
-/** Of every key. */
+/** The current version of every key. */
 let version = 0;
 
 interface Put {
-  /** Per entry. What making the data takes is left out; what the store does between two batches is not. */
+  /** Time per entry. Excludes generating the data, but includes the store's work between batches. */
   readonly micros: number;
-  /** Of all keys and values. */
+  /** The total size of all keys and values. */
   readonly bytes: number;
 }
 
@@ -73,7 +74,7 @@ async function putAll(store: Store, order: (at: number) => number): Promise<Put>
   return { micros: ((performance.now() - begin - makingMs) * 1_000) / data.keys, bytes };
 }
 
-/** µs per read. Checks each answer, and one in a thousand by its bytes. */
+/** Returns µs per read. Checks every result, and compares one in a thousand byte by byte. */
 async function getAll(
   store: Store,
   count: number,
@@ -105,7 +106,7 @@ async function getAll(
 const present = (number: number): Buffer => data.key(number);
 const missing = (number: number): Buffer => data.missingKey(number);
 
-/** µs per entry. */
+/** Returns µs per entry. */
 async function scanSome(store: Store): Promise<number> {
   const starts = Array.from({ length: SCANS }, (_, at) =>
     data.key(data.shuffled(at % data.keys, 3) % Math.max(1, data.keys - SCAN_ENTRIES)),
@@ -136,7 +137,7 @@ async function untilQuiet(): Promise<void> {
   }
 }
 
-/** Everything is on the disk afterwards, and no block in a cache of the store. */
+/** Reopens the store, so that all data is on disk and the store's caches are empty. */
 async function reopen(store: Store, at: string): Promise<Store> {
   await store.close();
   syncFiles(at);

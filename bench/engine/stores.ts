@@ -1,6 +1,7 @@
 /**
- * The stores that are measured, each in the fastest way that its API has for the same work. Block caches have one size
- * in all, and so have the memtables of those that have any; LevelDB is also there with its own defaults.
+ * The stores that are measured, each through its fastest API for the same work. All stores get the
+ * same block cache size and, where applicable, the same memtable size. LevelDB is also measured
+ * with its own defaults.
  */
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
@@ -12,10 +13,10 @@ import { realClock, realTimers } from '@kvstore/testing';
 import type { Pair } from './data-set.ts';
 
 export interface Store {
-  /** All pairs or none. A read sees them when it is done. */
+  /** Writes the batch atomically. The pairs are readable once this resolves. */
   write(batch: readonly Pair[]): Promise<unknown>;
   get(key: Buffer): Uint8Array | undefined;
-  /** Reads keys and values of at most so many entries, `from` being the first. Answers how many there were. */
+  /** Reads the keys and values of up to `limit` entries, starting at `from`. Returns the number read. */
   scan(from: Buffer, limit: number): Promise<number>;
   statistics(): unknown;
   close(): Promise<void>;
@@ -93,8 +94,8 @@ async function openKvstore(directory: string): Promise<Store> {
 }
 
 /**
- * What is used of the packages. Why not their own types: everything else in this repository can be built and checked
- * where they are not installed.
+ * The parts of the packages' APIs that are used here. Their own types are not imported, so that the
+ * rest of the repository builds and type-checks without the packages.
  */
 interface Leveldb {
   open(): Promise<void>;

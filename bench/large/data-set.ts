@@ -4,7 +4,10 @@
  */
 import { randomBytes } from 'node:crypto';
 
-/** Both are prime, so each of the first `POOL_BYTES` values begins at another place of the pool. */
+/**
+ * Both constants are prime, so each of the first `POOL_BYTES` values begins at a different offset
+ * in the pool.
+ */
 const POOL_BYTES = 16_777_213;
 const STRIDE = 1_000_003;
 
@@ -40,7 +43,7 @@ export class DataSet {
   }
 
   #pair(write: number): Pair {
-    // An odd factor permutes the numbers of 32 bits.
+    // An odd factor permutes the 32-bit integers.
     const scattered = Math.imul(write % this.keys, 0x9e3779b1) >>> 0;
     const at = (write * STRIDE) % POOL_BYTES;
     return {

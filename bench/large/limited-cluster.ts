@@ -116,7 +116,7 @@ export class LimitedCluster {
   }
 }
 
-/** False: the change was refused, and may be tried again. */
+/** Returns false if the change was refused and may be retried. */
 async function changeMembers({ http }: LimitedNode, path: string, request: RequestInit) {
   const answer = await fetch(`${http}/api/v1/admin/members${path}`, request);
   await answer.arrayBuffer();

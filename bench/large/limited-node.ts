@@ -14,7 +14,7 @@ import type { Endpoints } from '../systems/system.ts';
 import type { Teardown } from '../teardown.ts';
 
 const WAIT_MS_MAX = 30 * 60_000;
-/** These make a fill cheaper. The files stay alike, because the values do not compress. */
+/** These settings make a fill cheaper. The files stay alike, because the values do not compress. */
 const FILL_VARIABLES = {
   KVSTORE_COMPRESSION: 'none',
   MALLOC_MMAP_THRESHOLD_: String(2 ** 25),
@@ -65,12 +65,15 @@ export class LimitedNode {
     this.#spawn(this.#group.launcher, {});
   }
 
-  /** Starts it outside of its cgroup. */
+  /** Starts the node outside of its cgroup. */
   startForFill(): void {
     this.#spawn(['env'], FILL_VARIABLES);
   }
 
-  /** Pages that were cached outside of its cgroup would not count against its limit. */
+  /**
+   * Evicts the node's files from the page cache, because pages cached outside its cgroup would not
+   * count against its limit.
+   */
   async evictFiles(): Promise<void> {
     syncFiles(this.#options.directory);
     await evictFiles(this.#options.directory);
@@ -103,14 +106,14 @@ export class LimitedNode {
     });
   }
 
-  /** Resolves when its storage has applied what that of `other` has now. */
+  /** Resolves when this node's storage has reached the current applied index of `other`. */
   async caughtUpWith(other: LimitedNode): Promise<void> {
     const applied = 'kvstore_storage_applied_index';
     const target = await other.metric(applied);
     await this.until('caught up', async () => (await this.metric(applied)) >= target);
   }
 
-  /** The sum of the lines that have all of these label values. */
+  /** The sum of the metric's series that have all of these label values. */
   async metric(name: string, ...labels: readonly string[]): Promise<number> {
     const answer = await fetch(`http://127.0.0.1:${this.#options.ports.metrics}/metrics`);
     const lines = (await answer.text())
@@ -119,7 +122,10 @@ export class LimitedNode {
     return metricsOf(lines.join('\n'), name)[name] ?? Number.NaN;
   }
 
-  /** Since the process started. Throws when it has ended, as after it exceeded its memory. */
+  /**
+   * Resource usage since the process started. Throws if the process has exited, for example after
+   * running out of memory.
+   */
   usage() {
     const { pid } = this.#child.process;
     const { readBytes, writtenBytes } = diskTraffic(pid);

@@ -25,7 +25,7 @@ const batchPut = service['BatchPut'] as MethodDefinition<
 export interface WriteOptions {
   readonly count: number;
   readonly bytesPerSecond?: number;
-  /** No further batch begins once it is aborted. */
+  /** No further batch starts once the signal is aborted. */
   readonly signal?: AbortSignal;
 }
 
@@ -71,7 +71,7 @@ export async function write(node: LimitedNode, data: DataSet, options: WriteOpti
   return { valuesMB: (taken * data.valueBytes) / 1e6, batchP50Ms: p50, batchP99Ms: p99, retries };
 }
 
-/** Linearizable GETs. Rejects at the first one that fails or has another value than its pair. */
+/** Sends linearizable GETs. Rejects as soon as one fails or returns a wrong value. */
 export async function read(node: LimitedNode, count: number, next: () => Pair) {
   const { send, close } = await restSender(node, READERS);
   const startMs = performance.now();

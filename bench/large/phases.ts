@@ -11,7 +11,7 @@ export interface Run {
   readonly cluster: LimitedCluster;
   readonly data: DataSet;
   readonly reads: number;
-  /** What is written during the replacement, at most. */
+  /** Limits for the writes during the replacement. */
   readonly writers: WriteOptions;
 }
 
@@ -80,7 +80,10 @@ async function reads({ cluster, data, reads: count }: Run): Promise<Figures> {
   };
 }
 
-/** After a kill. The phase lasts until the node has also checked its files in the background. */
+/**
+ * Measures a restart after a kill. The phase lasts until the node has also checked its files in the
+ * background.
+ */
 async function restart({ cluster, data }: Run): Promise<Figures> {
   const leader = await cluster.leader();
   const follower = cluster.otherThan(leader);
@@ -123,7 +126,7 @@ async function replace({ cluster, data, writers }: Run): Promise<Figures> {
   };
 }
 
-/** The result returns the seconds since this call. */
+/** Returns a function that gives the seconds elapsed since this call. */
 function stopwatch(): () => number {
   const startMs = performance.now();
   return () => (performance.now() - startMs) / 1_000;

@@ -10,12 +10,15 @@ import type { LoadResult, ToolResult } from './load.ts';
 /** Rejects when the call fails; `check` verifies the answer. */
 export interface Caller {
   call(operation: Operation, key: string): Promise<Buffer>;
-  /** Throws unless the answer holds as many values as were asked for, each the one that every key has. */
+  /**
+   * Throws unless the answer holds the requested number of values, each equal to the value shared
+   * by all keys.
+   */
   check(operation: Operation, reply: Buffer): void;
   close(): void;
 }
 
-/** Sends requests that are ready made. Rejects when one fails. */
+/** Sends prebuilt requests. Rejects when one fails. */
 export interface Sender<Request> {
   readonly send: (request: Request) => Promise<Buffer>;
   readonly close: () => void;
@@ -28,7 +31,7 @@ export interface GrpcRequest {
 
 type Server = Pick<System, 'name' | 'shown' | 'endpoints'>;
 
-/** HTTP/1.1 on kept connections. */
+/** Sends HTTP/1.1 over keep-alive connections. */
 export async function restSender(
   system: Server,
   connections: number,
@@ -52,7 +55,7 @@ export async function restCaller(system: System, connections: number): Promise<C
   };
 }
 
-/** One connection. */
+/** Sends all calls over one connection. */
 export async function grpcSender(system: Server): Promise<Sender<GrpcRequest>> {
   const { grpc } = await system.endpoints();
   const { shown } = system;
@@ -95,7 +98,7 @@ const VALUES_IN: Readonly<Record<Operation, number>> = {
   transaction: 2,
 };
 
-/** Answers under load that the received bytes cannot have filled with their values count as errors. */
+/** Counts responses as errors if too few bytes were received for them to contain their values. */
 export function checkReceived(operation: Operation, result: ToolResult): LoadResult {
   const { receivedBytes, succeeded, errors, perSecond, latencyMs } = result;
   const least = VALUES_IN[operation] * VALUE.length;

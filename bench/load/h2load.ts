@@ -16,7 +16,7 @@ import { runTool } from './tool.ts';
 const STREAMS = 32;
 export const HOT_KEY = keyName(KEYS / 2);
 
-/** Writes the framed message of one work; returns its path. */
+/** Writes the framed message of one workload to a file, and returns its path. */
 export function grpcBody(
   directory: string,
   name: string,
@@ -28,7 +28,7 @@ export function grpcBody(
   return path;
 }
 
-/** A flag, not compressed, and the length, before the message. */
+/** Prepends the gRPC frame header: the compression flag (off) and the length. */
 function framed(message: Buffer): Buffer {
   const head = Buffer.alloc(5);
   head.writeUInt32BE(message.length, 1);
@@ -37,11 +37,11 @@ function framed(message: Buffer): Buffer {
 
 export interface H2loadRun {
   readonly body: string;
-  /** Of the method, at the server. */
+  /** The full URL of the gRPC method. */
   readonly url: string;
   readonly connections: number;
   readonly seconds: number;
-  /** Writes the log: percentiles in the result, at the price of some throughput. */
+  /** Enables h2load's request log, which adds percentiles to the result but costs some throughput. */
   readonly withLatencies: boolean;
   readonly shown?: Readonly<Record<string, string>> | undefined;
 }
@@ -87,7 +87,10 @@ export function parseH2load(output: string): ToolResult {
   };
 }
 
-/** Milliseconds of the good requests; a line is start in µs, status, duration in µs. */
+/**
+ * Returns the latencies of successful requests, in ms. Each log line has the start in µs, the
+ * status, and the duration in µs.
+ */
 export function parseLatencies(log: string): readonly number[] {
   return log.split('\n').flatMap((line) => {
     const [, status, micros] = line.split('\t');

@@ -1,20 +1,20 @@
-/** What any load generator reports about its run. */
+/** The result that every load generator reports for a run. */
 import type { Percentiles } from '../measure/statistics.ts';
 
 export interface LoadResult {
-  /** Completed requests that looked good from outside. */
+  /** Completed requests that the generator saw as successful. */
   readonly succeeded: number;
-  /** Failures that the generator saw: of the connection, by time, by status. */
+  /** Failures that the generator saw: connection errors, timeouts and error statuses. */
   readonly errors: number;
   readonly perSecond: number;
-  /** undefined: this generator reports none. */
+  /** Undefined if this generator reports no latencies. */
   readonly latencyMs: Percentiles | undefined;
 }
 
-/** Of wrk and h2load, which do not look into answers. */
+/** The result of wrk or h2load, which do not inspect response bodies. */
 export interface ToolResult extends LoadResult {
   readonly receivedBytes: number;
 }
 
-/** Makes load for the given time. */
+/** Generates load for the given time. */
 export type Load = (seconds: number) => Promise<LoadResult>;

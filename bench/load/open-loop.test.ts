@@ -1,7 +1,7 @@
 import { VirtualTime } from '@kvstore/testing';
 import { runOpenLoop } from './open-loop.ts';
 
-/** Lets all go on that waits for a promise. */
+/** Lets all pending promise callbacks run. */
 const settle = (): Promise<void> => new Promise(setImmediate);
 
 async function pass(time: VirtualTime, ms: number): Promise<void> {

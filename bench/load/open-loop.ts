@@ -1,6 +1,7 @@
 /**
- * Requests that leave at their time, whether or not those before were answered. Latency is counted from that time, so that a
- * server that stands still is seen in every request that it keeps waiting.
+ * Open-loop load: requests are sent on schedule, whether or not earlier ones were answered. Latency
+ * is measured from the scheduled time, so that a server stall shows in every request that it
+ * delays.
  */
 import type { Clock, Timers } from '@kvstore/std';
 
@@ -15,12 +16,12 @@ export interface OpenLoop {
 }
 
 export interface OpenLoopResult {
-  /** Of the requests that succeeded, in the order of their answers. */
+  /** The latencies of successful requests, in order of completion. */
   readonly latencyMs: readonly number[];
   readonly failures: readonly unknown[];
 }
 
-/** Timers fire up to so much late. That is not the server's time. */
+/** Timers fire up to this late. That delay is not attributed to the server. */
 const TIMER_MS = 1;
 
 /** Resolves when all requests have ended. */

@@ -15,7 +15,7 @@ const IN_FLIGHT = 8;
 const KEYS_PER_REQUEST = 100;
 const SAMPLE = 20;
 
-/** The keys that these operations need. Throws when they do not answer what was put. */
+/** Writes the keys that the operations need. Throws if reading them back returns other values. */
 export async function prefill(system: System, operations: readonly Operation[]): Promise<void> {
   await putKeys(system, KEYS, keyName);
   if (operations.includes('rewritten-range')) {

@@ -1,6 +1,6 @@
 /**
- * Fills a store with numbered entries. Why not the client: the idempotency keys that it adds would expire during the
- * measurement, one for each entry.
+ * Fills a store with numbered entries. The client library is not used, because the idempotency keys
+ * that it adds would expire during the measurement, one for each entry.
  */
 const BATCH = 1_000;
 const IN_FLIGHT = 4;

@@ -1,6 +1,6 @@
 /**
- * One client with one request at a time, on one kept connection: what a caller waits for. Every answer
- * is checked outside the measured time; the first error ends the run.
+ * Measures the latency of one client that sends one request at a time on a keep-alive connection.
+ * Every answer is checked outside the measured time; the first error ends the run.
  */
 import { percentiles } from '../measure/statistics.ts';
 import { type Operation, randomKey } from '../systems/dialect.ts';

@@ -1,5 +1,6 @@
 /**
- * `node soak-program.ts ADDRESS put|get CLIENTS DATA`: calls without an end, so many at a time, over all keys of DATA, which is
+ * `node soak-program.ts ADDRESS put|get CLIENTS DATA`: keeps CLIENTS calls in flight indefinitely,
+ * over all keys of DATA, which is
  * JSON. Prints once a second how many calls were answered and how many failed, as JSON.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -10,7 +11,7 @@ import { DataSet, type DataSetOptions } from '../engine/data-set.ts';
 export interface SoakCount {
   readonly answered: number;
   readonly failed: number;
-  /** `performance.timeOrigin` and what has passed since. */
+  /** `performance.timeOrigin` plus the elapsed time. */
   readonly atMs: number;
 }
 
@@ -27,7 +28,8 @@ let failed = 0;
 
 async function oneCall(): Promise<void> {
   const number = begun++;
-  // All keys in turn, so that each is there when the first round is over; then in another order each time.
+  // Each round visits all keys, so every key exists after the first round. Later rounds each use a
+  // different order.
   const round = Math.floor(number / keys.length);
   const at = data.shuffled(number % keys.length, round);
   const key = keys[at] as string;

@@ -1,4 +1,4 @@
-/** The operations in the latency table of the specification, with its figures, and how each is asked for. */
+/** The operations of the latency benchmark, with their target latencies and their requests. */
 import { join } from 'node:path';
 import type { Tail } from '../measure/statistics.ts';
 import {
@@ -18,7 +18,7 @@ export interface SpecWork {
   readonly rest: (key: string) => RestRequest;
   readonly restValues: (reply: Buffer) => readonly Buffer[];
   readonly grpc: GrpcMethod;
-  /** How many values an answer has when all went well. */
+  /** The number of values in a successful response. */
   readonly values: number;
 }
 
@@ -55,7 +55,7 @@ export const specWorks: readonly SpecWork[] = [
   { name: 'Transaction (5 ops)', specMs: tail(3, 12, 25, 50), values: 2, ...single('transaction') },
 ];
 
-/** Throws unless the answer has all values, each the one that every key has. */
+/** Throws unless the answer has all values, each equal to the value shared by all keys. */
 export function assertAnswer({ name, values }: SpecWork, found: readonly Buffer[]): void {
   if (found.length === values && found.every((value) => VALUE.equals(value))) return;
   throw new Error(`${name}: an operation failed, or did not answer what was put`);
@@ -87,7 +87,7 @@ function batch(
   };
 }
 
-/** A put answers no value. That it was done counts as one. */
+/** A put returns no value, so a successful put is counted as one value. */
 function valuesOf({ results }: Batch): readonly Buffer[] {
   const done = results.filter(({ status }) => status === 'ok');
   return done.map(({ value = VALUE }) => Buffer.from(value));

@@ -1,5 +1,5 @@
 /**
- * Subscribers, each on a connection of its own. They only count a mark in the bytes that
+ * Subscribers, each on a connection of its own. They only count a marker string in the bytes that
  * arrive, so they cost the same for every protocol.
  */
 import { once } from 'node:events';
@@ -11,7 +11,7 @@ export const TRANSPORTS = ['sse', 'graphql-ws', 'graphql-sse'] as const;
 export type Transport = (typeof TRANSPORTS)[number];
 
 export const PREFIX = 'watched/';
-/** Every value has it once, and nothing else does. */
+/** This marker occurs once in every value, and nowhere else. */
 export const MARK = '#mark#';
 
 /** The fields of an event of the REST API. */
@@ -40,7 +40,7 @@ export async function subscribeAll(
   return sockets;
 }
 
-/** As `subscribe` over graphql-ws, for other keys than those of `PREFIX`. */
+/** Like `subscribe` over graphql-ws, but for the keys of `selector` instead of `PREFIX`. */
 export async function subscribeTo(
   selector: Selector,
   url: string,
@@ -82,7 +82,7 @@ async function openSocket(url: string, payload: object): Promise<Socket> {
   socket.send(JSON.stringify({ type: 'subscribe', id: '1', payload }));
   const first = String(await once(socket, 'message'));
   if (!first.includes('"next"')) throw new Error(`the subscription was refused: ${first}`);
-  // Pings are not parsed from here on.
+  // Pings are no longer parsed, so pongs are sent on a timer.
   const alive = setInterval(() => socket.pong(), 15_000).unref();
   return (upgraded[0] as IncomingMessage).socket.on('close', () => clearInterval(alive));
 }

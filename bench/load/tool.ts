@@ -1,4 +1,4 @@
-/** The load generators of the system's packages: whether they are there, and one run of one. */
+/** Finds and runs the load generators that are installed as system packages. */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { UsageError } from '../options.ts';
@@ -7,7 +7,7 @@ import type { Teardown } from '../teardown.ts';
 const DEBIAN_PACKAGES = { wrk: 'wrk', h2load: 'nghttp2-client' } as const;
 export type Tool = keyof typeof DEBIAN_PACKAGES;
 
-/** Throws with the way to install what is missing. */
+/** Throws with installation instructions if a tool is missing. */
 export function requireTools(tools: readonly Tool[]): void {
   const missing = tools.filter((tool) => spawnSync(tool, ['--version']).error !== undefined);
   if (missing.length === 0) return;
@@ -17,7 +17,7 @@ export function requireTools(tools: readonly Tool[]): void {
   );
 }
 
-/** What it printed on stdout; rejects when it fails. The teardown ends it. */
+/** Runs the tool and returns its stdout. Rejects if the tool fails. The teardown stops the process. */
 export async function runTool(
   tool: Tool,
   args: readonly string[],

@@ -1,6 +1,6 @@
 /**
- * `node upload-program.ts ADDRESS COUNT BYTES`: writes so many values of so many bytes, all at once, and ends with 0 when each was
- * acknowledged.
+ * `node upload-program.ts ADDRESS COUNT BYTES`: writes COUNT values of BYTES bytes concurrently,
+ * and exits with 0 if all were acknowledged.
  */
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
@@ -8,7 +8,10 @@ import { type IncomingMessage, request } from 'node:http';
 import { text } from 'node:stream/consumers';
 
 const [address = '', count = '', bytes = ''] = process.argv.slice(2);
-/** All values are views of it. Making each, and the copies of `fetch`, would take a core from what is measured. */
+/**
+ * All values are views of this buffer. Generating each value, and the copies that `fetch` makes,
+ * would take a core away from the measured system.
+ */
 const pool = randomBytes(Number(bytes) + Number(count));
 
 async function upload(number: number): Promise<void> {

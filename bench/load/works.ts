@@ -1,6 +1,6 @@
 /**
- * The works of the comparison and how each is loaded: closed loops over REST, gRPC and GraphQL, and one client
- * alone. Both systems get the same keys, values, connections and tools.
+ * The workloads of the comparison and their load generators: closed loops over REST, gRPC and
+ * GraphQL, and one client alone. Both systems get the same keys, values, connections and tools.
  */
 import type { Operation } from '../systems/dialect.ts';
 import { Operations } from '../systems/dialect.ts';
@@ -23,7 +23,7 @@ export const WORK_GROUPS = [
 export type WorkGroup = (typeof WORK_GROUPS)[number];
 
 export interface Work {
-  /** `rest-put`; with one client `rest-put-1`. */
+  /** For example `rest-put`, or `rest-put-1` with a single client. */
   readonly name: string;
   readonly group: WorkGroup;
   readonly kind: 'throughput' | 'one-client';
@@ -63,7 +63,7 @@ const LEASE_GET: Work = {
   operation: 'get',
 };
 
-/** In the order in which they run. */
+/** All workloads, in the order in which they run. */
 export const works: readonly Work[] = [...overGraphql, ...combined, LEASE_GET];
 
 export function toolsOf(selected: readonly Work[]): readonly Tool[] {
@@ -78,7 +78,7 @@ export interface WorkLoad {
   readonly latencies: Load | undefined;
 }
 
-/** `directory` takes the files that the generators read. */
+/** `directory` receives the files that the generators read. */
 export function workLoad(
   work: Work,
   clientsFactor: number,

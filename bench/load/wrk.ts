@@ -16,7 +16,7 @@ import type { Teardown } from '../teardown.ts';
 import type { ToolResult } from './load.ts';
 import { runTool } from './tool.ts';
 
-/** Writes the script of one work; returns its path. */
+/** Writes the script of one workload, and returns its path. */
 export function wrkScript(
   directory: string,
   name: string,
@@ -79,7 +79,7 @@ interface Summary {
   readonly requests: number;
   readonly bytes: number;
   readonly micros: number;
-  /** Of connections: no answer. */
+  /** Connection errors, which have no response. */
   readonly errors: number;
   /** Answers of 400 and above, which count as requests too. */
   readonly status: number;

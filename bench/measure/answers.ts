@@ -1,13 +1,13 @@
 /**
- * Requests that the servers say they answered, from their Prometheus pages. A gRPC failure arrives as
- * HTTP 200 with its status in a trailer, which load generators do not read: only the server's own
- * count tells it.
+ * Reads the servers' own request counts from their Prometheus pages. A gRPC failure arrives as HTTP
+ * 200 with its status in a trailer, which load generators do not read: only the server's own count
+ * reveals it.
  */
 
-/** Where a system counts its requests. */
+/** The Prometheus series in which a system counts its requests. */
 export interface AnswerSeries {
   readonly metric: string;
-  /** Label text that a line must contain; empty: any line. */
+  /** Label text that a line must contain. An empty string matches any line. */
   readonly label: string;
   /** The label that holds the outcome; `OK` is success. */
   readonly outcomeLabel: string;
@@ -45,8 +45,8 @@ export function parseAnswers(text: string, series: AnswerSeries): Answers {
 }
 
 /**
- * Requests that the generator took for good and the servers did not answer with success. Those in
- * flight when the generator stopped may count on either side at the servers.
+ * Counts the requests that succeeded according to the generator, but not according to the servers.
+ * Requests in flight when the generator stopped may count on either side at the servers.
  */
 export function hiddenFailures(succeeded: number, before: Answers, after: Answers): number {
   return Math.max(0, succeeded - (after.ok - before.ok));

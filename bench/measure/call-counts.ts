@@ -1,4 +1,4 @@
-/** How much code a request runs in each JavaScript thread: the different functions, and their calls. */
+/** How much code a request runs in each JavaScript thread: the number of distinct functions, and of calls. */
 import type { Load } from '../load/load.ts';
 import type { System } from '../systems/system.ts';
 import { sum } from './statistics.ts';

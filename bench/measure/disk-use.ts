@@ -1,14 +1,14 @@
-/** What files take, and what a process reads and writes. */
+/** Measures the disk space of files, and the disk I/O of a process. */
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 
 export interface FoundFile {
   readonly path: string;
-  /** On the disk; a hole in a file takes nothing. */
+  /** Space allocated on disk. Holes in sparse files do not count. */
   readonly bytes: number;
 }
 
-/** In all folders below. Files that go away meanwhile are left out. */
+/** Lists files recursively. Files that are deleted meanwhile are skipped. */
 export function filesBelow(directory: string): readonly FoundFile[] {
   return readdirSync(directory, { recursive: true, withFileTypes: true }).flatMap((entry) => {
     if (!entry.isFile()) return [];
@@ -23,7 +23,7 @@ export interface DiskTraffic {
   readonly writtenBytes: number;
 }
 
-/** Of a process with all its threads since it began: what came from the disk, and what goes there. */
+/** Bytes that a process, with all its threads, has read from and written to disk since it started. */
 export function diskTraffic(pid = process.pid): DiskTraffic {
   const io = readFileSync(`/proc/${pid}/io`, 'utf8');
   const field = (name: string): number =>

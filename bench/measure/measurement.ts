@@ -1,7 +1,7 @@
 /**
- * One measured load on one system: throughput and latency as the generator saw them, failures as the
- * servers saw them too, CPU and wake-ups of every thread over the window divided by requests, and the CPU
- * that the system spends afterwards until it rests again, which belongs to the requests as well.
+ * Measures one load on one system: throughput and latency as seen by the generator, failures as
+ * seen by the servers too, and each thread's CPU and wake-ups per request. Also measures the CPU
+ * used after the load until the system is idle again, because the requests caused that work.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Load, LoadResult } from '../load/load.ts';
@@ -20,17 +20,17 @@ import { type Breakdown, breakDown, type ByThread, growth, threadsOf } from './t
 export interface Measurement extends Omit<LoadResult, 'succeeded'> {
   readonly cpuMicros: Breakdown;
   readonly wakeUps: Breakdown;
-  /** Of the load generator, per request. */
+  /** CPU time of the load generator, per request. */
   readonly loaderCpuMicros: number;
-  /** Of the system, per request, between the end of the load and rest. */
+  /** CPU time of the system from the end of the load until it is idle, per request. */
   readonly afterwardsCpuMicros: number;
-  /** undefined: it did not come to rest in the time that it has for it. */
+  /** Undefined if the system did not become idle within the time limit. */
   readonly restAfterMs: number | undefined;
-  /** What anything but `known` processes and the generator used, in percent of one core. */
+  /** CPU used by everything except the `known` processes and the generator, in percent of one core. */
   readonly otherCpuPercent: number;
 }
 
-/** What there is on the machine. */
+/** The other activity on the machine during a measurement. */
 export interface Surroundings {
   /** All processes of all systems that run, the measured one included. */
   readonly known: () => readonly NamedProcess[];
@@ -38,7 +38,7 @@ export interface Surroundings {
   readonly idlePercent: number;
 }
 
-/** Rejects when nothing was answered, or a process did not live through it. */
+/** Rejects if no request was answered, or if a process exited during the run. */
 export async function measure(
   system: System,
   load: Load,
@@ -67,13 +67,13 @@ export async function measure(
   };
 }
 
-/** undefined: it cannot be counted on this machine, or for this system. */
+/** A count is undefined if it is not available on this machine or for this system. */
 export interface Counts {
   readonly systemCalls: Breakdown | undefined;
   readonly allocatedBytes: Breakdown | undefined;
 }
 
-/** A run of its own, because counting these costs time and memory. */
+/** Counts system calls and allocations in a separate run, because counting costs time and memory. */
 export async function count(system: System, load: Load, seconds: number): Promise<Counts> {
   const tids = new Set(threadsOf(system).map(({ tid }) => tid));
   const stopCalls = await countSystemCalls(system.processes().map(({ pid }) => pid));
@@ -106,7 +106,7 @@ const REST_WINDOW_MS = 100;
 const REST_WAIT_MS_MAX = 15_000;
 const REST_MARGIN_PERCENT = 10;
 
-/** Waits until the system uses about as little as before any load. */
+/** Waits until the system's CPU use is back near its idle level. */
 export async function untilRest(system: System, idlePercent: number) {
   const start = performance.now();
   let micros = 0;

@@ -1,4 +1,4 @@
-/** Single values of a Prometheus page, by name; of a metric with several lines their sum. */
+/** Reads values from a Prometheus page by metric name. The series of one metric are summed. */
 export function metricsOf(page: string, prefix: string): Readonly<Record<string, number>> {
   const found: Record<string, number> = {};
   for (const line of page.split('\n')) {

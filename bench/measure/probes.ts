@@ -1,4 +1,7 @@
-/** What the probe in each JavaScript thread of a system tells (`probe.cjs`): its name, allocations and calls. */
+/**
+ * Reads the probe (`probe.cjs`) in each JavaScript thread of a system, which reports the thread's
+ * name, allocations and calls.
+ */
 import { once } from 'node:events';
 import { mkdirSync, readdirSync } from 'node:fs';
 import { connect } from 'node:net';
@@ -17,7 +20,7 @@ export class Probes {
     this.#directory = directory;
   }
 
-  /** The variables of a process that gets probes. */
+  /** The environment variables that load the probes into a process. */
   environment(nodeOptions: readonly string[] = []): Readonly<Record<string, string>> {
     const preload = `--require ${JSON.stringify(join(import.meta.dirname, 'probe.cjs'))}`;
     return { NODE_OPTIONS: [preload, ...nodeOptions].join(' '), BENCH_PROBE_DIR: this.#directory };
@@ -29,7 +32,10 @@ export class Probes {
     return new Map(names.map((name) => [parseInt(name), name.slice(name.indexOf('.') + 1)]));
   }
 
-  /** Bytes on the JavaScript heaps of these threads; the contents of buffers are outside. */
+  /**
+   * Counts the bytes allocated on the JavaScript heaps of these threads. Buffer contents are not
+   * included.
+   */
   countAllocations(tids: ReadonlySet<number>): Promise<StopCounting> {
     return this.#countAll<number>('allocations', tids);
   }

@@ -23,7 +23,7 @@ export function cpuMicros(pid: number): number {
   return ticks(fields, USER_TIME) + ticks(fields, SYSTEM_TIME);
 }
 
-/** CPU of this process and of the children that have ended: of the load generators. */
+/** CPU of this process and of the children that have exited, which are the load generators. */
 export function loaderCpuMicros(): number {
   const fields = statFields(process.pid);
   const children = ticks(fields, CHILDREN_USER_TIME) + ticks(fields, CHILDREN_SYSTEM_TIME);

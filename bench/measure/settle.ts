@@ -1,4 +1,7 @@
-/** What a fill has left to do, such as merges, would count as the cost of what is measured next. */
+/**
+ * Waits for the background work after a fill, such as merges, which would otherwise distort the
+ * next measurement.
+ */
 import { warn } from '../report/table.ts';
 import type { System } from '../systems/system.ts';
 import { useOver } from './measurement.ts';

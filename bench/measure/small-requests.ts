@@ -1,4 +1,4 @@
-/** What small requests wait while something else continues: a put and a get every 20 ms. */
+/** Measures the latency of small requests during other work: a put and a get every 20 ms. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Caller } from '../load/calls.ts';
 import { progress } from '../report/table.ts';
@@ -6,7 +6,7 @@ import { percentiles, round } from './statistics.ts';
 
 const PERIOD_MS = 20;
 const OPERATIONS = ['put', 'get'] as const;
-/** Exists before anything is measured. */
+/** This key exists before anything is measured. */
 export const SMALL_KEY = 'small';
 
 export interface SmallRequests {
@@ -16,7 +16,7 @@ export interface SmallRequests {
   readonly get: ReturnType<typeof percentiles>;
 }
 
-/** Requests begin on time, whether or not those before were answered. */
+/** Requests are sent on schedule, whether or not earlier ones were answered. */
 export async function smallRequests(
   caller: Caller,
   name: string,

@@ -6,20 +6,23 @@ export interface Percentiles {
   readonly p99: number;
 }
 
-/** The middle value, or the mean of the two in the middle; of no values NaN. */
+/** The middle value, or the mean of the two in the middle. Returns NaN for an empty list. */
 export function median(values: readonly number[]): number {
   const sorted = values.toSorted((a, b) => a - b);
   const at = (sorted.length - 1) / 2;
   return ((sorted[Math.floor(at)] ?? Number.NaN) + (sorted[Math.ceil(at)] ?? Number.NaN)) / 2;
 }
 
-/** By nearest rank: the smallest value that at least so many percent do not exceed. */
+/**
+ * Uses the nearest-rank method: percentile p is the smallest value that at least p percent of the
+ * values do not exceed.
+ */
 export function percentiles(values: readonly number[]): Percentiles {
   const sorted = values.toSorted((a, b) => a - b);
   return { p50: ranked(sorted, 0.5), p95: ranked(sorted, 0.95), p99: ranked(sorted, 0.99) };
 }
 
-/** With the slowest of a thousand. */
+/** Percentiles including p99.9. */
 export interface Tail extends Percentiles {
   readonly p999: number;
 }

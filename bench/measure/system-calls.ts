@@ -6,9 +6,10 @@ import type { ByThread, StopCounting } from './threads.ts';
 
 const EVENT = 'raw_syscalls:sys_enter';
 
-/** undefined: there is no `perf`, or this user may not read tracepoints. */
+/** Returns undefined if `perf` is missing, or this user may not read tracepoints. */
 export async function countSystemCalls(pids: readonly number[]): Promise<StopCounting | undefined> {
-  // perf counts while its command runs. This one says when it starts, and ends with its input.
+  // perf counts while its command runs. This command prints a line when it starts, and exits when
+  // stdin closes.
   const command = ['sh', '-c', 'echo; read -r line'];
   const options = ['-e', EVENT, '-x', ';', '--per-thread', '-p', pids.join(',')];
   const perf = spawn('perf', ['stat', ...options, '--', ...command]);

@@ -9,11 +9,11 @@ import { median, sum } from './statistics.ts';
 export interface Thread {
   readonly process: string;
   readonly tid: number;
-  /** Its job: `main`, `consensus`, `V8 helpers`, `thread pool`. */
+  /** The thread's job: `main`, `consensus`, `V8 helpers`, `thread pool`. */
   readonly name: string;
-  /** Since its start, as the next. */
+  /** CPU time since the thread started. */
   readonly cpuMicros: number;
-  /** How often it went to sleep, and so had to be woken. */
+  /** How often the thread has gone to sleep, and so had to be woken, since it started. */
   readonly wakeUps: number;
 }
 
@@ -22,19 +22,19 @@ export type ByThread = ReadonlyMap<number, number>;
 
 export type StopCounting = () => Promise<ByThread>;
 
-/** The threads with one job in the processes with one role. */
+/** The threads that have the same job, in processes that have the same role. */
 export interface Share {
   readonly role: string;
   readonly thread: string;
   /** How many processes have the role. */
   readonly processes: number;
-  /** In one of those processes, on average. */
+  /** The count per request, averaged over the processes with this role. */
   readonly perRequest: number;
 }
 
 export type Breakdown = readonly Share[];
 
-/** By the names that Node.js gives its threads. A worker is named after its program. */
+/** Maps the thread names of Node.js to jobs. A worker is named after its program. */
 const JOBS: Readonly<Record<string, string>> = {
   MainThread: 'main',
   V8Worker: 'V8 helpers',
@@ -74,7 +74,7 @@ export function growth(
   return new Map(after.map(({ tid, ...now }) => [tid, now[field] - (earlier.get(tid) ?? 0)]));
 }
 
-/** `roles`: by name of the process; one that has none is its own role. */
+/** `roles` maps process names to roles. A process without an entry uses its name as its role. */
 export function breakDown(
   counts: ByThread,
   threads: readonly Thread[],
@@ -92,7 +92,7 @@ export function breakDown(
   });
 }
 
-/** Of the whole system, per request. */
+/** The total for the whole system, per request. */
 export function totalOf(breakdown: Breakdown): number {
   return sum(breakdown.map(({ processes, perRequest }) => processes * perRequest));
 }

@@ -1,7 +1,7 @@
 import { SeededRandom } from '@kvstore/std';
 import { type Point, trendOf } from './trend.ts';
 
-/** Every ten seconds for a quarter of an hour. */
+/** One point every 10 seconds, for 15 minutes. */
 function points(valueAt: (minute: number) => number): readonly Point[] {
   return Array.from({ length: 90 }, (_, at) => ({ minute: at / 6, value: valueAt(at / 6) }));
 }

@@ -1,4 +1,4 @@
-/** Whether a figure that was noted repeatedly rises or falls, or only varies. */
+/** Decides whether a repeatedly sampled figure rises, falls or only fluctuates. */
 import { sum } from './statistics.ts';
 
 export interface Point {
@@ -7,7 +7,7 @@ export interface Point {
 }
 
 export interface Trend {
-  /** Of the line with the least squares. */
+  /** The slope of the least-squares line. */
   readonly perMinute: number;
   /** Standard deviation of the points from the line. */
   readonly noise: number;
@@ -20,7 +20,7 @@ export const TREND_RULE =
 
 const POINTS_MIN = 6;
 
-/** Undefined: too few points. */
+/** Returns undefined if there are too few points. */
 export function trendOf(points: readonly Point[]): Trend | undefined {
   if (points.length < POINTS_MIN) return undefined;
   const mean = sum(points.map(({ value }) => value)) / points.length;

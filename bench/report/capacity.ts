@@ -1,4 +1,7 @@
-/** Capacity: the requests that a cluster answers for each CPU second of its busiest thread. Pure. */
+/**
+ * Capacity: the requests that a cluster answers for each CPU second of its busiest thread. This
+ * module does no I/O.
+ */
 import type { LoadResult } from '../load/load.ts';
 import { median, sum } from '../measure/statistics.ts';
 import type { ByThread, Thread } from '../measure/threads.ts';
@@ -10,9 +13,9 @@ export interface Capacity {
   readonly capacity: number;
   /** CPU of the busiest main thread, for each request to the cluster. */
   readonly mainMicros: number;
-  /** The same for the busiest of all other threads. */
+  /** CPU of the busiest other thread, per request. */
   readonly otherMicros: number;
-  /** The same for all threads together. */
+  /** CPU of all threads together, per request. */
   readonly totalMicros: number;
   readonly perSecond: number;
   /** The median latency at the slowest node. */
@@ -75,7 +78,7 @@ export function capacityTable(clusters: readonly Capacity[]): string {
   );
 }
 
-/** The rounds of one work, with several gateway threads and with a single one. */
+/** The rounds of one workload, with several gateway threads and with a single one. */
 export interface CapacityPair {
   readonly work: string;
   /** The connections to each node. */
@@ -84,7 +87,7 @@ export interface CapacityPair {
   readonly single: Capacity[];
 }
 
-/** A column for each work. The ratio is taken round by round. */
+/** A column for each workload. The ratio is taken round by round. */
 export function pairTable(title: string, pairs: readonly CapacityPair[]): string {
   const row = (name: string, of: (side: Capacity) => string) => [
     name,

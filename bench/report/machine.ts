@@ -1,4 +1,4 @@
-/** What a figure depends on besides the code: the machine and the file system under the data. */
+/** Describes the machine and the file system that holds the data, because the results depend on them. */
 import { statfsSync } from 'node:fs';
 import { cpus, totalmem } from 'node:os';
 

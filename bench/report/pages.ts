@@ -12,7 +12,7 @@ import { cell, markdownTable, ratioCell } from './table.ts';
 const ROOT = join(import.meta.dirname, '../..');
 
 export interface Run {
-  /** Each has two sides: ours, then etcd's. */
+  /** Each row has two sides: ours, then etcd's. */
   readonly rows: readonly Row[];
   readonly machine: Machine;
   readonly systems: readonly {
@@ -28,7 +28,7 @@ export interface Origin {
   readonly args: readonly string[];
 }
 
-/** Of a run that starts now. */
+/** Describes the origin of a run that starts now. */
 export function originOf(args: readonly string[]): Origin {
   const describe = ['describe', '--always', '--dirty', '--exclude=*'];
   return { commit: execFileSync('git', describe, { cwd: ROOT, encoding: 'utf8' }).trim(), args };

@@ -1,4 +1,7 @@
-/** The rounds of one work, made into one row: medians of each side, and the ratio pair by pair. */
+/**
+ * Summarises the rounds of one workload as one row: the medians of each side, and the ratio
+ * computed per pair.
+ */
 import type { Work } from '../load/works.ts';
 import type { CallCounts } from '../measure/call-counts.ts';
 import type { Measurement } from '../measure/measurement.ts';
@@ -8,11 +11,11 @@ import type { SystemRun, WorkResult } from '../pairs.ts';
 
 export interface Row {
   readonly work: Work;
-  /** By name of the system, ours first. */
+  /** Results by system name, ours first. */
   readonly sides: ReadonlyMap<string, Side>;
-  /** Of requests a second. undefined: there is no peer. */
+  /** The ratio of requests per second. Undefined if there is no peer. */
   readonly ratio: Ratio | undefined;
-  /** Of requests for a second of CPU. */
+  /** The ratio of requests per CPU second. */
   readonly cpuRatio: Ratio | undefined;
 }
 
@@ -22,16 +25,16 @@ export interface Side {
   readonly latencyMs: Percentiles | undefined;
   readonly cpuMicrosPerRequest: number;
   readonly byThread: ThreadFigures;
-  /** Between the end of the load and rest; not in `cpuMicrosPerRequest`. */
+  /** CPU time from the end of the load until the system is idle. Not included in `cpuMicrosPerRequest`. */
   readonly afterwardsCpuMicros: number;
   readonly restAfterMs: readonly (number | 'never')[];
   readonly loaderCpuMicros: number;
-  /** The worst round. */
+  /** CPU use of unrelated processes, in the worst round. */
   readonly otherCpuPercent: number;
   readonly errors: number;
 }
 
-/** undefined: not counted. */
+/** A figure is undefined if it was not counted. */
 export interface ThreadFigures extends Partial<CallCounts> {
   readonly cpuMicros: Breakdown;
   readonly wakeUps: Breakdown;
@@ -60,7 +63,7 @@ export function summarize(work: Work, runs: readonly SystemRun[]): Row {
   };
 }
 
-/** Pair by pair. */
+/** Divides `above` by `below`, pair by pair. */
 export function ratioOf(above: readonly number[], below: readonly number[]): Ratio {
   const pairs = above.map((one, at) => round(one / (below[at] ?? Number.NaN)));
   return { median: round(median(pairs)), min: Math.min(...pairs), max: Math.max(...pairs), pairs };

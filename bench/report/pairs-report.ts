@@ -1,6 +1,6 @@
 /**
- * What a comparison found: a row per work, what a request costs each thread, memory, and what a reader
- * has to know before believing it.
+ * The report of a comparison: a row per workload, the cost of a request in each thread, memory use,
+ * and caveats.
  */
 import { REST_CONNECTIONS } from '../load/works.ts';
 import type { ProcessMemory } from '../measure/process-usage.ts';
@@ -18,10 +18,10 @@ const OTHER_CPU_PERCENT_MAX = 10;
 
 export interface PairsReportInput {
   readonly benchmark: string;
-  /** Ours first. */
+  /** One run per system, ours first. */
   readonly runs: readonly SystemRun[];
   readonly options: ClusterPairOptions;
-  /** Where the data was. */
+  /** The directory that held the data. */
   readonly directory: string;
   /** Peers that were not measured, and why. */
   readonly skipped?: readonly string[];
@@ -29,7 +29,7 @@ export interface PairsReportInput {
   readonly origin?: Origin | undefined;
 }
 
-/** Prints the tables; the result is for JSON. */
+/** Prints the tables, and returns the data for the JSON output. */
 export function pairsReport({
   benchmark,
   runs,

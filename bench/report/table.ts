@@ -27,17 +27,17 @@ export function ratioCell(ratio: Ratio | undefined): string {
   return `${cell(ratio.median, 2)} (${cell(ratio.min, 2)}–${cell(ratio.max, 2)})`;
 }
 
-/** A step of the run. */
+/** Prints a progress line to stderr. */
 export function progress(line: string): void {
   process.stderr.write(`  ${line}\n`);
 }
 
-/** What nobody should overlook. */
+/** Prints a prominent warning to stderr. */
 export function warn(line: string): void {
   process.stderr.write(`!! ${line}\n`);
 }
 
-/** `-` for what was not measured. */
+/** Formats a number, or `-` if it was not measured. */
 export function cell(value: number | undefined, decimals = 0): string {
   return value === undefined || Number.isNaN(value) ? '-' : value.toFixed(decimals);
 }

@@ -1,4 +1,4 @@
-/** What one request of a work costs each thread, for all systems side by side. */
+/** A table of what one request of a workload costs each thread, for all systems side by side. */
 import { labelOf, type Share, totalOf } from '../measure/threads.ts';
 import type { Row, ThreadFigures } from './pair-summary.ts';
 import { cell, printTable } from './table.ts';
@@ -12,7 +12,7 @@ const COLUMNS = [
   { title: 'calls', field: 'calls', decimals: 0 },
 ] as const satisfies readonly { field: keyof ThreadFigures; [other: string]: unknown }[];
 
-/** A thread with less of its system's CPU gets no line; `all` includes it. */
+/** A thread below this share of its system's CPU gets no row, but is included in `all`. */
 const SHARE_MIN = 0.002;
 
 export function printThreads({ work, sides }: Row): void {

@@ -23,7 +23,8 @@ function exported(commit: string, directory: string): string {
   const archive = `${directory}.tar`;
   run(THIS_CHECKOUT, 'git', 'archive', '--output', archive, commit);
   run(directory, 'tar', '-xf', archive);
-  // Hard links, where the packages and the file system are the same. Links to workspaces are relative.
+  // Hard-links the packages if the lockfile and the file system are the same. Links to workspaces
+  // are relative.
   const isLinked =
     git('diff', '--quiet', commit, '--', 'package-lock.json') &&
     spawnSync('cp', ['-al', join(THIS_CHECKOUT, 'node_modules'), directory]).status === 0;
@@ -32,12 +33,12 @@ function exported(commit: string, directory: string): string {
   return directory;
 }
 
-/** Whether it succeeds. */
+/** Returns whether the git command succeeds. */
 function git(...args: readonly string[]): boolean {
   return spawnSync('git', args, { cwd: THIS_CHECKOUT }).status === 0;
 }
 
-/** Standard output is kept for the report. */
+/** Standard output is reserved for the report. */
 function run(cwd: string, command: string, ...args: readonly string[]): void {
   execFileSync(command, args, { cwd, stdio: ['ignore', process.stderr, process.stderr] });
 }

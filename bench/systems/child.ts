@@ -1,6 +1,6 @@
 /**
- * A process of a system under test. It has a process group of its own, so that Ctrl-C reaches it only
- * through the teardown; the end of what it prints is kept for the message when it fails.
+ * A process of a system under test. It has a process group of its own, so that Ctrl-C reaches it
+ * only through the teardown; the tail of its output is kept for error messages.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -15,7 +15,7 @@ export interface ChildOptions {
   readonly name: string;
   readonly command: string;
   readonly args: readonly string[];
-  /** All of its environment but PATH and HOME. */
+  /** The child's entire environment, apart from PATH and HOME. */
   readonly env?: Readonly<Record<string, string>>;
 }
 
@@ -25,7 +25,7 @@ export class Child {
   readonly #exited: Promise<unknown>;
   #output = '';
 
-  /** The teardown stops it. */
+  /** Starts the process, and registers it with the teardown. */
   constructor({ name, command, args, env }: ChildOptions, teardown: Teardown) {
     this.#name = name;
     this.#child = spawn(command, args, {
@@ -40,7 +40,7 @@ export class Child {
     teardown.add(() => this.stop());
   }
 
-  /** Throws when it has ended. */
+  /** Throws if the process has exited. */
   get process(): NamedProcess {
     if (!this.#runs()) throw new Error(`${this.#name} has ended\n${this.#output}`);
     return { name: this.#name, pid: this.#child.pid as number };
@@ -50,7 +50,7 @@ export class Child {
     return this.#output;
   }
 
-  /** Polls until `probe` has an answer; rejects when the process exits or the time is over. */
+  /** Polls until `probe` has an answer; rejects when the process exits or the timeout expires. */
   async until<T>(
     what: string,
     probe: () => Promise<T | undefined> | T | undefined,
@@ -66,7 +66,7 @@ export class Child {
     throw new Error(`${this.#name}: ${reason}\n${this.#output}`);
   }
 
-  /** The signal, and when that does not end it SIGKILL for its whole process group. */
+  /** Sends `signal`. If the process does not exit, sends SIGKILL to its whole process group. */
   async stop(signal: NodeJS.Signals = 'SIGTERM'): Promise<void> {
     if (!this.#runs()) return;
     this.#child.kill(signal);

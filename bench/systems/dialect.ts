@@ -1,7 +1,7 @@
 /**
- * How a system is asked for the same work, over REST and over gRPC: put a value under a key, read it back linearizably,
- * read 100 keys from a key on, change three keys and read two of them in one transaction. Everything that a load
- * generator sends is made here.
+ * A dialect expresses the same operations for one system, over REST and over gRPC: put a value
+ * under a key, read it back linearizably, read 100 keys from a start key, change three keys and
+ * read two of them in one transaction. Everything that a load generator sends is made here.
  */
 import type { AnswerSeries } from '../measure/answers.ts';
 
@@ -14,10 +14,10 @@ export type Operation = (typeof Operations)[number];
 
 export const RANGE_KEYS = 100;
 
-/** `rewritten-range` reads keys of its own, each of which has so many versions. */
+/** `rewritten-range` reads keys of its own, each of which has `versions` versions. */
 export const REWRITTEN = { keys: 2 * RANGE_KEYS, versions: 100 } as const;
 
-/** Where a range about `key` begins: so that it is whole, also at the last keys. */
+/** The start of a range near `key`, chosen so that the range is full even near the last key. */
 export function rangeStart(operation: Operation, key: string): string {
   if (operation === 'range') return keyName(Math.min(indexOf(key), KEYS - RANGE_KEYS));
   return rewrittenKey(indexOf(key) % (REWRITTEN.keys - RANGE_KEYS));
@@ -43,7 +43,7 @@ export interface RestRequest {
 export interface GrpcMethod {
   readonly path: string;
   readonly encode: (key: string) => Buffer;
-  /** The values in the answer. */
+  /** Extracts the values from a reply. */
   readonly values: (reply: Buffer) => readonly Buffer[];
 }
 
@@ -54,7 +54,7 @@ export interface Dialect {
   graphql?(operation: Operation, key: string): RestRequest;
   /** Puts the value under at most a hundred keys. */
   putAll(keys: readonly string[]): RestRequest;
-  /** Asks how many keys there are from this one on; the answer has the field `count`. */
+  /** Counts the keys from `key` onwards; the answer has the field `count`. */
   countFrom(key: string): RestRequest;
   /** A get under the lease of the leader. A system without one gets its usual request. */
   leaseGet?(key: string): RestRequest;
@@ -63,7 +63,7 @@ export interface Dialect {
   grpc(operation: Operation): GrpcMethod;
 }
 
-/** Keys sort as their numbers do. */
+/** Zero-padded, so that keys sort in numeric order. */
 export function keyName(index: number): string {
   return `key-${String(index).padStart(4, '0')}`;
 }

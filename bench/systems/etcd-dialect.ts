@@ -21,10 +21,10 @@ interface Transaction<Bytes> {
   readonly responses?: readonly { readonly response_range?: Range<Bytes> | null }[];
 }
 
-/** Everything from a key on. */
+/** The range end that selects all keys from the start key onwards. */
 const END = Buffer.from([0]);
 
-/** Requests have the same fields in both protocols; `bytes` makes what stands for bytes there. */
+/** Requests have the same fields in both protocols; `bytes` encodes binary fields for the protocol. */
 function requestOf<Bytes>(
   operation: Operation,
   key: string,

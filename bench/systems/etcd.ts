@@ -19,7 +19,7 @@ export interface EtcdBinary {
   readonly version: string;
 }
 
-/** undefined: there is none that runs. */
+/** Returns undefined if there is no working etcd binary. */
 export function findEtcd(): EtcdBinary | undefined {
   const path = process.env['ETCD_BIN'] ?? 'etcd';
   const { stdout, error } = spawnSync(path, ['--version'], { encoding: 'utf8' });
@@ -77,12 +77,12 @@ export async function startEtcd(
   };
 }
 
-/** One member, for a client that asks one server. */
+/** Starts a single etcd member. */
 export async function startSingleEtcd(
   { path, version }: EtcdBinary,
   directory: string,
   teardown: Teardown,
-  /** Makes its data directory, given the flags that name the member. */
+  /** Creates the data directory, given the flags that name the member. */
   prepare?: (flags: readonly string[]) => Promise<unknown>,
 ) {
   const [client, peer] = (await anyFreePorts(2)) as [number, number];
@@ -109,7 +109,7 @@ export async function startSingleEtcd(
   };
 }
 
-/** The same member, for the loads and measurements that take a `System`. */
+/** Starts a single etcd member, for the loads and measurements that take a `System`. */
 export async function singleEtcdSystem(
   ...place: Parameters<typeof startSingleEtcd>
 ): Promise<System> {
@@ -158,7 +158,7 @@ function memberArgs(
   ];
 }
 
-/** Its root, from whose first request on etcd asks all for a token. */
+/** Creates etcd's root user and enables authentication, after which every request needs a token. */
 async function makeUser(url: string): Promise<Shown> {
   const { username: name, password } = USER;
   await post(`${url}/v3/auth/user/add`, { name, password });

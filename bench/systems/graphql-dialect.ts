@@ -3,7 +3,7 @@ import { type Operation, RANGE_KEYS, rangeStart, type RestRequest, VALUE } from 
 
 export const GRAPHQL_OPERATIONS = ['put', 'get', 'range'] as const;
 
-/** What etcd answers for a key. */
+/** The same fields that etcd returns for a key. */
 const ENTRY = '{ key text version createRevision modRevision }';
 
 export function graphqlRequest(operation: Operation, key: string): RestRequest {

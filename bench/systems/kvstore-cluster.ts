@@ -22,27 +22,27 @@ import { kvstoreDialect } from './kvstore-dialect.ts';
 import { type Shown, USER } from './security.ts';
 import type { System } from './system.ts';
 
-/** The supervisor of the package. From its sources, it would also keep a TypeScript compiler in memory. */
+/** The packaged supervisor. If run from source, it would also keep a TypeScript compiler in memory. */
 const COMMAND = 'dist/package/dist/supervisor/main.js';
 const LOG_CHARACTERS_MAX = 2_000;
 
 export interface ClusterOptions {
   /** The checkout that runs; by default this one. */
   readonly checkout?: string;
-  /** A directory that takes one CPU profile per process when they end. */
+  /** A directory that receives a CPU profile from each process when it exits. */
   readonly cpuProfiles?: string | undefined;
   readonly pollMs?: number;
   /** Does not wait for the feature level. */
   readonly readyOnly?: boolean;
-  /** Options of every process. */
+  /** Environment variables for every process. */
   readonly variables?: Readonly<Record<string, string>>;
-  /** As `npm run cluster -- --layout` has it. */
+  /** The same values as for `npm run cluster -- --layout`. */
   readonly layout?: Layout | undefined;
-  /** By default three. */
+  /** Default: 3. */
   readonly nodes?: number;
-  /** In the layout `nodes`, clients ask the leader, or with this another node. */
+  /** In the `nodes` layout, clients connect to a follower instead of the leader. */
   readonly atFollower?: boolean;
-  /** The gateway has TLS, and a user. */
+  /** If set, the gateway uses TLS and requires authentication. */
   readonly certificate?: CertificateFiles | undefined;
 }
 
@@ -178,7 +178,7 @@ async function leaderOf(dataDir: string, shown: Shown | undefined): Promise<stri
   return groups[0]?.leader ?? undefined;
 }
 
-/** The gateway beside the leader, or beside another member. */
+/** Finds the gateway on the leader's node, or on a follower's if `atFollower`. */
 async function besideLeader(dataDir: string, atFollower: boolean, shown?: Shown) {
   const leader = await leaderOf(dataDir, shown);
   if (leader === undefined) return undefined;
@@ -223,7 +223,7 @@ function running(entry: ProcessEntry): NamedProcess {
   return { name: entry.name, pid: entry.pid };
 }
 
-/** With the end of its log, which goes with the temporary directory. */
+/** The error includes the tail of the process's log, which is deleted with the temporary directory. */
 function ended({ name, exit, log }: ProcessEntry): Error {
   const text = existsSync(log) ? readFileSync(log, 'utf8').slice(-LOG_CHARACTERS_MAX) : '';
   return new Error(`${name} has ended (${exit ?? 'unknown'})\n${text}`);

@@ -1,4 +1,4 @@
-/** Our own API. */
+/** The benchmark requests in KVStore's own API. */
 import { join } from 'node:path';
 import {
   type Dialect,

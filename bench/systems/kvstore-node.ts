@@ -7,7 +7,7 @@ import type { System } from './system.ts';
 
 const MAIN = join(import.meta.dirname, '../../dist/standalone/main.js');
 
-/** As `npm start` sets it. */
+/** The same allocator settings as in `npm start`. */
 const ALLOCATOR = { MALLOC_MMAP_THRESHOLD_: '40960', MALLOC_ARENA_MAX: '2' };
 
 export interface KvstoreNode extends System {
@@ -15,8 +15,8 @@ export interface KvstoreNode extends System {
 }
 
 /**
- * `cpuProfiles`: a directory that takes a profile when the node ends. `settings`: variables of the
- * configuration.
+ * `cpuProfiles`: a directory that receives a profile when the node exits. `settings`: variables of
+ * the configuration.
  */
 export async function startKvstoreNode(
   directory: string,

@@ -14,7 +14,7 @@ export interface ProtoMethod<Reply> {
   readonly values: (reply: Reply) => readonly Buffer[];
 }
 
-/** Reads the file once; the result makes the methods of its service. */
+/** Reads the file once, and returns a factory for the methods of `service`. */
 export function loadService(file: string, includeDirectory: string, service: string) {
   const definition = loadSync(file, {
     includeDirs: [includeDirectory],

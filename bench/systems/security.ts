@@ -1,11 +1,14 @@
-/** TLS and a user for a system under load: a certificate of its own, and what each request shows. */
+/**
+ * TLS and a user for a system under load: a generated certificate, and the credentials that each
+ * request sends.
+ */
 import { join } from 'node:path';
 import { getCACertificates, setDefaultCACertificates } from 'node:tls';
 import { Authority, type CertificateFiles } from '../../libs/tls/src/authority/index.ts';
 
 type Fields = Readonly<Record<string, string>>;
 
-/** Header fields, and metadata of gRPC. */
+/** The credentials of a request, as HTTP headers and as gRPC metadata. */
 export interface Shown {
   readonly rest: Fields;
   readonly grpc: Fields;
@@ -13,14 +16,14 @@ export interface Shown {
 
 export const USER = { username: 'root', password: 'password of the benchmark' };
 
-/** This process trusts it from now on. The load generators check no certificates. */
+/** Creates a certificate, and makes this process trust it. The load generators check no certificates. */
 export function makeCertificate(directory: string): CertificateFiles {
   const authority = Authority.open(join(directory, 'authority'), 'benchmark');
   setDefaultCACertificates([...getCACertificates('default'), authority.cert]);
   return authority.keep('server', { name: 'localhost', hosts: ['localhost', '127.0.0.1'] });
 }
 
-/** As options of the load generators. */
+/** Converts headers to command-line options for the load generators. */
 export function headerOptions(shown: Fields = {}): readonly string[] {
   return Object.entries(shown).flatMap(([name, value]) => ['-H', `${name}: ${value}`]);
 }

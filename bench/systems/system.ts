@@ -1,4 +1,4 @@
-/** A system under load, whatever it is made of: how to ask it, where, and what its processes are. */
+/** The interface of a system under load: its request dialect, endpoints and processes. */
 import type { Probes } from '../measure/probes.ts';
 import type { NamedProcess } from '../measure/process-usage.ts';
 import type { Dialect } from './dialect.ts';
@@ -15,19 +15,19 @@ export interface Endpoints {
 
 export interface System {
   readonly name: string;
-  /** What it is, for the report: product, version, members. */
+  /** A description for the report: product, version, members. */
   readonly title: string;
   readonly dialect: Dialect;
-  /** It has TLS, and asks each request for this. */
+  /** The credentials for each request. If set, the system also uses TLS. */
   readonly shown?: Shown | undefined;
-  /** Everything that runs for it now. */
+  /** The system's currently running processes. */
   processes(): readonly NamedProcess[];
-  /** What each process is now, by its name: `leader`, `follower`, `follower storage`. */
+  /** The current role of each process, by process name: `leader`, `follower`, `follower storage`. */
   roles?(): Promise<ReadonlyMap<string, string>>;
-  /** In its JavaScript threads. */
+  /** The probes in the system's JavaScript threads. */
   readonly probes?: Probes;
-  /** Where load goes now. */
+  /** The endpoints that should currently receive the load. */
   endpoints(): Promise<Endpoints>;
-  /** Its Prometheus pages that count requests. */
+  /** The URLs of the Prometheus pages that count requests. */
   metricsUrls(): readonly string[];
 }

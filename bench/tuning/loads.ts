@@ -2,9 +2,9 @@
 import type { SeededRandom } from '@kvstore/std';
 
 export interface Load {
-  /** Of the requests of a phase that writes. A phase that reads has the rest. */
+  /** The percentage of writes in a write phase. A read phase has 100 minus this. */
   readonly writePercent: number;
-  /** Whether each write is of a new key. */
+  /** Whether each write inserts a new key. */
   readonly inserts: boolean;
   readonly popularity: 'zipf' | 'uniform';
 }
@@ -18,13 +18,13 @@ export const LOADS = {
 
 export const PHASES = ['write', 'read', 'write again'] as const;
 
-/** One of `keys`. Zipf has the exponent 1: the logarithm of the rank is uniform. */
+/** Picks a key number below `keys`. Zipf has the exponent 1: the logarithm of the rank is uniform. */
 export function pickKey({ popularity }: Load, keys: number, random: SeededRandom): number {
   if (popularity === 'uniform') return random.below(keys);
   return Math.floor((keys + 1) ** (random.below(2 ** 30) / 2 ** 30)) - 1;
 }
 
-/** Scattered, so that popular keys are not neighbours, and new keys are not ascending. */
+/** Keys are scattered, so that popular keys are not neighbours, and new keys are not ascending. */
 export function keyOf(n: number): Uint8Array {
   return Buffer.from(`user/${(Math.imul(n, 0x9e3779b1) >>> 0).toString(16).padStart(8, '0')}`);
 }

@@ -1,6 +1,6 @@
 /**
  * Segments in memory whose flushes and merges take time, one after another. Time is counted in
- * requests, so a run is the same on every machine. Why not at once: writes would then hardly ever
+ * requests, so a run is the same on every machine. With instant flushes, writes would hardly ever
  * hold their memory, which would flatter `tuning: auto`.
  */
 import type { SegmentMetadata, SegmentStore } from '@kvstore/lsm';
@@ -19,7 +19,7 @@ export class PacedSegments extends MemorySegmentStore {
     return this.#queue.length > 0;
   }
 
-  /** Lets the time of so many requests pass. Resolves when the engine has reacted. */
+  /** Advances time by the given number of requests. Resolves when the engine has reacted. */
   async pass(requests: number): Promise<void> {
     const [step] = this.#queue;
     if (step !== undefined) {

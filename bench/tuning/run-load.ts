@@ -18,29 +18,29 @@ export interface Run {
   readonly load: Load;
   readonly config: LsmConfig;
   readonly seed: number;
-  /** That exist before the first phase. */
+  /** The number of keys that exist before the first phase. */
   readonly keys: number;
-  /** Of each phase. */
+  /** Requests per phase. */
   readonly requests: number;
-  /** Of history. */
+  /** The number of revisions kept as history. */
   readonly revisions: number;
-  /** What flushes and merges write in the time of one request. */
+  /** Bytes that flushes and merges write in the time of one request. */
   readonly backgroundBytes: number;
 }
 
 export interface Counts {
   readonly misses: number;
-  /** Written by compactions. */
+  /** Bytes written by compactions. */
   readonly mergedBytes: number;
 }
 
 const BATCH = 32;
 const VALUE = new Uint8Array(100);
-/** Of a put, beside its value. */
+/** The log space of a put, excluding its value. */
 const LOG_BYTES = 50;
 const WRITE = { namespace: 'default', principal: '', idempotencyKey: undefined, digest: 0 };
 
-/** The counts of each phase. A phase ends when its merges have. */
+/** Returns the counts of each phase. A phase lasts until its merges have finished. */
 export async function runLoad(run: Run): Promise<readonly Counts[]> {
   const { load, requests } = run;
   const storage = await Storage.open(run);
@@ -118,7 +118,7 @@ class Storage {
     await this.#segments.pass(BATCH);
   }
 
-  /** Waits for flushes and merges. Answers what was counted since the last call. */
+  /** Waits for flushes and merges. Returns the counts since the last call. */
   async settle(): Promise<Counts> {
     while (this.#segments.isBusy) await this.#segments.pass(Infinity);
     const { blockCache, compaction } = this.#engine.statistics;
