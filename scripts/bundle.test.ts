@@ -1,4 +1,4 @@
-/** What the chunks of `npm run bundle` promise (ADR 19). */
+/** Tests the guarantees about the chunks of `npm run bundle` (ADR 19). */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 

@@ -1,12 +1,14 @@
 /**
- * The service `init` of docker-compose.yml. It runs `kvstore init` until a store exists, records that in a file, and never runs it
- * again. So nodes that have lost their volumes found no second store. If a node has a new name, it adds that member, and removes the
- * node's former one once the new one votes.
+ * The service `init` of docker-compose.yml. It runs `kvstore init` until a store exists, records
+ * that in a file, and never runs it again. So nodes that have lost their volumes do not create a
+ * second store. If a node has a new name, the script adds that member, and removes the node's
+ * former member once the new one votes.
  *
  * The script prints the URLs when the store serves, and after a minute the services that are not healthy.
  *
- * It then stays idle, because `docker compose up --wait` fails when a container exits that no other one waits for. The gateway cannot
- * wait for it, since it carries out the command. It imports nothing of the workspace, so that the image can run it as it is.
+ * It then stays idle, because `docker compose up --wait` fails when a container exits that no other
+ * one waits for. The gateway cannot wait for this service, because the gateway executes the
+ * command. The script imports nothing from the workspace, so that the image can run it as it is.
  */
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
@@ -22,7 +24,7 @@ interface Member {
 
 const ANSWER_MS = 2_000;
 const PAUSE_MS = 1_000;
-/** Services start side by side, so failures are expected for this long. */
+/** Services start concurrently, so failures are expected for this long. */
 const START_MS = 60_000;
 const IDLE_MS = 3_600_000;
 
@@ -94,7 +96,7 @@ function printUrls(): void {
   process.stdout.write(`${lines.join('\n')}\n`);
 }
 
-/** Asks what the health checks of docker-compose.yml ask, because a container cannot see their results. */
+/** Repeats the health checks of docker-compose.yml, because a container cannot see their results. */
 async function reportUnhealthy(gatewayReadiness: string): Promise<void> {
   const unhealthy: string[] = [];
   for (const number of [1, 2, 3]) {
@@ -117,7 +119,7 @@ async function reportUnhealthy(gatewayReadiness: string): Promise<void> {
   }
 }
 
-/** Takes one step. Resolves with true when none is left. */
+/** Performs one step of the replacement. Resolves with true when no step is left. */
 async function replaceWith(node: string): Promise<boolean> {
   const list = JSON.parse(await kvstore('member', 'list', '--output=json')) as {
     readonly members: readonly Member[];
@@ -130,7 +132,7 @@ async function replaceWith(node: string): Promise<boolean> {
   return role === 'voter' && former === undefined;
 }
 
-/** node-2 for node-2b. */
+/** The original name of a node, such as node-2 for node-2b. */
 function firstNameOf(node: string): string {
   return node.replace(/(?<=\d)[a-z]$/, '');
 }
@@ -144,7 +146,7 @@ async function kvstore(...words: readonly string[]): Promise<string> {
   return (await promisify(execFile)('kvstore', [...words, '--timeout=30s'])).stdout;
 }
 
-/** It never gives up: nothing else would found the store. */
+/** Retries forever, because nothing else would create the store. */
 async function untilDone(attempt: () => Promise<boolean>): Promise<void> {
   let reported: string | undefined;
   for (;;) {

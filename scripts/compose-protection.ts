@@ -1,6 +1,7 @@
 /**
- * Refuses a `docker compose up` that would protect the store less than its user believes. Compose remembers neither the files nor
- * the profiles of an earlier command, so it drops an overlay, or leaves a gateway with its old settings, without a word.
+ * Refuses a `docker compose up` that would protect the store less than its user believes. Compose
+ * remembers neither the files nor the profiles of an earlier command, so it drops an overlay, or
+ * leaves a gateway with its old settings, without a warning.
  */
 import { Resolver } from 'node:dns/promises';
 import type { Variables } from './compose-settings.ts';
@@ -26,8 +27,9 @@ export function checkOverlays(variables: Variables, earlier: readonly string[]):
 }
 
 /**
- * For the first start with a token. Compose has stopped every container that it is about to replace, so an optional gateway
- * whose name still resolves would go on serving without the token. Returns the faults.
+ * Checks the first start with a token. Compose has stopped every container that it is about to
+ * replace, so an optional gateway whose name still resolves would keep serving without the token.
+ * Returns the faults.
  */
 export async function checkOpenGateways(variables: Variables): Promise<readonly string[]> {
   const resolver = new Resolver({ timeout: LOOKUP_MS, tries: 1 });

@@ -1,8 +1,8 @@
 /**
- * Generates the secrets of docker-compose.yml into a directory, once: what is there stays.
+ * Generates the secrets of docker-compose.yml into a directory. Existing secrets are kept.
  *
  *   cluster-secret   key of the frames' MAC
- *   cluster-secret-also   empty: one more that is accepted, while the first is changed
+ *   cluster-secret-also   initially empty: a second key, accepted during a rotation
  *   audit-key        key of the audit log, for docker-compose.audit.yml
  *   nats/<user>      the NATS password of one process; all gateways have that of the first
  *   nats.conf        the same passwords, and the routes, as variables for deploy/nats/nats.conf
@@ -10,7 +10,7 @@
  * `auth-token` is not generated: each run copies it from KVSTORE_AUTH_TOKEN, or removes it. `overlays` lists the
  * overlay files of the last start.
  *
- * It reads the NATS users from the configuration that uses them. It imports nothing of the
+ * The script reads the NATS users from the configuration that uses them. It imports nothing of the
  * workspace, so that the image can run it as it is.
  */
 import { randomBytes } from 'node:crypto';
@@ -23,7 +23,7 @@ const SECRET_BYTES = 32;
 const USER = /user: "([^"]+)", password: \$(\w+)/g;
 const ROUTE = /\$(route_(\w+))/g;
 
-/** Throws what the file system throws. */
+/** File system errors are passed on to the caller. */
 export function generateSecrets(directory: string, natsConfiguration: string): void {
   mkdirSync(join(directory, 'nats'), { recursive: true, mode: 0o700 });
   secret(join(directory, 'cluster-secret'));
@@ -54,10 +54,10 @@ export function generateSecrets(directory: string, natsConfiguration: string): v
   replace(join(directory, 'nats.conf'), lines.join(''));
 }
 
-/** Reads the secret, or makes it. */
+/** Reads the secret, or generates it if it is missing. */
 function secret(path: string): string {
   try {
-    // Why: an editor adds a line break, and the services take none for a part of it.
+    // Editors add a trailing line break, which the services do not treat as part of the secret.
     return readFileSync(path, 'utf8').replace(/\r?\n$/, '');
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;

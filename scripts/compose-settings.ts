@@ -15,7 +15,10 @@ const OTHER_NAMES = [
   'KVSTORE_QUIET_START',
 ];
 const PORT_MAX = 65_535;
-/** What a gateway accepts. A running one would keep its former token in place of any other. */
+/**
+ * The tokens that a gateway accepts. Given an invalid one, a running gateway would keep its
+ * previous token.
+ */
 const TOKEN = /^[\x21-\x7e]{16,1024}$/;
 
 /** Returns one message for each value that cannot be applied. No message shows a secret. */

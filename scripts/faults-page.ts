@@ -1,4 +1,4 @@
-/** docs/operate/faults.md: what an operator sees of each fault, and the fields of log lines. */
+/** Generates docs/operate/faults.md: what an operator sees of each fault, and the fields of log lines. */
 import { logFields } from '@kvstore/lifecycle/logs';
 import { faults } from '../test/faults/catalogue.ts';
 

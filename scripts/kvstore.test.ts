@@ -1,4 +1,7 @@
-/** The program of the installed package finds a Node.js that fits, with stand-ins for node and npm in PATH. */
+/**
+ * Tests that the launcher of the installed package finds a suitable Node.js, using fake node and
+ * npm programs on PATH.
+ */
 import { spawnSync } from 'node:child_process';
 import {
   copyFileSync,
@@ -22,7 +25,7 @@ let directory: string;
 
 const script = (path: string, text: string): void =>
   writeFileSync(join(directory, path), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
-/** Prints its version, or what it was started with. */
+/** A fake node that prints its version, or its arguments. */
 const nodeOf = (version: string): string =>
   `[ "$1" = --version ] && echo ${version} || echo "${version} $*"`;
 
@@ -52,7 +55,7 @@ test.each(['v24.15.0', 'v24.21.0', 'v26.0.0'])('Node.js %s from PATH is used', (
   expect(out).toMatch(new RegExp(`^${version} .*/dist/cli/main.js start --data-dir a b$`));
 });
 
-/** Installs a Node.js of the version that it is asked for, with `refuse` before it. */
+/** A fake npm that installs the requested Node.js version. The shell code in `refuse` runs first. */
 const npmOf = (refuse = ''): string =>
   `for last; do :; done; ${refuse}
    d="$3/node_modules/\${last%@*}/bin"; mkdir -p "$d"; v=v\${last##*[@^]}
@@ -107,7 +110,7 @@ test("a program in the foreground of npm's shell is told to exit with that shell
     });
     return [pid, stdout.trim()];
   };
-  // Two commands, so that no shell becomes the program.
+  // Two commands, so that no shell replaces itself with the program.
   const [pid, foreground] = run('kvstore start; true');
   expect(foreground).toBe(`shell ${pid}`);
   expect(run('kvstore start & wait')[1]).toBe('shell');

@@ -1,4 +1,4 @@
-/** The layer rules catch what they are for: seeded violations, one per rule. */
+/** Checks that each layer rule catches a seeded violation. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';

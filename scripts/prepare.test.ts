@@ -1,10 +1,13 @@
-/** The scripts of npm on other machines: `process` reports such a machine, and a stand-in replaces npm. */
+/**
+ * Tests the npm scripts on other platforms: `process` is patched to report the platform, and a
+ * stand-in replaces npm.
+ */
 import { spawnSync } from 'node:child_process';
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { directoryForEachTest } from '../test/support/test-directory.ts';
 
-/** Installs a Node.js that prints the name of its package, if that matches `$HAS`. */
+/** A fake npm that installs a Node.js that prints the name of its package, if that matches `$HAS`. */
 const NPM = `#!/bin/sh
 for last; do :; done
 case $last in $HAS) ;; *) exit 1 ;; esac

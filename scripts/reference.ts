@@ -123,7 +123,7 @@ ${sections.join('\n\n')}
 `;
 }
 
-/** By the kinds of process that serve a metric. */
+/** Metrics are grouped by the kinds of process that serve them. */
 const METRICS_SECTIONS = [
   ['Gateway', 'gateway'],
   ['Consensus', 'consensus'],

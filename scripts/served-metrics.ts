@@ -1,6 +1,7 @@
 /**
- * The metrics that the processes of a cluster serve, for their page of the reference. Why from running processes:
- * type and help text stand in the code, but only the series of a metric tell its labels.
+ * The metrics that the processes of a cluster serve, for their page of the reference. They are read
+ * from running processes, because the code has the type and help text, but only the series reveal
+ * the labels.
  */
 import { randomBytes } from 'node:crypto';
 import { mkdirSync } from 'node:fs';
@@ -22,7 +23,7 @@ export interface ServedMetric {
   type: string;
   help: string;
   readonly labels: Set<string>;
-  /** The kinds of process that serve it. */
+  /** The kinds of process that serve the metric. */
   readonly apps: Set<string>;
 }
 
@@ -45,7 +46,7 @@ export async function servedMetrics(): Promise<readonly ServedMetric[]> {
   try {
     await useOptionalFeatures(cluster.http[0] as string);
     let metrics: readonly ServedMetric[] = [];
-    // Some have series on the leader only.
+    // Some metrics have series on the leader only.
     await eventually('every metric has a series', async () => {
       const scrapes = await scrape(cluster);
       metrics = scrapes.metrics;

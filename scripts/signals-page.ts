@@ -1,4 +1,4 @@
-/** docs/operate/signals.md: which signal reports each fault of a dependency, and how soon. */
+/** Generates docs/operate/signals.md: which signal reports each fault of a dependency, and how soon. */
 import { FAULT_KINDS, type Line } from '../test/signals/line.ts';
 import { subjects } from '../test/signals/table.ts';
 import type { Table } from './faults-page.ts';

@@ -1,4 +1,7 @@
-/** What the TypeScript client has of the declaration: the routes of its operations, and their messages as JSON has them. */
+/**
+ * Generates the TypeScript client's part of the API declaration: the routes of the operations, and
+ * the JSON types of their messages.
+ */
 import protobuf from 'protobufjs';
 
 const JSON_TYPES: Readonly<Record<string, string>> = {
@@ -9,7 +12,7 @@ const JSON_TYPES: Readonly<Record<string, string>> = {
   uint64: 'number',
   int64: 'number',
   double: 'number',
-  // ISO 8601.
+  // Timestamps are ISO 8601 strings.
   'google.protobuf.Timestamp': 'string',
 };
 
@@ -21,7 +24,7 @@ export interface ClientOperation {
   readonly route: object;
 }
 
-/** `doc`: a comment at an indent. */
+/** `doc` formats a comment at a given indent. */
 export function clientFile(
   header: string,
   enums: readonly protobuf.Enum[],
@@ -61,7 +64,7 @@ function withParts(name: string, messages: readonly protobuf.Type[]): readonly s
   return [name, ...message.fieldsArray.flatMap(({ type }) => withParts(type, messages))];
 }
 
-/** A reply leaves out what is unset, and some of what is at its default. */
+/** A reply omits unset fields, and some fields that have their default value. */
 function interfaceOf(
   { name, comment, fieldsArray }: protobuf.Type,
   isAsked: boolean,

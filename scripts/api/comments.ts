@@ -1,6 +1,6 @@
 /**
- * What the comments of the declaration say, for the documentation that a gateway serves. Behind `Example:` the comment of
- * an rpc has its request as JSON; it may have several.
+ * Extracts the comments of the API declaration for the documentation that a gateway serves. In the
+ * comment of an rpc, each `Example:` is followed by a request as JSON.
  */
 import protobuf from 'protobufjs';
 

@@ -23,7 +23,7 @@ const [OPTIONAL, REPEATED] = [1, 3];
 export interface FileDescriptor {
   readonly name: string;
   readonly dependencies: readonly string[];
-  /** Full names of all that it declares, services first. */
+  /** Full names of everything that the file declares, services first. */
   readonly symbols: readonly string[];
   readonly bytes: Buffer;
 }
@@ -72,7 +72,7 @@ function messageInto(writer: ProtoWriter, message: protobuf.Type): void {
   for (const { name } of optional) writer.message(8, () => writer.text(1, `_${name}`));
 }
 
-/** `oneof`: the place of the one that stands for the presence of the field, or -1. */
+/** `oneof` is the index of the synthetic oneof that tracks the field's presence, or -1. */
 function fieldInto(writer: ProtoWriter, field: protobuf.Field, oneof: number): void {
   const isMap = field instanceof protobuf.MapField;
   const label = isMap || field.repeated ? REPEATED : OPTIONAL;

@@ -2,7 +2,8 @@
  * Generates `libs/api/src/gen` from `proto/kvstore/v1/kvstore.proto`: message types, their fields and the table of
  * operations. `npm run generate` writes the files; with `--check` they are compared, and a stale one is an error.
  *
- * It takes the part of proto3 that the API uses, and refuses the rest by name.
+ * The generator supports the subset of proto3 that the API uses, and names any unsupported
+ * construct in its error.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -36,7 +37,7 @@ const TIMESTAMP_SOURCE = `
   package google.protobuf;
   message Timestamp { int64 seconds = 1; int32 nanos = 2; }`;
 
-/** By the path of the file. */
+/** Returns the generated text by file path. */
 export function generateApi(): Readonly<Record<string, string>> {
   const scope = parse(readFileSync(join(ROOT, PROTO), 'utf8'), PACKAGE);
   const nested = scope.nestedArray;
@@ -98,7 +99,7 @@ function descriptorList(constant: string, files: readonly FileDescriptor[]): str
   return `\nexport const ${constant}: readonly FileDescriptor[] = [\n${shown.join('')}];\n`;
 }
 
-/** Each after the messages that it holds. */
+/** Sorts messages so that each comes after the messages that it contains. */
 function inOrder(messages: readonly protobuf.Type[]): readonly protobuf.Type[] {
   const done = new Set<protobuf.Type>();
   const open = new Set<protobuf.Type>();
@@ -242,7 +243,7 @@ function operationOf(method: protobuf.Method): string {
   const { name, requestType, responseType } = method;
   if (method.requestStream) refuse(method, 'takes a stream');
   const reply = replyOf(method);
-  // Why: edges tell a reply from a `Failure` by it.
+  // Edges use the `kind` field to distinguish a reply from a `Failure`.
   if ('kind' in reply.fields) refuse(method, 'has a reply with a field `kind`');
   return (
     `${doc(commentOf(method), '  ')}  ${name}: {\n    name: '${name}',\n` +

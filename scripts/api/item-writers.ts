@@ -1,10 +1,11 @@
 /**
- * Generates functions that write the messages about one key of which a reply has many. They read properties by name
- * and have the numbers of fields as constants, so they take half the time that going through the schema takes.
+ * Generates encoders for the per-key messages that occur many times in a reply. They read
+ * properties by name and have the numbers of fields as constants, so they take half the time that
+ * going through the schema takes.
  */
 import type protobuf from 'protobufjs';
 
-/** How a field stands in the table of operations; `kind`: of a scalar. */
+/** How a field appears in the table of operations. `kind` is set only for scalars. */
 interface FieldForm {
   readonly kind: string | undefined;
   readonly rule: string;
@@ -21,7 +22,7 @@ const METHODS: Readonly<Record<string, string>> = {
   time: 'entryTime',
 };
 
-/** `messages`: each after those that it holds. */
+/** In `messages`, each message must come after those that it contains. */
 export function itemWritersFile(
   header: string,
   messages: readonly protobuf.Type[],
@@ -35,7 +36,7 @@ export function itemWritersFile(
   for (const { name, fields, fieldsArray } of messages) {
     if (!listed.has(name) || !('key' in fields)) continue;
     const lines = fieldsArray.map((field) => statementOf(field, formOf(field), items));
-    // Why not refused: the codec writes by the schema what has no function here.
+    // An unsupported message is not an error, because the codec falls back to the schema.
     if (!lines.includes(undefined)) items.set(name, lines.join(''));
   }
   return [
@@ -56,7 +57,7 @@ function typeOf({ type }: protobuf.Field): string {
   return type;
 }
 
-/** Undefined: not a field that these functions write. */
+/** Returns undefined for a field that the generated functions do not support. */
 function statementOf(
   field: protobuf.Field,
   { kind, rule }: FieldForm,

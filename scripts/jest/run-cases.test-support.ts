@@ -1,4 +1,4 @@
-/** Runs a test file in a Jest of its own, with the project's configuration. */
+/** Runs a test file in a separate Jest process, with the project's configuration. */
 import { execFile } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -7,7 +7,7 @@ import { temporaryDirectory } from '../../test/support/temporary-directory.ts';
 interface Run {
   readonly hasPassed: boolean;
   readonly output: string;
-  /** By the full name of each test, in their order. */
+  /** The status of each test by its full name, in test order. */
   readonly statuses: Record<string, string>;
 }
 

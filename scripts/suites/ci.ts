@@ -1,7 +1,6 @@
 /**
  * The long suites that CI runs on every commit, chosen by risk: what could lose or expose data, and what every user
  * meets. A `*.sampled.test.ts` that is listed runs all its tests, and one that is not listed runs its sample.
- * The whole of `.ci/run` has 45 minutes on two cores, so a suite that is added has to replace one of its length.
  */
 export const CI_SUITES = [
   // Data safety.
@@ -26,19 +25,19 @@ export const CI_SUITES = [
   'test/e2e/{loaded-code,package}',
   // Protocols and clients.
   'test/e2e/{interfaces-of-nodes,client-python,etcd-differential}',
-  // Delivery of changes and regions, each through kills.
+  // Change delivery and regions, each while processes are killed.
   'test/e2e/{watches,sinks,failover-secured}',
 ];
 
 /** Quick suites that CI leaves out, because a suite above proves the same property. */
 export const COVERED_IN_CI = [
-  // By interfaces-of-nodes.
+  // Covered by interfaces-of-nodes.
   'test/e2e/interfaces-of-one-node',
-  // By chaos/short and watches.
+  // Covered by chaos/short and watches.
   'test/e2e/nodes-layout',
-  // By second-store and membership.
+  // Covered by second-store and membership.
   'test/life/founding/founding',
-  // By restore and stored-data.
+  // Covered by restore and stored-data.
   'test/e2e/backups',
 ];
 

@@ -1,6 +1,6 @@
 /** The quick suites that `npm run test:e2e` runs. `npm test` runs all others. */
 export const END_TO_END = [
-  // Several parts together.
+  // Tests of several components together.
   'test/**',
   // A whole gateway, through its ports.
   'apps/gateway/test/**',

@@ -1,4 +1,7 @@
-/** Jest starts the largest files first, so a small and slow one would run alone at the end. */
+/**
+ * Orders test files slowest first. By default Jest starts the largest files first, so a small but
+ * slow one would run alone at the end.
+ */
 import { matches } from './suites.ts';
 
 /** The slowest come first. Suites of one line keep Jest's order. */

@@ -37,7 +37,10 @@ export function directImports(root: string): (statement: StaticImport) => Edit[]
   };
 }
 
-/** Such as `@kvstore/std`, or `@kvstore/features/quotas/apply` for a part of a feature. */
+/**
+ * The import specifier of an index file, such as `@kvstore/std`, or
+ * `@kvstore/features/quotas/apply` for a part of a feature.
+ */
 function specifierOf(index: string): string {
   const [, name, , ...part] = dirname(index).split('/');
   return ['@kvstore', name, ...part].join('/');

@@ -1,4 +1,7 @@
-/** All that the bundle changes in our own sources (ADR 19). It works on the syntax tree, so strings and comments stay as they are. */
+/**
+ * All changes that bundling makes to our own sources (ADR 19). The transform works on the syntax
+ * tree, so strings and comments stay as they are.
+ */
 import { parseSync, type Span } from 'oxc-parser';
 import { directImports } from './direct-imports.ts';
 import { applyEdits, type Edit } from './edits.ts';
