@@ -1,4 +1,7 @@
-/** The alert rules on what `npm run alerts` has recorded of real clusters, and the dashboard. */
+/**
+ * Tests the alert rules against the metrics that `npm run alerts` has recorded from real clusters,
+ * and checks the dashboard.
+ */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { typeErrors } from '../deploy/type-errors.ts';
@@ -19,7 +22,7 @@ const directory = temporaryDirectory();
 
 afterAll(() => directory.remove());
 
-/** JSON is YAML. */
+/** Writes the document as JSON, which is also valid YAML. */
 function fileWith(document: object): string {
   const path = join(directory.path, 'document.yaml');
   writeFileSync(path, JSON.stringify(document));
@@ -69,7 +72,7 @@ test("the dashboard matches Grafana's types, and an unknown field is detected", 
     const judged = rules.filter(({ alert }) => alerts.length === 0 || alerts.includes(alert));
     const needed = judged.flatMap(({ expr }) => metricsIn(expr));
     expect(metrics).toEqual(expect.arrayContaining(needed));
-    // A fault may fire further ones.
+    // A fault may fire more alerts than those listed.
     expect(await firedAlerts({ scrapes, metrics, series })).toEqual(
       alerts.length === 0 ? [] : expect.arrayContaining(alerts),
     );

@@ -1,4 +1,7 @@
-/** `npm run alerts [-- NAME…]`: records the scenarios into `testdata/alerts`, side by side and in real time. Linux, as root. */
+/**
+ * `npm run alerts [-- NAME…]`: records the scenarios into `testdata/alerts`, concurrently and in
+ * real time. Requires root on Linux.
+ */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -13,7 +16,7 @@ import { type Scenario, scenarios } from './scenarios.ts';
 const WRITE_EVERY_MS = 200;
 const READY_MS = 180_000;
 const INJECT_AFTER_MS = 32_000;
-/** Between the starts of two clusters. */
+/** The delay between starting one cluster and the next. */
 const START_MS = 5_000;
 
 async function record({ name, fault, flags, minutes }: Scenario): Promise<void> {
@@ -40,7 +43,7 @@ async function record({ name, fault, flags, minutes }: Scenario): Promise<void> 
   }
 }
 
-/** By the metrics ports, which have no TLS. */
+/** Checks readiness at the metrics ports, which have no TLS. */
 async function isReady(cluster: ClusterProcess): Promise<boolean> {
   try {
     const ports = cluster.file.processes.flatMap(({ metrics }) => metrics ?? []);
@@ -61,7 +64,7 @@ async function use(cluster: ClusterProcess): Promise<void> {
       await (await fetch(url)).text();
       return;
     } catch {
-      // It is dead.
+      // This gateway is down, so try the next.
     }
   }
 }

@@ -1,4 +1,7 @@
-/** What Prometheus would have scraped of a cluster, of the metrics that the rules read. */
+/**
+ * Records a cluster's metrics as Prometheus would scrape them, limited to the metrics that the
+ * rules read.
+ */
 import { join } from 'node:path';
 import type { ClusterProcess } from '../support/cluster-process.ts';
 import { root } from '../support/node-process.ts';
@@ -9,9 +12,9 @@ export const SCRAPE_SECONDS = 15;
 /** Times are counted from the first scrape. */
 export interface Recording {
   readonly scrapes: number;
-  /** What was looked for, also in vain. */
+  /** All metrics that were looked for, including those not found. */
   readonly metrics: readonly string[];
-  /** The values of each, as `promtool test rules` reads them. */
+  /** The values of each series, as `promtool test rules` reads them. */
   readonly series: Readonly<Record<string, string>>;
 }
 

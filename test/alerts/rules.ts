@@ -1,4 +1,4 @@
-/** The alert rules of `deploy/prometheus`, and `promtool`, which `PROMTOOL` or `PATH` names. */
+/** The alert rules of `deploy/prometheus`, and `promtool`, which is found through `PROMTOOL` or `PATH`. */
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -18,7 +18,7 @@ export const rules = (
   parse(readFileSync(RULES_FILE, 'utf8')) as { groups: { rules: Rule[] }[] }
 ).groups.flatMap((group) => group.rules);
 
-/** Those of the store that an expression reads. */
+/** The store's metrics that an expression reads. */
 export function metricsIn(expression: string): readonly string[] {
   return expression.match(/\b(kvstore|process|nodejs)_\w+/g) ?? [];
 }

@@ -1,6 +1,6 @@
 /**
- * The cluster that trials share. After a violation it is thrown away, since what went wrong may go
- * on; the next trial gets a new one.
+ * The cluster that trials share. After a violation it is thrown away, since the problem may
+ * persist; the next trial gets a new one.
  */
 import type { Layout } from '../../apps/supervisor/src/cli/arguments.ts';
 import { SharedSite } from '../faults/shared-site.ts';
@@ -13,13 +13,13 @@ export class ClusterOfTrials {
   readonly #layout: Layout;
   readonly #shared = new SharedSite();
 
-  /** What is left of trials that failed or were too slow is kept below `evidence`. */
+  /** The evidence of trials that failed or were too slow is kept below `evidence`. */
   constructor(evidence: string, layout: Layout = 'services') {
     this.#evidence = evidence;
     this.#layout = layout;
   }
 
-  /** `failure` is what to read when the trial broke something. */
+  /** If the trial broke something, `failure` in the result describes it. */
   async run(
     scenario: Scenario,
     trial: number,

@@ -1,4 +1,4 @@
-/** What is kept of a trial that failed: its history, its report, the logs, and the state at the end. */
+/** Saves the evidence of a failed trial: its history, its report, the logs, and the state at the end. */
 import { copyFileSync, cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { encodeHistory } from '@kvstore/testing';

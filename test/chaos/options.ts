@@ -3,16 +3,16 @@ import { parseArgs } from 'node:util';
 import type { Layout } from '../../apps/supervisor/src/cli/arguments.ts';
 import { type Scenario, scenariosOf } from './scenarios.ts';
 
-/** What the person who called has to mend; nothing was run. */
+/** An invalid command line. Nothing was run. */
 export class UsageError extends Error {}
 
 export interface ChaosOptions {
   readonly scenarios: readonly Scenario[];
-  /** Of each scenario; undefined: as many as it has by itself. */
+  /** Trials per scenario. If undefined, each scenario uses its own default. */
   readonly trials: number | undefined;
   readonly seed: number;
   readonly out: string | undefined;
-  /** As `npm run cluster` has it. */
+  /** The same values as for `npm run cluster`. */
   readonly layout: Layout;
 }
 
@@ -45,7 +45,7 @@ function parse(args: readonly string[]) {
   }
 }
 
-/** By the whole name, else by its beginning: `stop-leader` is all three of them. */
+/** Selects by exact name, or else by prefix: `stop-leader` selects all three of its variants. */
 function chosen(only: string | undefined, scenarios: readonly Scenario[]): readonly Scenario[] {
   if (only === undefined) return scenarios;
   const exact = scenarios.filter(({ name }) => name === only);

@@ -1,7 +1,7 @@
 /**
- * `npm run chaos -- [--trials N] [--only NAME] [--seed S] [--out DIR] [--layout L]`: every scenario, or those whose
- * name begins with NAME. A table on stdout; report.json, and what is kept of failed trials, in DIR.
- * The exit code is 1 after any violation or missed bound.
+ * `npm run chaos -- [--trials N] [--only NAME] [--seed S] [--out DIR] [--layout L]`: every
+ * scenario, or those whose name begins with NAME. Prints a table on stdout, and writes report.json
+ * and the evidence of failed trials to DIR. The exit code is 1 after any violation or missed bound.
  */
 import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,6 +1,7 @@
 /**
  * Scenarios of `npm run chaos` as tests, with one or two trials each. Everything but elections is
- * checked as strictly as there. Times are checked only against bounds that a slow machine keeps too.
+ * checked as strictly as there. Times are checked only against bounds that a slow machine also
+ * meets.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -12,7 +13,10 @@ import { type Scenario, scenariosOf } from './scenarios.ts';
 import { ELECTION } from './trial.ts';
 
 const GAP_MS_MAX = 15_000;
-/** Multiplies the bound of a scenario, where that gives more: a busy machine starts processes slowly. */
+/**
+ * Multiplies the bound of a scenario, if that gives a higher limit, because a busy machine starts
+ * processes slowly.
+ */
 const BUSY_FACTOR = 3;
 const SEED = 100;
 const ATTEMPTS_MAX = 3;

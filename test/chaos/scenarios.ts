@@ -14,7 +14,10 @@ export const scenarios: readonly Scenario[] = faults.flatMap((fault) =>
   (fault.chaos ?? []).map((run) => ({ name: fault.name, ...run, fault })),
 );
 
-/** The scenarios of a layout, with the bounds that hold there. Those that can share a cluster are neighbours. */
+/**
+ * The scenarios of a layout, with the bounds that hold there. Those that can share a cluster are
+ * adjacent.
+ */
 export function scenariosOf(layout: Layout): readonly Scenario[] {
   const own = scenarios
     .filter((each) => each.layout === undefined || each.layout === layout)

@@ -1,4 +1,4 @@
-/** All trials of one scenario as one row, and whether its bounds of time hold. */
+/** Summarises all trials of one scenario as one row, and checks its time bounds. */
 import type { Scenario } from './scenarios.ts';
 import type { TrialResult } from './trial.ts';
 
@@ -12,13 +12,13 @@ export interface ScenarioSummary {
   readonly recoveredMsMax: number;
   readonly unknown: number;
   readonly failed: number;
-  /** Trials in which something was lost, doubled, out of order or not recovered. */
+  /** Trials in which something was lost, duplicated, out of order or not recovered. */
   readonly broken: number;
-  /** Bounds of time that do not hold. */
+  /** The time bounds that were exceeded. */
   readonly missed: readonly string[];
 }
 
-/** `reports` are of this scenario, at least one. */
+/** `reports` must hold at least one trial of this scenario. */
 export function summarize(scenario: Scenario, reports: readonly TrialResult[]): ScenarioSummary {
   const figures = reports.map((report) => report.figures);
   const gaps = figures.map(({ writeGapMs }) => writeGapMs).toSorted((a, b) => a - b);
@@ -68,7 +68,7 @@ const COLUMNS: readonly (readonly [string, (row: ScenarioSummary) => string])[] 
 
 const WIDTHS = [21, 6, 7, 7, 6, 6, 11, 10, 9, 7, 6, 7] as const;
 
-/** Milliseconds; the columns are as wide in every run. */
+/** Times are in milliseconds. Column widths are the same in every run. */
 export function tableHead(): string {
   return line(COLUMNS.map(([title]) => title));
 }
@@ -96,7 +96,7 @@ function above(what: string, value: number, max: number): readonly string[] {
   return value > max ? [`${what} ${value.toFixed(0)} > ${max} ms`] : [];
 }
 
-/** By nearest rank. */
+/** Returns a percentile by the nearest-rank method. */
 function ranked(sorted: readonly number[], fraction: number): number {
   return sorted[Math.max(0, Math.ceil(sorted.length * fraction) - 1)] ?? Number.NaN;
 }

@@ -1,8 +1,9 @@
 /**
  * One trial: load, fault, heal, quiet, then the checks.
  *
- * Checked after every one: the history is linearizable; what the retrying clients wrote is there and
- * was applied once; all storages have applied the same; no process ended that was not killed.
+ * Checked after every trial: the history is linearizable; what the retrying clients wrote is there
+ * and was applied once; all storages have applied the same entries; no process ended that was not
+ * killed.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { SeededRandom } from '@kvstore/std';
@@ -24,7 +25,7 @@ export interface TrialOptions {
 
 /** A step of the injection or the repair. */
 export interface FaultEvent {
-  /** On the clock of the history. */
+  /** The time of the step, on the history's clock. */
   readonly at: number;
   readonly action: string;
   readonly names: readonly string[];
@@ -37,29 +38,32 @@ export interface TrialReport {
   readonly victims: readonly string[];
   readonly operations: number;
   readonly figures: FaultFigures;
-  /** From the signal until every client was served and the victims were whole again. */
+  /** The time from the signal until every client was served and the victims had recovered. */
   readonly recoveredMs: number;
-  /** Each makes the run fail; bounds of time are judged over all trials of a scenario. */
+  /** Any violation fails the run. Time bounds are checked separately, over all trials of a scenario. */
   readonly violations: readonly string[];
   readonly events: readonly FaultEvent[];
   readonly history: readonly Operation[];
 }
 
-/** What is left of it once the evidence is kept. */
+/** A report without its history, which is dropped once the evidence is saved. */
 export type TrialResult = Omit<TrialReport, 'history'>;
 
-/** How the violation of `keepsTerm` begins. */
+/** The prefix of the message for a violation of `keepsTerm`. */
 export const ELECTION = 'there was an election';
 
-/** The moment of the fault varies against heartbeats and ticks. */
+/** The delay before the fault is random, so that its timing varies relative to heartbeats and ticks. */
 const BEFORE_MS_MIN = 300;
 const BEFORE_MS_SPREAD = 300;
 const recoveryMsMax = (): number => withThreadStarts(30_000);
 /** How long a fault stays after every client was served in spite of it. */
 const SERVED_MS = 700;
-/** Load after the recovery: a member that is back may still disturb. */
+/** The load continues this long after recovery, because a returning member may still cause disruption. */
 const AFTER_MS = 500;
-/** A shorter history would prove little, so a trial on a slow machine goes on until it has more. */
+/**
+ * A shorter history would prove little, so a trial on a slow machine continues until it has more
+ * operations.
+ */
 const OPERATIONS_MIN = 100;
 
 export async function runTrial({
@@ -135,7 +139,7 @@ async function termOf(cluster: ClusterProcess): Promise<number | null | undefine
   return (await cluster.status()).groups[0]?.term;
 }
 
-/** Every member takes part again. */
+/** Waits until every member takes part again. */
 async function untilWhole(cluster: ClusterProcess): Promise<void> {
   await cluster.untilReady(recoveryMsMax());
   await eventually(

@@ -1,4 +1,7 @@
-/** What the real `docker-compose config` makes of our files: it validates, merges and interpolates them without an engine. */
+/**
+ * Runs the real `docker-compose config` on our files, which validates, merges and interpolates them
+ * without an engine.
+ */
 import { spawnSync } from 'node:child_process';
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
@@ -19,7 +22,7 @@ interface ResolvedService {
 }
 
 interface ComposeConfig {
-  /** Only those that `up` starts. */
+  /** Only the services that `up` starts. */
   readonly services: Readonly<Record<string, ResolvedService>>;
 }
 

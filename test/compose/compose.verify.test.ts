@@ -8,7 +8,7 @@ import { ENGINE_TEST_MS, until, useEngine } from './engine.ts';
 import { Project } from './project.ts';
 
 const SERVERS = ['consensus', 'storage'].flatMap((app) => [1, 2, 3].map((i) => `${app}-${i}`));
-/** A start that takes longer, as on an overloaded machine, is right to warn. */
+/** A start that takes longer, as on an overloaded machine, is allowed to print warnings. */
 const QUIET_MS = 60_000;
 const PRIVATE_FILES = [
   '.env',

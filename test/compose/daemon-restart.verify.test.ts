@@ -1,4 +1,7 @@
-/** A restart of the Docker daemon, as at a reboot. The daemon starts the containers again in no order. */
+/**
+ * A restart of the Docker daemon, as at a reboot. The daemon starts the containers again in
+ * arbitrary order.
+ */
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';

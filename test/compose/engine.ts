@@ -80,8 +80,9 @@ export function useEngine(): Engine {
 }
 
 /**
- * For a suite that must not run on a developer's engine. No other suite uses meanwhile what it reserves: the daemon,
- * which it may then stop, or the project, image tag and ports that docker-compose.yml has by default.
+ * For a suite that must not run on a developer's engine. The suite gets exclusive use of what it
+ * reserves: the daemon, which it may then stop, or the project, image tag and ports that
+ * docker-compose.yml has by default.
  */
 export function usePrivateEngine(reserved: 'daemon' | 'default-names'): Engine {
   beforeAll(() => needs(PRIVATE_FOLDER !== undefined, 'the private Docker engine (KV_ENGINE)'));
@@ -95,7 +96,7 @@ export function uniqueName(): string {
   return `kvstore-test-${randomBytes(4).toString('hex')}`;
 }
 
-/** Like `eventually`, but asks twice a second, because each question starts a process. */
+/** Like `eventually`, but polls only twice a second, because each poll starts a process. */
 export async function until(what: string, condition: () => Promise<boolean>): Promise<void> {
   const deadlineMs = performance.now() + CONDITION_MS;
   while (!(await condition())) {

@@ -33,7 +33,7 @@ export class Project {
   readonly name: string;
   readonly #engine: Engine;
   readonly #folder = temporaryDirectory();
-  /** The published ports, by their defaults. */
+  /** Maps each default port to the port that is published instead. */
   readonly #ports = new Map<number, number>();
   /** Exported to every command, so that `.env` is left to the test. */
   readonly #shell: Record<string, string> = {};
@@ -43,7 +43,7 @@ export class Project {
     this.name = name;
   }
 
-  /** Has a project name, an image tag and ports of its own, so it may run beside a developer's cluster. */
+  /** A project with its own name, image tag and ports, so it may run beside a developer's cluster. */
   static async isolated(engine: Engine): Promise<Project> {
     const project = new Project(engine, uniqueName());
     project.#shell['COMPOSE_PROJECT_NAME'] = project.name;
@@ -112,7 +112,7 @@ export class Project {
     return this.#engine.run(['docker', 'compose', ...words], this.#options());
   }
 
-  /** `docker compose up --detach --wait`. A failure has the last lines of the logs. */
+  /** `docker compose up --detach --wait`. An error includes the last lines of the logs. */
   async up(): Promise<void> {
     const { code, stderr } = await this.tryCompose('up', '--detach', '--wait');
     if (code === 0) return;
@@ -139,7 +139,7 @@ export class Project {
     return this.shell(codeOf(page, heading, 'sh'));
   }
 
-  /** `url` has a default port. */
+  /** `url` uses a default port, which is replaced with this project's. */
   async request(url: string, ...curlOptions: readonly string[]): Promise<Answer> {
     const own = new URL(url);
     own.port = String(this.port(Number(own.port)));
@@ -164,7 +164,7 @@ export class Project {
     return until('the gateway is ready', isReady);
   }
 
-  /** By the name of their service. Stopped ones are included. */
+  /** Returns the containers by service name, including stopped ones. */
   async containers(): Promise<Readonly<Record<string, Container>>> {
     const lines = (await this.compose('ps', '--all', '--format=json')).match(/.+/g) ?? [];
     const containers = lines.map((line) => JSON.parse(line) as Container);
@@ -189,7 +189,7 @@ export class Project {
     await this.#engine.docker('run', ...options, '--entrypoint=sh', this.name, '-c', command);
   }
 
-  /** Their containers have to be removed first. */
+  /** The containers that use the volumes have to be removed first. */
   async removeVolumes(...volumes: readonly string[]): Promise<void> {
     await this.#engine.docker('volume', 'rm', ...volumes.map((each) => `${this.name}_${each}`));
   }

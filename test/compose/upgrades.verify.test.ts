@@ -38,7 +38,7 @@ async function expectUpgraded(cluster: Project, client: Writer): Promise<void> {
   });
 }
 
-/** When the servers of the project stopped, and when they became healthy. */
+/** Returns the events of the project's servers stopping and becoming healthy during `action`. */
 async function eventsDuring(action: () => Promise<unknown>): Promise<readonly string[]> {
   const format = '--format={{.Action}} {{index .Actor.Attributes "com.docker.compose.service"}}';
   const filters = ['label=com.docker.compose.project=kvstore', 'event=die', 'event=health_status'];
@@ -55,7 +55,8 @@ async function eventsDuring(action: () => Promise<unknown>): Promise<readonly st
   } finally {
     events.kill();
   }
-  // On a busy machine, the checks of the other containers come and go meanwhile.
+  // Keep only the health event of the container that just stopped. On a busy machine, other
+  // containers flap meanwhile.
   let awaited: string | undefined;
   return steps.filter((step) => {
     if (step.endsWith(' secrets')) return false;

@@ -1,4 +1,7 @@
-/** A client beside the engine that writes one key after another, and repeats a write until a gateway acknowledges it. */
+/**
+ * A client on the engine's network that writes one key after another, and repeats a write until a
+ * gateway acknowledges it.
+ */
 import type { ChildProcessWithoutNullStreams } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
@@ -7,7 +10,7 @@ import { type Engine, until } from './engine.ts';
 import { KEYS, type Project } from './project.ts';
 
 const WRITE_MS = 180_000;
-/** Prints each key that was acknowledged. It exits when its standard input ends. */
+/** A script that prints each key that was acknowledged. It exits when its standard input ends. */
 const PROGRAM = `
   process.stdin.on('end', () => process.exit()).resume();
   for (let number = 1; ; number++) {

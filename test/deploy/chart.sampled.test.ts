@@ -1,4 +1,4 @@
-/** What the chart renders. `helm.verify.test.ts` runs it. */
+/** Tests what the chart renders. `helm.verify.test.ts` installs and runs the chart. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { StatefulSet } from 'kubernetes-types/apps/v1.js';
@@ -26,7 +26,7 @@ const EVERYTHING = {
     tls: { ca_file: '/run/kvstore/tls/ca.crt', client_auth: 'verify_client_cert_if_given' },
     capacity_planning: { requests_per_second: 2_000_000 },
     request_log: 'off',
-    // As Helm reads an unquoted `off`.
+    // Helm reads an unquoted `off` as false.
     tuning: false,
     etcd_port: 2379,
   },
@@ -45,7 +45,7 @@ const EVERYTHING = {
 
 const VAULT = { vault: { address: 'https://vault.example.org', key: 'kvstore' } };
 
-/** `source`: of a volume at /more. */
+/** `source` is the source of a volume that is mounted at /more. */
 function backupsIn(folder: string, source: object = {}): object {
   return {
     config: { backup: { storage: { folder } } },
@@ -58,7 +58,7 @@ function ofKind<Type>(manifests: readonly Manifest[], kind: string): Type[] {
   return manifests.filter((each) => each.kind === kind) as Type[];
 }
 
-/** As the last pod reads it. Fails if that names a file outside its mounts. */
+/** Returns the configuration as the last pod reads it. Fails if it names a file outside the pod's mounts. */
 async function configOf(manifests: readonly Manifest[]): Promise<Config> {
   const { metadata, spec } = ofKind<StatefulSet>(manifests, 'StatefulSet')[0]!;
   const { env, volumeMounts } = spec!.template.spec!.containers[0]!;

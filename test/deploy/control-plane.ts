@@ -26,7 +26,7 @@ const CONTROLLERS = [
 ];
 
 export const hasControlPlane = spawnSync('which', PROGRAMS).status === 0;
-/** For the names of tests. */
+/** The requirements, for use in test titles. */
 export const NEEDS = 'etcd, kube-apiserver, kube-controller-manager, kubectl and helm in PATH';
 
 const freeUrl = async (scheme: string) => `${scheme}://127.0.0.1:${await freePort()}`;
@@ -41,7 +41,7 @@ export class ApiError extends Error {
 }
 
 export class ControlPlane {
-  /** With all rights. */
+  /** A kubeconfig with all permissions. */
   readonly kubeconfig: string;
   readonly #folder: string;
   readonly #token = randomBytes(16).toString('hex');

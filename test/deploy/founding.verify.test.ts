@@ -1,4 +1,4 @@
-/** When the chart and the plain manifests found a store, and when they do not. */
+/** Tests when the chart and the plain manifests create a new store, and when they do not. */
 import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-/** What docs/operate/kubernetes.md does with the chart, on a real control plane and under a writer. */
+/** Runs the chart procedures of docs/operate/kubernetes.md on a real control plane, while a client writes. */
 import { randomBytes } from 'node:crypto';
 import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -182,7 +182,7 @@ const VALUES = {
     await expect(helm('upgrade', { nodeNames, encryption })).rejects.toThrow('back to node-4');
   });
 
-  /** It is refused until the node's process runs. */
+  /** Retries, because the request is refused until the node's process runs. */
   function addMember(node: string): Promise<void> {
     const add = () => kv.call('MemberAdd', { node }).then(Boolean, () => false);
     return kube.until(`${node} is added`, add);

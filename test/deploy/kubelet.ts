@@ -2,8 +2,9 @@
  * A stand-in for the scheduler and the kubelet. It binds every Pod of the control plane, runs it by `Pods`, restarts it when it
  * exits unless it is a Job's and has succeeded, reports its readiness, and ends it gracefully when it is deleted.
  *
- * A claim is a folder named by its uid, so a claim that is deleted and made again is empty. It ignores affinity, resources,
- * security contexts, and the liveness probe. A pod with an unknown image stays pending. A service account is passed as a kubeconfig.
+ * A claim is a folder named by its uid, so a claim that is deleted and made again is empty. This
+ * kubelet ignores affinity, resources, security contexts, and the liveness probe. A pod with an
+ * unknown image stays pending. A service account is passed as a kubeconfig.
  */
 import { execFile } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -20,16 +21,19 @@ export interface RunningPod {
   readonly pod: Pod;
   readonly process: PodProcess;
   isStarted: boolean;
-  /** As last reported. False from its deletion on. */
+  /** The last reported readiness. False once the pod is deleted. */
   isReady: boolean;
 }
 
 export class Kubelet {
-  /** In order: `start NAME`, `ready NAME` the first time after a start, `exit NAME` and `stop NAME`. Not of Jobs. */
+  /**
+   * In order: `start NAME`, `ready NAME` the first time after a start, `exit NAME` and `stop NAME`.
+   * Pods of Jobs are left out.
+   */
   readonly events: string[] = [];
   readonly #plane: ControlPlane;
   readonly #pods: Pods;
-  /** By uid. */
+  /** Running pods by uid. */
   readonly #running = new Map<string, RunningPod & { startMs: number; wasReady: boolean }>();
   readonly #syncing = new Map<string, Promise<void>>();
   #loop: Promise<void> | undefined;
@@ -44,7 +48,7 @@ export class Kubelet {
     return [...this.#running.values()];
   }
 
-  /** Its errors are unhandled rejections, which fail the test. */
+  /** Starts the sync loop. Errors in it become unhandled rejections, which fail the test. */
   start(): void {
     this.#loop = this.#run();
   }
@@ -58,12 +62,12 @@ export class Kubelet {
 
   async #run(): Promise<void> {
     while (!this.#isStopped) {
-      // Why first: the listing may be older than the end of a sync.
+      // Captured before the listing, which may be stale for a sync that finishes meanwhile.
       const busy = new Set(this.#syncing.keys());
       const { items } = await this.#plane.call<{ items: Pod[] }>('GET', '/api/v1/pods');
       for (const [uid, { process }] of this.#running) {
         if (items.some(({ metadata }) => metadata!.uid === uid)) continue;
-        // It was deleted by force.
+        // The pod was force-deleted.
         await process.stop('SIGKILL');
         this.#running.delete(uid);
       }

@@ -62,7 +62,7 @@ export class OperatedRelease {
     await this.kube.plane.call('PATCH', PATH, { spec });
   }
 
-  /** The numbers in their names, as the store lists them. */
+  /** The numbers in the voters' names, as the store lists them. */
   async voters(): Promise<number[]> {
     const { members = [] } = (await this.kv.call('MemberList', {})).members!;
     const voters = members.filter(({ role }) => role === 'voter');
@@ -74,7 +74,7 @@ export class OperatedRelease {
     return this.kube.kubelet.events.filter((event) => !event.includes('operator'));
   }
 
-  /** Waits for that reason of the condition Ready, and returns its message. */
+  /** Waits until the Ready condition has this reason, and returns its message. */
   async untilState(reason: string): Promise<string> {
     let message = '';
     await this.kube.until(reason, async () => {

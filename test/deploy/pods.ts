@@ -18,7 +18,7 @@ export type Files = Readonly<Record<string, string>>;
 /** A claim is a folder that outlives its pods. */
 export type Volume = { readonly files: Files } | { readonly claim: string };
 
-/** Of cert-manager. */
+/** The spec of a cert-manager Certificate. */
 export interface CertificateSpec {
   readonly commonName: string;
   readonly dnsNames: readonly string[];
@@ -26,7 +26,7 @@ export interface CertificateSpec {
 }
 
 const ADDRESSES_MAX = 250;
-/** No name goes to a DNS server. */
+/** A preloaded resolver, so that no name is sent to a DNS server. */
 const RESOLVER = `
 const dns = require('node:dns');
 const { readFileSync } = require('node:fs');
@@ -67,7 +67,10 @@ export class Pods {
     return address;
   }
 
-  /** The Secret that cert-manager would make. Tests connect by address, so it has those, too. */
+  /**
+   * The Secret that cert-manager would make. Tests connect by address, so the certificate also
+   * lists the addresses.
+   */
   issue(certificate: CertificateSpec): Files {
     const authority = Authority.open(join(this.#folder, 'authority'), 'kvstore-authority');
     const addresses = Array.from({ length: ADDRESSES_MAX }, (_, i) => `${this.#network}.${i + 1}`);
@@ -82,7 +85,10 @@ export class Pods {
     return join(this.#folder, 'claims', claim);
   }
 
-  /** Each start has another address, as in Kubernetes. `volumes`: by name; others are empty. */
+  /**
+   * Each start has another address, as in Kubernetes. `volumes` is keyed by name, and unlisted
+   * volumes are empty.
+   */
   start(
     { metadata, spec }: Pod,
     volumes: Readonly<Record<string, Volume>>,
@@ -107,7 +113,7 @@ export class Pods {
       AWS_EC2_METADATA_DISABLED: 'true',
       ...variablesOf(container, name, mounts),
     };
-    // The image has a link from the one folder to the other.
+    // In the image, `apps/NAME/dist` is a link to `dist/NAME`.
     const localized = (words: readonly string[]) =>
       words.map((word) =>
         withFolders(word, mounts).replace(
@@ -175,7 +181,7 @@ export class Pods {
 
 export class PodProcess {
   readonly address: string;
-  /** As `kubectl exec POD -- kvstore WORDS`. Resolves with the output. */
+  /** Like `kubectl exec POD -- kvstore WORDS`. Resolves with the output. */
   readonly kvstore: (words: readonly string[]) => Promise<string>;
   readonly #child: ChildProcess;
   readonly #container: Container;

@@ -1,4 +1,7 @@
-/** What docs/operate/kubernetes.md does with the pods of the plain manifests, without Kubernetes. */
+/**
+ * Runs the procedures of docs/operate/kubernetes.md on the pods of the plain manifests, without
+ * Kubernetes.
+ */
 import { randomUUID } from 'node:crypto';
 import { mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -16,7 +19,7 @@ const pods = new Pods(directory.path);
 const running: Record<string, PodProcess> = {};
 const secrets = { 'cluster-secret': randomUUID(), token: randomUUID() };
 const tls = pods.issue(manifest<{ spec: CertificateSpec }>('Certificate').spec);
-/** Of the ConfigMap: pods read it when they start. */
+/** The content of the ConfigMap, which pods read when they start. */
 let config: string;
 
 beforeEach(() => {
@@ -44,7 +47,10 @@ function start(name: string): void {
   running[name] = pods.start(pod, volumes);
 }
 
-/** As `kubectl exec`. The variables of the pod name the endpoint, the token and the certificate authority. */
+/**
+ * Like `kubectl exec`. The variables of the pod name the endpoint, the token and the certificate
+ * authority.
+ */
 function kvstore(pod: string, ...words: readonly string[]): Promise<string> {
   return running[pod]!.kvstore(words);
 }
@@ -85,7 +91,7 @@ test('the pods form a cluster, make backups, come back at other addresses, and o
   await running['kvstore-2']!.stop();
   await until(async () => (await kvstore('kvstore-1', 'get', 'greeting')) === 'hello');
 
-  // As after `helm rollback`. Without node-4 there is no majority.
+  // Simulates `helm rollback`. Without node-4 there is no majority.
   config = config.replace('node-4=', 'node-2=');
   await running['kvstore-1']!.stop();
   start('kvstore-1');

@@ -1,4 +1,4 @@
-/** A cluster that 540eda48 and its manifests have installed, on a real control plane. */
+/** A cluster that release 540eda48 and its manifests have installed, on a real control plane. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
@@ -14,7 +14,7 @@ import { rollingUpdateOf, TestKubernetes } from './test-kubernetes.ts';
   beforeAll(() => (kube = new TestKubernetes()).start());
   afterAll(() => kube.stop());
 
-  /** As a user edits them: another image, and here a shorter wait between pods. */
+  /** Applies the manifests with a user's edits: another image, and here also a shorter wait between pods. */
   async function apply(folder: string, image: string): Promise<void> {
     const files = readdirSync(join(root, folder)).toSorted();
     const text = files.map((file) => readFileSync(join(root, folder, file), 'utf8')).join('---\n');
@@ -24,7 +24,7 @@ import { rollingUpdateOf, TestKubernetes } from './test-kubernetes.ts';
     await kube.plane.run('kubectl', ['apply', '--filename=-'], edited);
   }
 
-  /** Kind, name and uid. */
+  /** Lists the kind, name and uid of each object. */
   async function objects(): Promise<string> {
     const kinds = 'configmaps,services,statefulsets,pdb,pvc,issuers,certificates';
     const columns = '--output=custom-columns=:kind,:metadata.name,:metadata.uid';

@@ -21,7 +21,7 @@ export class TestKubernetes {
   readonly plane = new ControlPlane(join(this.#directory.path, 'control-plane'));
   readonly pods = new Pods(join(this.#directory.path, 'pods'));
   readonly kubelet = new Kubelet(this.plane, this.pods);
-  /** Of every store. */
+  /** The token that every store uses. */
   readonly token = randomBytes(32).toString('hex');
   readonly #authorities = getCACertificates();
   readonly #services: Server[] = [];
@@ -40,7 +40,10 @@ export class TestKubernetes {
     this.#directory.remove();
   }
 
-  /** Makes the Secret that a user would, and the one of the Certificate `name`, which this process then trusts. */
+  /**
+   * Creates the Secret that a user would, and the Secret of the Certificate `name`, which this
+   * process then trusts.
+   */
   async createSecrets(namespace: string, name: string, more: Files = {}): Promise<void> {
     const create = (secret: string, stringData: Files) =>
       this.plane.call('POST', `/api/v1/namespaces/${namespace}/secrets`, {

@@ -1,14 +1,14 @@
-/** Checks documents against the TypeScript types of their makers. Unknown fields are errors, too. */
+/** Checks documents against their published TypeScript types. Unknown fields are errors, too. */
 import { join } from 'node:path';
 import ts from 'typescript';
 
 export interface TypedDocument {
-  /** As `import('kubernetes-types/apps/v1').StatefulSet`. */
+  /** For example `import('kubernetes-types/apps/v1').StatefulSet`. */
   readonly type: string;
   readonly value: unknown;
 }
 
-/** It is never written. Packages are looked for from here. */
+/** A virtual file that is never written. Packages are resolved relative to it. */
 const FILE = join(import.meta.dirname, 'documents.ts');
 const OPTIONS: ts.CompilerOptions = {
   noEmit: true,
@@ -19,7 +19,7 @@ const OPTIONS: ts.CompilerOptions = {
   moduleResolution: ts.ModuleResolutionKind.Bundler,
 };
 
-/** Each begins with the place of its document in the list. */
+/** Each error starts with the index of its document in the list. */
 export function typeErrors(documents: readonly TypedDocument[]): readonly string[] {
   const lines = documents.map(
     ({ type, value }, i) => `export const d${i}: ${type} = ${JSON.stringify(value)};`,

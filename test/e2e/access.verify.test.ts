@@ -27,7 +27,7 @@ test.each(eachLayout({ inCi: 'nodes' }))(
     await open.call('RoleSet', { role: 'reader', permissions: ['kvstore:read:a/*'] });
     await open.call('UserSet', { username: 'ann', roles: ['admin'], password: PASSWORD });
 
-    // The other gateway has not heard of it yet.
+    // The other gateway has not seen the change yet.
     expect(await codeOf(new KvClient(two).get('a/1'))).toBe('UNAUTHENTICATED');
     expect(await codeOf(new KvClient(two).put('a/1', 'x'))).toBe('UNAUTHENTICATED');
     const ann = new KvClient(two, user('ann'));
@@ -37,7 +37,7 @@ test.each(eachLayout({ inCi: 'nodes' }))(
     expect((await bob.get('a/1'))?.text()).toBe('v');
     expect(await codeOf(bob.put('a/1', 'x'))).toBe('PERMISSION_DENIED');
 
-    // Nor has it heard of these grants.
+    // The other gateway has not seen these grants either.
     const grant = (permission: string) =>
       ann.call('RoleSet', { role: 'reader', permissions: ['kvstore:read:a/*', permission] });
     await grant('kvstore:write:b/*');

@@ -17,7 +17,7 @@ type Fields = Record<string, unknown>;
 const WAIT_MS = 60_000;
 const directory = temporaryDirectory();
 
-/** What the first test leaves. */
+/** A region that the first test leaves for the second. */
 let stopped: Region;
 
 afterAll(async () => {

@@ -1,4 +1,4 @@
-/** One node with its data becomes a cluster, by the commands that the reference tells. */
+/** One node with its data becomes a cluster, by the commands in the reference. */
 import { join } from 'node:path';
 import { ClusterProcess } from '../support/cluster-process.ts';
 import { NodeProcess } from '../support/node-process.ts';

@@ -1,4 +1,7 @@
-/** `kvstore advise` against real processes: its advice is followed, and clusters are seen whole. */
+/**
+ * `kvstore advise` against real processes: its advice is followed, and every node of a cluster is
+ * covered.
+ */
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -19,7 +22,7 @@ function kvstore(endpoint: string, ...words: readonly string[]) {
   return promisify(execFile)(process.execPath, line, { env, cwd: directory.path });
 }
 
-/** Reads all keys out of order, and answers the share of the lookups that hit the cache. */
+/** Reads all keys out of order, and returns the share of the lookups that hit the cache. */
 async function readAll(node: NodeProcess): Promise<number> {
   const kv = new KvClient(node.rest, { timeout: '60s' });
   for (let from = 0; from < KEYS; from += 500) {
@@ -29,7 +32,7 @@ async function readAll(node: NodeProcess): Promise<number> {
   return (await kv.call('Metrics', {})).nodes?.[0]?.cache_hit_percent ?? 0;
 }
 
-/** The rule counts the misses of the last minute, so the reads go on while the command starts. */
+/** The rule counts the misses of the last minute, so the reads continue while the command starts. */
 async function adviseUnderLoad(node: NodeProcess): Promise<string> {
   let hasEnded = false;
   const advising = kvstore(node.rest, 'advise', '--timeout', '60s').finally(

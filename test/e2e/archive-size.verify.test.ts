@@ -10,7 +10,10 @@ import { Overwriting } from '../support/overwriting.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const MB = 1024 ** 2;
-/** In two streams, each longer than a file of the consensus log (16 MB) and what is kept for those who lag. */
+/**
+ * The archive has two streams. Each is larger than a consensus log file (16 MB) and the log that is
+ * kept for lagging readers.
+ */
 const EVENT_LOG_BYTES = 48 * MB;
 
 let directory: ReturnType<typeof temporaryDirectory>;

@@ -37,7 +37,7 @@ function configure(destinations: readonly object[], more: object = {}): string {
   return path;
 }
 
-/** With the cluster secret as the key. */
+/** Runs `kvstore audit verify` with the cluster secret as the key. */
 function verify(...words: readonly string[]): Promise<{ code: unknown; output: string }> {
   const line = [join(root, 'dist/cli/main.js'), 'audit', 'verify', ...words];
   const env = { KVSTORE_AUDIT_KEY_FILE: 'data/cluster-secret' };

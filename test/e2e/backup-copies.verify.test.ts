@@ -49,7 +49,7 @@ async function backUpAndWrite(http: string): Promise<string> {
   return time;
 }
 
-/** Until a round has ended that began after the log was archived. */
+/** Waits for the end of a copy round that started after the log was archived. */
 async function untilCopied(http: string): Promise<void> {
   const state = async () =>
     (await (await fetch(`${http}/api/v1/admin/backups`)).json()) as {
@@ -60,14 +60,14 @@ async function untilCopied(http: string): Promise<void> {
     async () => (await state()).archive_lag_ms ?? Infinity,
     async () => (await state()).copy.lag_ms,
   ]) {
-    // Why later: the service hears of a commit only with the next mark.
+    // Adds a margin, because the service learns of a commit only with the next mark.
     const sinceMs = performance.now() + 1_500;
     const isDone = async (): Promise<boolean> => performance.now() - sinceMs > (await lagOf());
     await eventually('it has caught up', isDone, PATIENCE_MS);
   }
 }
 
-/** In a new store that knows only the copy. */
+/** Restores into a new store that knows only the copy. */
 async function expectRestores(env: Record<string, string>, time: string): Promise<void> {
   for (const name of ['first', 'old']) rmSync(path(name), { recursive: true });
   const node = await NodeProcess.start({ dataDir: path('new'), env: { ...keys(), ...env } });

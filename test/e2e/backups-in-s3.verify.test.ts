@@ -47,7 +47,7 @@ function startCluster(name: string, args: readonly string[]): Promise<ClusterPro
   return ClusterProcess.start({ dataDir: pathOf(name), args, env });
 }
 
-/** `kvstore backup …`. Rejects with what it says, if it fails. */
+/** Runs `kvstore backup …`. Rejects with its output if it fails. */
 async function backup(cluster: ClusterProcess, ...words: readonly string[]): Promise<unknown> {
   const options = ['--endpoints', cluster.http[0]!, '--timeout', '240s', '-o', 'json'];
   const all = [join(root, 'dist/cli/main.js'), 'backup', ...words, ...options];
@@ -60,7 +60,7 @@ async function contentOf(cluster: ClusterProcess): Promise<Record<string, string
   return Object.fromEntries(entries.map(({ key, value }) => [key, value]));
 }
 
-/** Everything that was acknowledged before the call. */
+/** Waits until everything that was acknowledged before the call is archived. */
 async function untilArchived(cluster: ClusterProcess): Promise<void> {
   const commits = cluster
     .names('consensus')
@@ -123,7 +123,7 @@ withSwift('with a real S3 server (KV_PEERS: folder of .ci/install-peers)', () =>
     await startSwiftAgain();
     await untilArchived(old);
 
-    // Why repeated: a request that was under way may give space back.
+    // The disk is filled repeatedly, because a request in flight may free space.
     const isRefused = async (): Promise<boolean> => {
       fillDisk(pathOf('swift/ballast'));
       const said = await backup(old, 'now').then(() => '', String);

@@ -1,4 +1,4 @@
-/** Backups as an operator has them: named by an option, made and verified by commands. */
+/** Backups as an operator uses them: configured by an option, and made and verified by commands. */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -28,7 +28,7 @@ interface Listed {
   readonly verified: string;
 }
 
-/** `kvstore backup …`, with its rows. */
+/** Runs `kvstore backup …`, and returns the rows that it prints. */
 function backup(http: string, ...words: readonly string[]) {
   const all = [
     join(root, 'dist/cli/main.js'),
@@ -133,7 +133,7 @@ longTest()('a bucket that cannot be opened fails backups, and the node serves', 
 test('without a backup destination, a command says at once how to configure one', async () => {
   const node = await NodeProcess.start({ dataDir: directory.path });
   const beganMs = performance.now();
-  // A command that repeats its request takes so long.
+  // A command that retried its request would take the whole 60 s.
   const { status, stderr } = backup(node.rest, 'list', '--timeout', '60s');
   expect(performance.now() - beganMs).toBeLessThan(40_000);
   expect(status).toBe(4);
@@ -177,7 +177,7 @@ test('the backup options can be set in the configuration file', async () => {
     ].join('\n'),
   );
   const node = await NodeProcess.start({ dataDir: directory.path });
-  // Nothing is written meanwhile, and all of them may be made within a second.
+  // Nothing is written meanwhile, and all three backups may be made within a second.
   const made = [1, 2, 3].map(() => backup(node.rest, 'now'));
   expect(made.map(({ status }) => status)).toEqual([0, 0, 0]);
   expect(new Set(made.map(({ rows }) => rows[0]?.id)).size).toBe(3);

@@ -1,5 +1,5 @@
 /**
- * Processes and bytes that do not belong into a cluster: refused with one clear line, counted, and
+ * Processes and bytes that do not belong in a cluster: refused with one clear line, counted, and
  * without any effect on those that do.
  */
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -31,7 +31,7 @@ import { foundApart } from '../support/found-apart.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 let directory: ReturnType<typeof temporaryDirectory>;
-/** Of the processes that do not belong. */
+/** The data directory of the foreign processes. */
 let elsewhere: ReturnType<typeof temporaryDirectory>;
 let cluster: ClusterProcess;
 let admin: NatsBus;
@@ -70,7 +70,7 @@ function launch(app: ServiceApp, name: string, env: Record<string, string>): Ser
   });
 }
 
-/** As another data directory with the same secret. */
+/** The environment for another data directory with the same secret. */
 function away(): Record<string, string> {
   return { KVSTORE_DATA_DIR: elsewhere.path };
 }
@@ -81,7 +81,7 @@ function adminLogin(): Record<string, string> {
   return { KVSTORE_NATS_USER: ADMIN.user, KVSTORE_NATS_PASSWORD_FILE: file };
 }
 
-/** Every one of them ends with one line that holds all `words`. */
+/** Asserts that each process exits with one line that contains all `words`. */
 async function expectRefusals(
   processes: readonly ServiceProcess[],
   ...words: readonly string[]
@@ -187,7 +187,7 @@ describe('a process starts and takes no part', () => {
     const refusing = launch('consensus', 'node-3', sole);
     await refusing.untilLogged('another disk had this name');
     await refusing.kill();
-    // It founds only if it hears no other node.
+    // The process founds a cluster only if it can reach no other node.
     const apart = await NatsServer.start();
     const founding = launch('consensus', 'node-3', { ...sole, KVSTORE_NATS_URL: apart.url });
     await founding.untilLogged('consensus serves').finally(() => apart.end());
@@ -237,7 +237,7 @@ test('random bytes, forged, foreign, truncated, damaged and repeated frames on e
   });
   const before = cluster.file.processes.map(({ pid }) => pid);
   await counter.advance(20);
-  // Before the attack, which would be heard too.
+  // Stop recording now, so that the bad frames are not recorded too.
   listening.unsubscribe();
   expect(authentic.length).toBeGreaterThan(100);
 
@@ -248,14 +248,15 @@ test('random bytes, forged, foreign, truncated, damaged and repeated frames on e
           admin.publish(subject, payload);
         }
       }
-      // Only where they belong: the bus may deliver everything twice, and late.
+      // Authentic frames are replayed only on their own subjects, as the bus may deliver any
+      // message twice, and late.
       for (let i = 0; i < 20; i++) {
         const again = authentic[random.below(authentic.length)];
         if (again !== undefined) admin.publish(again.subject, again.payload);
       }
       await admin.connection.flush();
-      // Why a pause: all rounds would be one burst; few writes would fall into it, and mere load could
-      // fail them.
+      // Without a pause, all rounds would be one burst. Few writes would overlap it, and the load
+      // alone could fail them.
       await new Promise((resolve) => setTimeout(resolve, 25));
     }
   };
@@ -281,7 +282,8 @@ test('bad answers that come before the true ones change nothing', async () => {
   const secret = encodeUtf8(readFileSync(join(directory.path, 'cluster-secret'), 'utf8'));
   const refused = async (): Promise<number> => (await refusedFrames('gateway-1'))['kind'] ?? 0;
   const before = await refused();
-  // Why not by subject: the name of an inbox ends in a random part, which only a question tells.
+  // Answers requests instead of publishing to inboxes, because an inbox name has a random suffix
+  // that only the request reveals.
   const answering = admin.subscribe('kv.dev.g0.>', ({ payload, respond }) => {
     if (random.below(2) === 0) return;
     const answers = [...badPayloads(random, secret, [{ payload: payloadBytes(payload) }])];
@@ -325,7 +327,8 @@ function* badPayloads(
   yield new Uint8Array(0);
   yield randomBytes(random, 1 + random.below(600));
   yield Uint8Array.from([1, kind, ...body]);
-  // With the right key: a body that says nothing, a sender that may not send it, another cluster.
+  // Frames signed with the right key: a meaningless body, a sender that may not send it, another
+  // cluster.
   for (const each of kinds) {
     yield forgedFrame({ cluster: 'dev', sender: 'nobody/x', kind: each, body, secret });
     yield forgedFrame({ cluster: 'prod', sender, kind: each, body, secret });

@@ -16,7 +16,7 @@ const PACKAGES = '/usr/share/gocode/src';
 const has = (program: string): boolean => spawnSync('which', [program]).status === 0;
 const hasGo =
   has('go') &&
-  // Version 1.5: with 1.3 gRPC cannot read the messages.
+  // Requires version 1.5 of the protobuf package. With 1.3, gRPC cannot read the messages.
   ['google.golang.org/grpc/call.go', 'github.com/golang/protobuf/proto/wire.go'].every((file) =>
     existsSync(join(PACKAGES, file)),
   );
@@ -39,7 +39,7 @@ afterAll(() => {
   }
 });
 
-/** They may be read differently while the messages are the same. */
+/** Comments are ignored, because they may differ while the messages are the same. */
 function withoutComments(code: string): string {
   return code.replaceAll(/^\s*\/\/.*\n/gm, '');
 }

@@ -1,4 +1,4 @@
-/** The store below keyv: what keyv's own tests ask of a store, in the versions that are in use. */
+/** Runs keyv's own test suite against the keyv adapter, for the keyv versions in use. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import keyvTestSuite, { keyvIteratorTests } from '@keyv/test-suite';
 import { KvClient } from '@kvstore/client';
@@ -22,10 +22,16 @@ afterAll(() => {
   directory.remove();
 });
 
-/** It gives one store object to two namespaces, which is refused. A test below has a store for each. */
+/**
+ * This test of keyv is skipped, because it gives one store object to two namespaces, which is
+ * refused. A test below has a store for each.
+ */
 const SHARES_A_STORE = "iterator() doesn't yield values from other namespaces";
 
-/** As the suite expects of Vitest. It is of keyv 5: what 6 answers otherwise is left out there. */
+/**
+ * A Vitest-style runner for keyv's suite, which skips the test `name`. The suite is for keyv 5, and
+ * keyv 6 behaves differently in that test.
+ */
 const runnerWithout = (name: string) => ({
   beforeEach,
   afterEach,

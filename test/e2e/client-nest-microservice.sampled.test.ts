@@ -73,7 +73,7 @@ test('changes wait for the service, come in order, and are acknowledged only aft
 
   const seen: string[] = [];
   const handle = async ({ type, key }: Change): Promise<void> => {
-    // The first one takes longest.
+    // The first change takes the longest to handle.
     if (key === 'orders/1') await shop.get('other');
     seen.push(`${type} ${key}`);
   };

@@ -1,4 +1,4 @@
-/** The driver for unstorage: what its storage does with any driver, on a real node. */
+/** Tests the standard operations of the unstorage driver on a real node. */
 import { KvClient } from '@kvstore/client';
 import kvstore from '@kvstore/client/unstorage';
 import { eventually } from '@kvstore/testing';

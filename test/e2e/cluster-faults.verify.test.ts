@@ -1,6 +1,6 @@
 /**
- * Faults of a real cluster that need somebody with every right at NATS, or a gateway that repeats old
- * batches: a storage killed before it has flushed, the log's stream deleted, a damaged log, no quorum.
+ * Faults of a real cluster that need full NATS permissions, or a gateway that repeats old batches:
+ * a storage killed before it has flushed, the log's stream deleted, a damaged log, no quorum.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -39,7 +39,7 @@ afterAll(async () => {
   directory.remove();
 });
 
-/** Of JetStream's API; there is no state of a stream that does not exist. */
+/** A response of JetStream's API. A missing stream has no `state`. */
 interface StreamAnswer {
   readonly state?: { readonly last_seq: number };
   readonly success?: boolean;
@@ -93,12 +93,13 @@ test('the stream of the log deleted under load is rewritten in the next epoch, a
   const lastSequence = async (epoch: number): Promise<number> =>
     (await ask('INFO', epoch)).state?.last_seq ?? 0;
   await counter.advance();
-  // Not always the first: the server started anew while the stream was being created.
+  // The epoch is not always the first, because the server may have restarted while the stream was
+  // being created.
   const epochNow = async (): Promise<number> =>
     cluster.metric(await cluster.leader(), 'kvstore_event_log_epoch');
   let epoch = 0;
-  // Why so long: a call that was under way when the server started anew takes 5 s to fail, and the next
-  // attempt may wait as long.
+  // The timeout is long, because a call that was in flight when the server restarted takes 5 s to
+  // fail, and the next attempt may wait as long.
   await eventually(
     'archived',
     async () => {
@@ -138,11 +139,12 @@ test('a member whose log is damaged fetches from the others what it lost, and co
     .toSorted()[0];
   const segment = join(directory.path, node, file as string);
   const bytes = readFileSync(segment);
-  // The first record, with all behind it: most of what this member ever acknowledged.
+  // Damaging the first record loses all later ones too, which is most of what this member has
+  // acknowledged.
   bytes[4096 + 60] = (bytes[4096 + 60] as number) ^ 8;
   writeFileSync(segment, bytes);
   await counter.advanceDuring(cluster.startAgain(name));
-  // It is not there before the process listens.
+  // The metric is unavailable until the process listens.
   const repairing = (): Promise<number> =>
     cluster.metric(name, 'kvstore_raft_log_under_repair').catch(() => Number.NaN);
   await counter.advanceDuring(
@@ -150,7 +152,7 @@ test('a member whose log is damaged fetches from the others what it lost, and co
   );
   expect(readFileSync(cluster.member(name).log, 'utf8')).toContain('the log is damaged');
 
-  // With it, two are a quorum.
+  // The repaired member and one other must form a quorum.
   await cluster.kill(other);
   await counter.advance();
   await cluster.startAgain(other);
@@ -176,7 +178,8 @@ test('without a quorum writes end inside their deadlines, eventual reads answer,
     });
     return { status: put.status, code: ((await put.json()) as { code: string }).code };
   });
-  // Why not a deadline of the library: it answers itself when this process is the one that is late.
+  // The library's deadline is not used, because the library would fail the call itself when this
+  // process is the slow one.
   const metadata = new Metadata();
   metadata.set('grpc-timeout', '3000m');
   const viaGrpc = grpc.call('Put', { key: 'q', value: Buffer.from('x') }, { metadata }).then(
@@ -190,7 +193,7 @@ test('without a quorum writes end inside their deadlines, eventual reads answer,
     expect([
       { status: 503, code: 'NO_LEADER' },
       { status: 504, code: 'COMMIT_UNKNOWN' },
-      // It waited behind another one, and never left the gateway.
+      // This write was queued behind another, and never left the gateway.
       { status: 504, code: 'DEADLINE_EXCEEDED' },
     ]).toContainEqual(answer);
   }
@@ -200,7 +203,7 @@ test('without a quorum writes end inside their deadlines, eventual reads answer,
     { status: 2, code: 'COMMIT_UNKNOWN' },
     { status: 4, code: 'DEADLINE_EXCEEDED' },
   ]).toContainEqual(await viaGrpc);
-  // The time-out without one is 5 s.
+  // The default timeout would be 5 s.
   expect(waited.ms).toBeLessThan(4_500);
   grpc.close();
 

@@ -10,7 +10,7 @@ const directory = directoryForEachTest();
 
 const APPS = ['consensus', 'storage', 'gateway'] as const;
 
-/** By all processes, since they were started. */
+/** Sums a counter over all processes, since their start. */
 async function count(cluster: ClusterProcess, metric: string, label = ''): Promise<number> {
   const counted = await Promise.all(
     APPS.flatMap((app) =>
@@ -33,7 +33,7 @@ test('a new secret takes over from the old one, and no frame is refused meanwhil
   const next = 'the next secret of this cluster\n';
   const writers = new NumberedWriters(cluster);
 
-  /** The supervisor starts again what ends. */
+  /** The supervisor restarts any process that exits. */
   const restart = async (...names: readonly string[]): Promise<void> => {
     const before = names.map((name) => cluster.member(name).pid);
     for (const name of names) cluster.signal(name, 'SIGTERM');

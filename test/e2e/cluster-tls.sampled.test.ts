@@ -27,7 +27,7 @@ afterEach(async () => {
   folder.remove();
 });
 
-/** What it prints for a first try puts a greeting. */
+/** Runs the `curl` command that the cluster suggests at startup, which puts a greeting. */
 async function tryAsPrinted(cluster: ClusterProcess): Promise<void> {
   const [, command = ''] = /try +(curl .*)/.exec(cluster.output) ?? [];
   await run('sh', ['-c', command]);
@@ -57,7 +57,7 @@ longTest()(
     expect((await cluster.command('wait', 'node-1', 'nats-1')).code).toBe(0);
     cluster.expectNothingForbidden();
 
-    // One that knows the password, and has no certificate or that of another authority.
+    // A process that knows the password, and has no certificate or that of another authority.
     const storage = serviceEnvironment(cluster, folder.path, 'storage', 'node-1');
     const env = { ...storage, KVSTORE_DATA_DIR: join(folder.path, 'stranger') };
     const plain = await new ServiceProcess('storage', env).refusal();

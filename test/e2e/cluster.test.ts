@@ -1,6 +1,6 @@
 /**
- * The cluster as separate processes over a real nats-server: what a kill of any of them loses (nothing),
- * and that the rest goes on. Writes are numbered, so that a lost or doubled one shows.
+ * The cluster as separate processes over a real nats-server. Killing any process loses nothing, and
+ * the others keep serving. Writes are numbered, so that a lost or duplicated write is detected.
  */
 import { existsSync, statSync, truncateSync } from 'node:fs';
 import { eventually } from '@kvstore/testing';
@@ -20,9 +20,10 @@ test('eight processes lose nothing and apply nothing twice, whichever of them is
   await counter.advance();
 
   let idle = '';
-  // It says once a second that it is there: who asks it in vain is what the others miss it by.
+  // A resting leader announces itself only once a second, so its loss is first noticed through an
+  // unanswered request.
   await eventually('nothing is under way', async () => {
-    // Why each time: on a busy machine another one may lead meanwhile.
+    // The leader is looked up each time, because it may change on a busy machine.
     idle = await cluster.leader();
     return (await cluster.metric(idle, 'kvstore_raft_is_resting')) === 1;
   });

@@ -1,4 +1,7 @@
-/** The cases of the API, through `kvstore call`: what the other protocols answer, a script gets too. */
+/**
+ * Runs the API conformance cases through `kvstore call`, so that a script gets the same answers as
+ * the other protocols.
+ */
 import 'reflect-metadata';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -27,7 +30,8 @@ afterAll(() => gateway.close());
 class CommandDriver implements Driver {
   async ask({ method }: OperationCases, request: Fields): Promise<Result> {
     const address = `127.0.0.1:${gateway.gateway.httpPort}`;
-    // A request can be larger than a command line, and have bytes that none can have.
+    // The request goes through stdin, because it can be too large for a command line, or contain
+    // bytes that one cannot.
     const words = ['call', method, '-', '--endpoints', address, '-o', 'json'];
     const program = spawn(process.execPath, [PROGRAM, ...words]);
     let out = '';
@@ -43,7 +47,7 @@ class CommandDriver implements Driver {
   }
 
   close(): void {
-    // Each request is a process, which has ended.
+    // Nothing to close, because each request's process has already exited.
   }
 }
 

@@ -34,7 +34,7 @@ afterEach(() => kv.deleteRange({ start: ' ' }));
 const file = (name: string): string => join(directory.path, name);
 const env = () => ({ PATH: process.env['PATH'], KVSTORE_ENDPOINTS: node.rest });
 
-/** `words`: of one text they are split at spaces. */
+/** If `words` is a string, it is split at spaces. */
 function kvstore(words: string | readonly string[], input: string | Uint8Array = '') {
   const line = typeof words === 'string' ? words.split(' ') : words;
   const { status, stdout, stderr } = spawnSync(process.execPath, [PROGRAM, ...line], {
@@ -46,12 +46,12 @@ function kvstore(words: string | readonly string[], input: string | Uint8Array =
   return { code: status, out: stdout.toString(), bytes: stdout, notices: stderr.toString() };
 }
 
-/** Of the error that it prints as JSON. */
+/** Returns the code of the error that the command prints as JSON. */
 function codeOf(words: string, input?: string | Uint8Array): string {
   return (JSON.parse(kvstore(`${words} -o json`, input).notices) as { code: string }).code;
 }
 
-/** One that goes on by itself. */
+/** Starts a command that keeps running in the background. */
 function started(words: readonly string[]) {
   return running(process.execPath, [PROGRAM, ...words]);
 }
@@ -284,7 +284,7 @@ test('the help of a group shows its usage and its subcommands', () => {
 test('a program runs for each change, once and in order, also when it is slower', async () => {
   const script = 'echo "$KVSTORE_TYPE $KVSTORE_KEY $KVSTORE_VALUE $(cat)" >> changes';
   const watch = started(['watch', 'tests/', '--', 'sh', '-c', script]);
-  // It follows changes when the first one comes.
+  // Write until the first change is seen, which shows that the watch is running.
   await until(async () => {
     await kv.put('tests/first', '');
     return existsSync(file('changes'));
@@ -470,7 +470,7 @@ terminalTest.each(['sh', 'setsid sh'].slice(0, process.platform === 'linux' ? 2 
     for (const [i, send] of [...senders, ...senders].entries()) {
       send();
       await until(() => count('INT') > i);
-      // It is passed on after a second SIGINT would have been.
+      // SIGWINCH acts as a barrier: a duplicate SIGINT would be forwarded before it.
       process.kill(pid, 'SIGWINCH');
       await until(() => count('WINCH') > i);
       expect(count('INT')).toBe(i + 1);

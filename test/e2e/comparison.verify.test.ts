@@ -1,4 +1,7 @@
-/** Storages whose data is wrong under right checksums, in a real cluster: only the comparison with the others can tell. */
+/**
+ * Storages whose data is wrong despite valid checksums, in a real cluster: only the comparison with
+ * the others can detect it.
+ */
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';

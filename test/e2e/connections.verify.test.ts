@@ -15,7 +15,7 @@ afterAll(() => directory.remove());
 
 const start = (...args: readonly string[]) => NodeProcess.start({ dataDir: directory.path, args });
 
-/** `answer` is what came first; empty if the connection was closed before. */
+/** `answer` is the first data received, or empty if the connection closed without any. */
 async function open(address: string, text: string) {
   const { hostname, port } = new URL(address.includes('//') ? address : `http://${address}`);
   const socket: Socket = connect(Number(port), hostname).on('error', () => undefined);

@@ -384,8 +384,8 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await page.look('backups');
   });
 
-  // From here on the store has users.
-  // These two come late, so that the tests above fill the minute of the wall clock that the plots need.
+  // From here on the store has users. The next two tests come late, so that the tests above fill
+  // the minute of the wall clock that the plots need.
   longTest()(
     'the cluster is followed through the loss of its leader, with plots of its requests',
     async () => {

@@ -91,7 +91,7 @@ describe('a damaged log', () => {
     expect(output).toContain('DATA_DIR_DAMAGED');
   });
 
-  // Within 20 ms of a kill the note may lag behind, and a single node has nobody to ask: ADR 6.
+  // Within 20 ms of a kill the note may lag behind, and a single node has no peer to ask: ADR 6.
   test('with its last acknowledged record flipped never silently loses it', async () => {
     flip(offsetOf('value-19'));
     const { code, output } = await NodeProcess.startFails({ dataDir: directory.path });

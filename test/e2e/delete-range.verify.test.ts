@@ -1,6 +1,6 @@
 /**
- * A delete of many keys whose leader is killed half-way: a retry under the same idempotency key ends it, tells the whole
- * number, and leaves alone what was written meanwhile.
+ * A delete of many keys whose leader is killed half-way: a retry under the same idempotency key
+ * completes it, reports the total count, and leaves alone what was written meanwhile.
  */
 import { eventually } from '@kvstore/testing';
 import { ClusterProcess, EACH_LAYOUT } from '../support/cluster-process.ts';

@@ -33,7 +33,7 @@ function giveSmallDisks(...nodes: readonly string[]): void {
 
 const ballastOf = (node: string): string => join(directory.path, node, 'ballast');
 
-/** Somebody else's file takes the rest of the disk. */
+/** Fills the rest of the disk with an unrelated file. */
 function fill(node: string): void {
   try {
     for (;;) appendFileSync(ballastOf(node), Buffer.alloc(64 * 1024, 1));
@@ -70,7 +70,7 @@ test('when all disks are full, the leader does not change, and writes resume whe
   nodes.forEach(fill);
   await eventually('writes are refused', async () => (await put(cluster, 'key')) === 503);
   const term = async () => (await cluster.status()).groups[0]?.term;
-  // The nodes run full one after the other, within a second or two.
+  // The disks fill up one after the other, within a second or two.
   await pause(5_000);
   const before = await term();
   for (let i = 0; i < 20; i++) {

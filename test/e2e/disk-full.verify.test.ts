@@ -1,4 +1,7 @@
-/** A full disk: writes are refused with a clear error, nothing is lost, a node starts, and it goes on by itself. */
+/**
+ * A full disk: writes are refused with a clear error, nothing is lost, the node can still start,
+ * and it recovers automatically.
+ */
 import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
@@ -14,7 +17,7 @@ test('a disk that fills up refuses writes with 503 or 507, serves reads, loses n
   const { unmount } = mountTmpfs(data, 'size=80m');
   try {
     const node = await NodeProcess.start({ dataDir: directory.path });
-    // Somebody else's file takes the rest of the disk.
+    // An unrelated file fills the rest of the disk.
     const ballast = join(data, 'ballast');
     fillDisk(ballast);
 
@@ -51,7 +54,7 @@ test('a disk that fills up refuses writes with 503 or 507, serves reads, loses n
     const full = { cluster: 'ok', disk: expect.stringContaining('ENOSPC') };
     expect(await checks(node)).toMatchObject(full);
 
-    // Stopped and started while it is full, it serves what it has, also when it logs to the same disk.
+    // After a restart on the full disk, the node serves its data, even if it logs to the same disk.
     expect(await node.stop()).toBe(0);
     expect(node.output.match(/takes no more data/g)).toHaveLength(1);
     const log = join(data, 'node.log');

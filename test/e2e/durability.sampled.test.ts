@@ -2,7 +2,7 @@
  * Crash tests with the real process: concurrent writers, `kill -9` at a random moment, restart.
  *
  * Every key has one writer, so what it must hold is known exactly: the last acknowledged write, or
- * the one that was under way when the process died, applied once. The seed is printed by a failure.
+ * the one that was in flight when the process died, applied once. The seed is printed by a failure.
  */
 import { SeededRandom } from '@kvstore/std';
 import { amount, eventually, runSeed } from '@kvstore/testing';
@@ -15,7 +15,7 @@ const KEYS_PER_WRITER = 4;
 const seed = runSeed();
 
 interface Expected {
-  /** Undefined: the key does not exist. */
+  /** Undefined if the key does not exist. */
   readonly value: string | undefined;
   readonly version: number;
   readonly etag: string | undefined;
@@ -23,7 +23,10 @@ interface Expected {
 
 const ABSENT: Expected = { value: undefined, version: 0, etag: undefined };
 
-/** What the writer of a key knows: acknowledged, or one of two while a request was cut off. */
+/**
+ * What the writer of a key knows: the acknowledged state, and a second possible state if a request
+ * was interrupted.
+ */
 class KeyModel {
   readonly key: string;
   acknowledged: Expected = ABSENT;
@@ -89,7 +92,7 @@ function isCutOff(error: unknown): boolean {
 
 interface Round {
   dead: boolean;
-  /** Writes of all writers. */
+  /** The number of acknowledged writes of all writers. */
   acknowledged: number;
 }
 
@@ -152,7 +155,8 @@ test(`${ROUNDS} rounds of concurrent writers and kill -9 lose nothing acknowledg
       const work = models.map((own, w) =>
         writer(current, own, new SeededRandom(seed * 1000 + round * 100 + w), state),
       );
-      // Why both: a busy machine acknowledges little in that time.
+      // Wait for a random time and also for some writes, because a busy machine acknowledges few in
+      // that time.
       await new Promise((resolve) => setTimeout(resolve, 20 + random.below(300)));
       await Promise.race([
         eventually('there is something to lose', () => state.acknowledged > WRITERS),

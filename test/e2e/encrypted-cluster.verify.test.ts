@@ -1,4 +1,7 @@
-/** Encryption at rest of whole clusters: no file of any process has a marker, nor has one of the nats-server. */
+/**
+ * Encryption at rest of whole clusters: no file of any process, including the nats-server, contains
+ * a plain-text marker.
+ */
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -54,7 +57,7 @@ test.each(EACH_LAYOUT)(
       KVSTORE_BACKUP_FOLDER: backups,
       KVSTORE_BACKUP_KEY: randomBytes(32).toString('base64'),
     };
-    // Why not `started`: the first writes come as early as they can.
+    // `started` is not used, so that the first writes come as early as possible.
     let cluster = await ClusterProcess.start({
       dataDir,
       args: [...args, '--encryption-key-file', key],
@@ -130,7 +133,8 @@ test(
   async () => {
     const other = newKeyFile(directory.path, 'other.key');
     const script = `if(process.env.KVSTORE_NODE_ID==='node-3')process.env.KVSTORE_ENCRYPTION_KEY_FILE=${JSON.stringify(other)}`;
-    // Why first without keys: new members with different keys would refuse each other.
+    // The cluster first starts without keys, because new members with different keys would refuse
+    // each other.
     await (await started(['--layout', 'nodes'], {})).stop();
     const cluster = await started(['--layout', 'nodes'], {
       KVSTORE_ENCRYPTION_KEY_FILE: key,

@@ -33,14 +33,14 @@ afterEach(() => {
 const start = (...args: readonly string[]): Promise<NodeProcess> =>
   NodeProcess.start({ dataDir: directory.path, args });
 
-/** The one line of a node that does not start. */
+/** Returns the one-line error of a node that refuses to start. */
 async function refusal(...args: readonly string[]): Promise<string> {
   const { code, output } = await NodeProcess.startFails({ dataDir: directory.path, args });
   expect([code, output]).toEqual([1, expect.stringMatching(/^kvstore: .*\n$/)]);
   return output;
 }
 
-/** Of all files but the count of starts, and the shared memory of SQLite, which has no data. */
+/** Checksums of all files except the start counter and the shared memory of SQLite, which has no data. */
 function checksums(): object {
   const files = [...filesBelow(data)].filter(([path]) => !/identity\.json|-shm$/.test(path));
   return Object.fromEntries(
@@ -204,7 +204,7 @@ longTest()(
       body: '{}',
     });
     expect(begun.status).toBe(200);
-    // Why without a pause: the phase must not pass unseen.
+    // Polls without a pause, so that the phase is not missed.
     let state = '';
     while (!/"phase":"(copying|comparing|done|failed)"/.test(state)) state = await restoreState();
     await node.kill();

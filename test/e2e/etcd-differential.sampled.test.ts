@@ -108,7 +108,7 @@ async function same(pair: Pair, method: string, request: EtcdAnswer): Promise<Et
   return expected as EtcdAnswer;
 }
 
-/** Without what depends on the server or on time, and with a fixed order where etcd has none. */
+/** Removes the fields that depend on the server or on time, and sorts what etcd leaves unordered. */
 function comparable({ header, ...answer }: EtcdAnswer = {}): EtcdAnswer {
   if (header) answer['header'] = { revision: header.revision };
   if (answer['grantedTTL']) answer['TTL'] = answer['TTL'] > answer['grantedTTL'] - 600;

@@ -1,4 +1,4 @@
-/** What guards our own API guards the etcd port of a real node, too. */
+/** The checks that guard our own API also apply to the etcd port of a real node. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { credentials } from '@grpc/grpc-js';

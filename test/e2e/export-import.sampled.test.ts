@@ -104,7 +104,7 @@ class Dice extends SeededRandom {
     );
   }
 
-  /** Without white space. */
+  /** Random JSON without white space. */
   json(): string {
     if (this.oneIn(4)) return `[${this.some(3, () => this.json()).join()}]`;
     if (this.oneIn(4)) return `{${JSON.stringify(this.text())}:${this.json()}}`;
@@ -127,7 +127,7 @@ class Dice extends SeededRandom {
     };
   }
 
-  /** As editors and shells save text. */
+  /** Encodes text in one of the ways that editors and shells save it. */
   saved(text: string): Buffer {
     const lines = this.oneIn(3) ? text.replaceAll('\n', '\r\n') : text;
     return this.oneIn(2)
@@ -171,7 +171,7 @@ async function stored(entries: readonly Stored[]): Promise<string> {
 function comparable({ key, value, contentType, contentEncoding, tags = {}, ttl }: Stored) {
   const hash = createHash('sha1').update(value).digest('hex');
   const shown = `${value.length} bytes ${value.subarray(0, 40).toString('latin1')} ${hash}`;
-  // In half hours: it counts down while the test runs.
+  // The TTL is rounded to half hours, because it counts down while the test runs.
   const left = ttl === undefined ? 'no end' : Math.round(ttl / 1_800);
   const sortedTags = Object.entries(tags).toSorted(([a], [b]) => (a < b ? -1 : 1));
   return JSON.stringify([key, shown, contentType, contentEncoding, sortedTags, left]);
@@ -216,7 +216,7 @@ describe.each(SEEDS)('SEED=%d', (seed) => {
   const small = [...keys].map((key) => dice.entry(key));
   const large = dice.entry('large', Limits.inlineBytesMax + 1 + dice.below(100_000));
   const careful = dice.oneIn(3) ? ['--if-absent'] : [];
-  /** Each test has its own, so that it can run alone. */
+  /** Each test has its own random source, so that it can run alone. */
   const diceOf = (test: number) => new Dice(seed + test * 2 ** 32);
 
   test('an export comes back the same', async () => {

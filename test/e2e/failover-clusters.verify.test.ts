@@ -8,7 +8,7 @@ import { WitnessedRegions } from '../support/witnessed-regions.ts';
 
 const LEASE_MS = 12_000;
 const WAIT_MS = 15_000;
-/** What the manual allows for a takeover beyond these two. */
+/** The time that the manual allows for a takeover, in addition to the lease and the wait. */
 const TAKEOVER_MS = 20_000;
 
 const directory = temporaryDirectory();

@@ -1,10 +1,10 @@
 /**
- * Failover of real processes with short times, while clients write at both regions: in every partition
- * of the three sites, with paused processes and with wall clocks that jump. A busy machine may cause a
- * failover of its own, so only the simulation asserts that there is none.
+ * Failover of real processes with short timeouts, while clients write at both regions: in every
+ * partition of the three sites, with paused processes and with wall clocks that jump. A busy
+ * machine may cause a failover of its own, so only the simulation asserts that there is none.
  *
- * Each region is a single node. With `FAILOVER_CLUSTERS=1` it is a cluster of three nodes, the times are
- * longer, clients write at every gateway, and each fault hits all nodes of its region.
+ * Each region is a single node. With `FAILOVER_CLUSTERS=1` it is a cluster of three nodes, the
+ * timeouts are longer, clients write at every gateway, and each fault hits all nodes of its region.
  */
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -27,9 +27,9 @@ interface Ack {
 
 const HAS_CLUSTERS = process.env['FAILOVER_CLUSTERS'] === '1';
 const [PROMISE_MS, WAIT_MS] = HAS_CLUSTERS ? [9_000, 12_000] : [3_000, 4_000];
-/** Longer than a promise. */
+/** Longer than the failover lease. */
 const EXPIRED_MS = PROMISE_MS + 500;
-/** Added to the data directory of a region, it names the folder that sets its clocks. */
+/** Appended to a region's data directory, this suffix names the folder that controls its clocks. */
 const FAULTS = '-faults';
 const directory = temporaryDirectory();
 const acks: Ack[] = [];

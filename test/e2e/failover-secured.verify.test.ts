@@ -58,7 +58,7 @@ async function createUsers(region: Region, { caFile }: Authority): Promise<void>
   await promisify(execFile)('bash', ['-ec', kvstore + commands], { cwd, env });
 }
 
-/** Resolves with the options that the regions need for it. */
+/** Starts the witness, and resolves with the options that the regions need to use it. */
 async function startWitness(authority: Authority): Promise<Record<string, string>> {
   const dataDir = join(cwd, 'witness');
   mkdirSync(dataDir);
@@ -92,7 +92,7 @@ async function untilShown(region: Region, wanted: Record<string, unknown>): Prom
   );
 }
 
-/** OK, or the code of the error. */
+/** Returns OK, or the error code. */
 async function putByGrpc(
   region: Region,
   ca: Buffer,

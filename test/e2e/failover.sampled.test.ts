@@ -86,7 +86,7 @@ longTest()(
     });
     expect((await kv.get('sum'))?.version).toBe(1);
 
-    // One that was first sent after the promotion cannot be in the copy.
+    // A write that was first sent after the promotion cannot be in the copy.
     const retry = (age: string) =>
       fetch(`${standby.url}/api/v1/keys/later`, {
         method: 'PUT',

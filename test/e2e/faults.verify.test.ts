@@ -1,4 +1,7 @@
-/** Every fault of docs/operate/faults.md on a real cluster: the line and the metric that the page names tell it. */
+/**
+ * Injects every fault of docs/operate/faults.md into a real cluster, and checks the log line and
+ * the metric that the page names.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { eventually, needsLinux } from '@kvstore/testing';
 import { faults } from '../faults/catalogue.ts';
@@ -7,7 +10,10 @@ import { groupedBySetup, SharedSite } from '../faults/shared-site.ts';
 import type { Setup } from '../faults/site.ts';
 import { type ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
 
-/** What a busy machine adds, and what goes on for seconds after an earlier fault. */
+/**
+ * Log lines to ignore: those caused by a busy machine, and those that continue for seconds after an
+ * earlier fault.
+ */
 const OTHERS = [
   'this process was stalled',
   'no answer from the ',
@@ -42,7 +48,7 @@ interface Line {
   readonly remedy?: string;
 }
 
-/** What is written from now on. */
+/** Returns a function that reads the log lines written from now on. */
 function fromNow(cluster: ClusterProcess): (logs: Logs) => readonly (readonly Line[])[] {
   const written = new Map(
     cluster.file.processes.map(({ name }) => [name, cluster.log(name).length]),
@@ -69,7 +75,7 @@ function patternOf(line: string): RegExp {
   return new RegExp(`^${text.replaceAll(/\b(?!SIGKILL|NATS|DATA_DIR)[A-Z]+\b|…/g, '.+')}$`);
 }
 
-/** All members take part and have the same data, and the archive of the log has it too. */
+/** Waits until all members take part and have the same data, and the archive of the log has it too. */
 async function untilWhole(cluster: ClusterProcess): Promise<void> {
   await eventually('the leader hears every process', async () => {
     const silent = await cluster.metric(await cluster.leader(), 'kvstore_raft_member_silent');

@@ -1,6 +1,6 @@
 /**
- * The example of the specification as written: its `tls`, `roles` and `users`, with a certificate, a
- * signed token, and a directory (openssl and slapd in PATH).
+ * Tests a complete configuration of `tls`, `roles` and `users`, with logins by certificate, signed
+ * token and LDAP directory. Requires openssl and slapd on PATH.
  */
 import { execFile } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
@@ -142,7 +142,7 @@ ${slapd === undefined ? '' : ldap}${ROLES_AND_USERS}`,
       expect(silent).toEqual([503, expect.stringContaining('does not answer')]);
     }
 
-    // What the store has got from the file is its own.
+    // Users from the file now belong to the store, so a deleted one stays deleted after a restart.
     expect((await curl(admin, 'admin/users/app-service', '-X', 'DELETE'))[0]).toBe(200);
     await node.stop();
     node = await NodeProcess.start({ dataDir });

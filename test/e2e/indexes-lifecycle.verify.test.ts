@@ -1,6 +1,7 @@
 /**
- * A model of indexes on arrays and without case, beside real nodes. It predicts the outcome of each write and query,
- * through a crash, each kind of restore, and switches between two regions.
+ * Compares real nodes with a model of array indexes and case-insensitive indexes. The model
+ * predicts the outcome of each write and query, through a crash, each kind of restore, and switches
+ * between two regions.
  */
 import { mkdirSync, mkdtempSync } from 'node:fs';
 import { join } from 'node:path';

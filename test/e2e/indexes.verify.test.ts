@@ -1,6 +1,7 @@
 /**
- * Indexes are built beside random writers while processes are killed. Then each replica, as the only one that runs, must
- * give for each index what a scan gives, at every revision since the index became ready.
+ * Indexes are built under random writes while processes are killed. Then each replica, as the only
+ * one that runs, must give for each index what a scan gives, at every revision since the index
+ * became ready.
  */
 import { KvClient, KvError } from '@kvstore/client';
 import { Dice, eventually, runSeed } from '@kvstore/testing';
@@ -8,7 +9,10 @@ import { ClusterProcess, EACH_LAYOUT } from '../support/cluster-process.ts';
 import { putMany } from '../support/many-keys.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
-/** They have no row. They lie among the writers' keys, and make a build take a few hundred steps. */
+/**
+ * Filler keys have no index row. They lie among the writers' keys, and make a build take a few
+ * hundred steps.
+ */
 const FILLERS = 40_000;
 const INDEXES = {
   mail: { fields: ['/mail'], unique: false },
@@ -17,7 +21,7 @@ const INDEXES = {
 type Name = keyof typeof INDEXES;
 const NAMES = Object.keys(INDEXES) as Name[];
 const WRITES_BETWEEN_KILLS = 30;
-/** A write may meet a kill, a lease that has expired, or a badge that is taken. */
+/** A write may fail because of a kill, an expired lease, or a badge that is already taken. */
 const EXPECTED = new Set([
   'COMMIT_UNKNOWN',
   'UNAVAILABLE',

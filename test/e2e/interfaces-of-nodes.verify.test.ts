@@ -1,4 +1,4 @@
-/** All that clients can do, with a cluster of one process for each node. */
+/** Runs all client interface suites against a cluster with one process per node. */
 import { testAllInterfaces } from './suites/index.ts';
 
 testAllInterfaces('nodes');

@@ -1,4 +1,4 @@
-/** All that clients can do, with the one node of `npm start`. */
+/** Runs all client interface suites against the single node of `npm start`. */
 import { testAllInterfaces } from './suites/index.ts';
 
 testAllInterfaces('npm start');

@@ -1,4 +1,4 @@
-/** All that clients can do, with a cluster of a process for each service. */
+/** Runs all client interface suites against a cluster with one process per service. */
 import { testAllInterfaces } from './suites/index.ts';
 
 testAllInterfaces('services');

@@ -1,4 +1,4 @@
-/** One node that runs grows into a cluster: `start --join`. Real processes, real files. */
+/** A running single node grows into a cluster: `start --join`. Real processes, real files. */
 import { mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually, longTest } from '@kvstore/testing';
@@ -29,7 +29,7 @@ const start = (name: string, ...args: readonly string[]): Promise<NodeProcess> =
 const put = (node: NodeProcess, key: string, value: string, headers = {}): Promise<Response> =>
   fetch(node.url(key), { method: 'PUT', body: value, headers });
 
-/** Undefined: it does not answer now. */
+/** Returns undefined if the node does not answer. */
 async function members(node: NodeProcess): Promise<Members | undefined> {
   const answer = await fetch(`${node.rest}/api/v1/admin/members`).catch(() => undefined);
   return answer?.ok === true ? ((await answer.json()) as Members) : undefined;
@@ -51,7 +51,7 @@ test('a node becomes a cluster of three with all its data, and each node restart
   await untilVoters(second, 2);
   const third = await start('c', '--join', second.rest);
   await untilVoters(third, 3);
-  // The first process has gone on as another program, at the same addresses.
+  // The first process now runs as another program, at the same addresses.
   const again = await put(first, 'counter', '1', once);
   expect(again.headers.get('etag')).toBe(written.headers.get('etag'));
   for (const node of [first, second, third]) {

@@ -1,4 +1,7 @@
-/** Master keys in a real Vault, and in moto, a server with the API of AWS KMS. `PATH` names `vault` and `moto_server`. */
+/**
+ * Master keys in a real Vault, and in moto, a server with the API of AWS KMS. Requires `vault` and
+ * `moto_server` on `PATH`.
+ */
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
@@ -253,7 +256,7 @@ withMoto(
     kms.process.kill('SIGCONT');
     await untilAvailable(2);
 
-    // Why not UpdateAlias: older versions of moto lack it.
+    // UpdateAlias is not used, because older versions of moto lack it.
     await kms.call('DeleteAlias', { AliasName: 'alias/kvstore' });
     const second = await kms.createKey();
     await reseal(rest);

@@ -1,4 +1,7 @@
-/** Fifty values of 16 MiB at once: all are stored, small requests go on, and the gateway's memory is bounded. */
+/**
+ * Fifty values of 16 MiB at once: all are stored, small requests are still served, and the
+ * gateway's memory is bounded.
+ */
 import { readFileSync } from 'node:fs';
 import { request } from 'node:http';
 import { eventually, needsLinux } from '@kvstore/testing';
@@ -8,7 +11,7 @@ import { directoryForEachTest } from '../support/test-directory.ts';
 
 const SMALL_WRITES = 200;
 const VALUES = 50;
-/** Of the gateway, above what it needs without large values. The values have 800 MiB. */
+/** The memory that the gateway may use above its baseline. The values total 800 MiB. */
 const MEMORY_BYTES_MAX = 400 * MIB;
 
 const directory = directoryForEachTest();
@@ -17,7 +20,8 @@ test('fifty values of 16 MiB are written and read at once', async () => {
   needsLinux();
   const cluster = await ClusterProcess.start({ dataDir: directory.path, args: ['--no-restart'] });
   const url = (key: string): string => `${cluster.http[0]}/api/v1/keys/${key}?timeout=60s`;
-  // Why not fetch: it copies the bodies while their connections are open and silent, until these time out.
+  // `fetch` is not used, because it copies the bodies while their connections sit idle, until the
+  // connections time out.
   const put = (key: string, body: Buffer): Promise<number> =>
     new Promise((resolve, reject) => {
       request(url(key), { method: 'PUT', agent: false })
@@ -46,7 +50,7 @@ test('fifty values of 16 MiB are written and read at once', async () => {
   await eventually(
     'all are written',
     async () => {
-      // Why not all the time: uploads give way to small writes, the more the busier the machine is.
+      // The small writes are limited, because uploads yield to them, and more so on a busy machine.
       if (small.length < SMALL_WRITES) small.push(await put('small', Buffer.from('v')));
       return left === 0;
     },

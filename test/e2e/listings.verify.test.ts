@@ -1,6 +1,7 @@
 /**
- * Pages of listings while the keys change: each listing is one revision, whichever gateway and protocol a page is asked
- * of, however late it is, and whichever storage was killed since the page before.
+ * Pages of listings while the keys change: each listing is one revision, whichever gateway and
+ * protocol serves a page, however late it is, and whichever storage was killed since the page
+ * before.
  */
 import { eventually } from '@kvstore/testing';
 import { GrpcTestClient } from '../../apps/gateway/test-support/grpc-client.ts';
@@ -10,7 +11,7 @@ import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const KEYS = 100_000;
 const LIMIT = 1_000;
-/** When one storage has died. */
+/** The number of gateways left after one storage has died. */
 const GATEWAYS_LEFT = 2;
 
 interface Request {
@@ -42,7 +43,7 @@ afterEach(async () => {
   directory.remove();
 });
 
-/** By REST and by gRPC, of each gateway in turn. */
+/** The ways to request a page: REST and gRPC at each gateway. */
 function waysOf(cluster: ClusterProcess): readonly Ask[] {
   return cluster.http.flatMap((http, gateway): readonly Ask[] => {
     const client = new GrpcTestClient(Number(cluster.grpc[gateway]?.split(':')[1]));
@@ -127,10 +128,13 @@ async function homeOf(cluster: ClusterProcess): Promise<string> {
   return cluster.names('storage')[more.indexOf(Math.max(...more))] as string;
 }
 
-/** A gateway that asked twice for its session, on a busy machine, leaves one that ends after a minute. */
+/**
+ * On a busy machine a gateway may register twice, which leaves an unused session that takes a
+ * minute to expire.
+ */
 const ABLE_MS_MAX = 100_000;
 
-/** Every gateway has a storage that answers, and knows that all processes are able to. */
+/** Waits until every gateway has a storage that answers, and knows that all processes support listings. */
 function untilListed(cluster: ClusterProcess): Promise<void> {
   const isListed = async (): Promise<boolean> => {
     const answers = await Promise.all(cluster.http.map((http) => fetch(`${http}/api/v1/keys`)));
@@ -145,12 +149,12 @@ test.each(EACH_LAYOUT)(
     const args = ['--no-restart', ...flags];
     const cluster = await ClusterProcess.start({ dataDir: directory.path, args });
     await untilListed(cluster);
-    // Why not all: a node takes its gateway with it.
+    // Not all gateways are used, because killing a node also kills its gateway.
     const ways = waysOf(cluster).slice(0, GATEWAYS_LEFT * 2);
     const keys = new ChangingKeys(cluster.http[0] as string);
     await keys.fill(KEYS);
 
-    // What a client without a loop gets says that it is not all.
+    // A client that reads only the first page can see that there is more.
     const first = (await (await fetch(`${cluster.http[0]}/api/v1/keys?limit=1000`)).json()) as Page;
     expect(first.entries?.length).toBeLessThanOrEqual(1_000);
     expect(first.next_cursor).toEqual(expect.any(String));

@@ -26,7 +26,7 @@ const PROGRAMS = {
   urql: WITHOUT_LOOP + manual('urql'),
   EventSource: manual('EventSource', 'js'),
 };
-/** Its title is the map that was logged last. */
+/** A page whose title shows the map that was logged last. */
 const LOGGING_PAGE = `<script>
   console.log = (map) => (document.title = Array.from(map, ([key, value]) => key + '=' + (value.text ?? value)));
 </script><script type="module" src="main.js"></script>`;

@@ -16,7 +16,7 @@ import { temporaryDirectory } from '../support/temporary-directory.ts';
 /** A snapshot has five pages of about 64 KiB. */
 const KEYS = 150;
 const FIRST_VALUE = 'v'.repeat(2_000);
-/** The others keep their first value, so that snapshots stay large. */
+/** Only this many keys change. The others keep their first value, so that snapshots stay large. */
 const CHANGING_KEYS = 30;
 const WRITES_PER_STEP = 20;
 const WRITE_PAUSE_MS = 20;
@@ -183,7 +183,8 @@ test.each(EACH_LAYOUT)(
     for (const { name, snapshotsCompleted } of absent) {
       expect([name, snapshotsCompleted]).toEqual([name, 2]);
     }
-    // Why not all: `fetch` may discard the pages that it has buffered when the connection breaks.
+    // Not every viewer must have started three snapshots, because `fetch` may discard the pages
+    // that it has buffered when the connection breaks.
     expect(absent.map(({ snapshotsBegun }) => snapshotsBegun)).toContain(3);
     for (const { snapshotsCompleted } of plain) expect(snapshotsCompleted).toBeGreaterThan(1);
   },

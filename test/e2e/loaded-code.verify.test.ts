@@ -1,4 +1,7 @@
-/** What each thread of a running cluster has loaded, also by `import()`: only the packages that it runs. */
+/**
+ * Checks that each thread of a running cluster loads only the packages that it runs, including
+ * through `import()`.
+ */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { ClusterProcess } from '../support/cluster-process.ts';
@@ -66,7 +69,7 @@ test.each([
   expect(put.status).toBe(201);
   const lines = readFileSync(join(directory.path, 'loaded.txt'), 'utf8').split('\n');
   expect(await cluster.stop()).toBe(0);
-  // Why by file: Fastify has ajv, too.
+  // Checked by file name, because Fastify also loads ajv.
   expect(lines.filter((line) => /validated-writes|schemas.worker/.test(line))).toEqual([]);
 
   const packagesByChunk = JSON.parse(

@@ -1,6 +1,6 @@
 /**
- * Logs that are cut while a real cluster runs: every member cuts its own, and whoever needs what was cut
- * off gets a base and a snapshot in its place.
+ * Logs that are cut while a real cluster runs: every member cuts its own, and a member that needs
+ * what was cut off gets a base and a snapshot in its place.
  */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -12,7 +12,7 @@ import { Counter } from '../support/counter.ts';
 import { becomeAdmin } from '../support/nats-admin.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
-/** Several files of each log. */
+/** Enough values to fill several files of each log. */
 const VALUES = 180;
 
 let directory: ReturnType<typeof temporaryDirectory>;
@@ -29,7 +29,7 @@ beforeAll(async () => {
   });
   counter = new Counter(cluster);
   await counter.advance(3);
-  // Why before: what is cut off the log before the archive begins is never in it.
+  // Wait for the archive first, because entries that are cut before it starts never reach it.
   await eventually('the archive has begun', async () => {
     const leader = await cluster.leader();
     return (await cluster.metric(leader, 'kvstore_event_log_archived_index')) > 0;

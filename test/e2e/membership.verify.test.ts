@@ -1,7 +1,7 @@
 /**
- * Members that come and go, by the command line of a user: a node whose disk is gone is replaced, a name never
- * returns, and the next start of the cluster has the members of now. That nothing is lost meanwhile under load
- * is the scenario `membership` of the chaos runs.
+ * Members that come and go, by the command line of a user: a node whose disk is gone is replaced, a
+ * name never returns, and the next start of the cluster has the current members. The chaos scenario
+ * `membership` checks that nothing is lost under load.
  */
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -33,7 +33,7 @@ const voters = async (): Promise<readonly string[]> =>
     ([, node]) => node as string,
   );
 
-/** The directory of a member is lost while its processes do not run. */
+/** Deletes the directory of a member while its processes are stopped. */
 async function wipe(number: number): Promise<void> {
   const names = [`consensus-${number}`, `storage-${number}`];
   for (const name of names) await command('stop', name);

@@ -1,6 +1,7 @@
 /**
- * A node in 256 MiB: it takes 1 GB, is killed and started three times, and has everything that it acknowledged.
- * What would need more than the limit is killed by the kernel, which fails the test.
+ * A node in 256 MiB: it stores 1 GB, is killed and started three times, and has everything that it
+ * acknowledged. A process that needs more than the limit is killed by the kernel, which fails the
+ * test.
  */
 import { join } from 'node:path';
 import { MemoryCgroup } from '../support/memory-cgroup.ts';
@@ -24,7 +25,7 @@ afterAll(async () => {
 
 const valueOf = (i: number): Buffer => Buffer.alloc(VALUE_BYTES, `value ${i} `);
 
-/** Calls `step` for every number below `count`, so many at a time. */
+/** Calls `step` for every number below `count`, with limited concurrency. */
 async function each(count: number, step: (i: number) => Promise<void>): Promise<void> {
   let next = 0;
   const work = async (): Promise<void> => {
@@ -33,7 +34,7 @@ async function each(count: number, step: (i: number) => Promise<void>): Promise<
   await Promise.all(Array.from({ length: AT_ONCE }, work));
 }
 
-/** Until it is acknowledged: a busy machine may refuse it, or answer too late. */
+/** Retries until the put is acknowledged, because a busy machine may refuse it or answer too late. */
 async function put(node: NodeProcess, i: number): Promise<void> {
   const request = { method: 'PUT', body: valueOf(i) };
   while (!(await fetch(node.url(`key-${i}`), request)).ok) {

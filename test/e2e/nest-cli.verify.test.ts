@@ -12,7 +12,7 @@ const nest = async (...words: readonly string[]): Promise<string> =>
   (await execute(join(clone, 'node_modules/.bin/nest'), words, { cwd: clone })).stdout;
 
 beforeAll(async () => {
-  // On the same disk, so that the installed packages can be hard links.
+  // The clone is on the same disk, so that the installed packages can be hard links.
   clone = mkdtempSync(join(root, 'dist/clone-'));
   const list = [
     'ls-files',

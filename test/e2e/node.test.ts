@@ -159,7 +159,7 @@ describe('one durable node', () => {
     expect((await fetch(node.url('long'))).status).toBe(200);
   });
 
-  /** Not every container has one. */
+  /** Not every container has an IPv6 loopback address. */
   const ipv6 = networkInterfaces()['lo']?.some(({ address }) => address === '::1');
   (ipv6 ? test : test.skip)('on an IPv6 address it prints addresses that work', async () => {
     for (const host of ['::1', '[::1]', '::']) {

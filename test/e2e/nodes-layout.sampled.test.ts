@@ -1,4 +1,7 @@
-/** A cluster of one process for each node: the same promises, data and commands as with a process for each service. */
+/**
+ * A cluster of one process for each node: the same guarantees, data and commands as with a process
+ * for each service.
+ */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually, longTest, some } from '@kvstore/testing';
@@ -54,7 +57,7 @@ longTest()(
     const expected = sections
       .filter((section) => !section.startsWith('Backup'))
       .flatMap((section) => [...section.matchAll(/^\| `(\w+)`/gm)].map(([, name]) => name))
-      // Only with TLS, or with a witness.
+      // These metrics exist only with TLS, or with a witness.
       .filter((name) => !/^kvstore_(tls|gateway_failover)_/.test(name ?? ''));
     expect(expected.length).toBeGreaterThan(100);
     let page = '';

@@ -67,7 +67,7 @@ describe.each(some(['one node', 'services', 'nodes'] as const, 1))('%s', (layout
 
   test('the trace of a PUT has every hop, and its answer names it', async () => {
     let last!: Awaited<ReturnType<typeof traced>>;
-    // A process that tells its times too late is left out of a trace.
+    // A process that reports its timings too late is left out of a trace.
     await eventually(
       () => `a whole trace: ${JSON.stringify(last.spans)}`,
       async () => {

@@ -49,14 +49,17 @@ async function expectAll(...keys: readonly string[]): Promise<void> {
 
 const linesOf = (name: string, text: string): number => cluster.log(name).split(text).length - 1;
 
-/** Its consensus has taken part in so many starts. One that was killed before has told nothing, and its copy is as good. */
+/**
+ * Waits until the consensus of node 2 has served `starts` times. A start that is killed earlier has
+ * announced nothing, so the copy would not be outdated.
+ */
 async function untilServed(starts: number): Promise<void> {
   await eventually(`start ${starts} of node 2`, () => {
     return linesOf('consensus-2', 'consensus serves') === starts;
   });
 }
 
-/** Node 2 has acknowledged everything to a leader. */
+/** Whether node 2 has acknowledged everything to a leader. */
 async function followsAgain(): Promise<boolean> {
   const [group] = (await cluster.status()).groups;
   const member = group?.members.find(({ node }) => node === 'node-2');
@@ -105,7 +108,8 @@ test.each(['of an earlier start', 'of the present start'])(
     await stop(2);
     putBack(2);
     await start(2);
-    // A leader that counts on what the copy lacks stops it, and another leader just sends it that.
+    // A leader that relies on the lost entries makes the node exit. Any other leader simply resends
+    // them.
     await eventually('it is repaired, or needs no repair', async () => {
       if (cluster.member('consensus-2').state === 'exited') await cluster.startAgain('consensus-2');
       const isKnown = linesOf('consensus-2', 'until it has fetched what is missing') > 0;

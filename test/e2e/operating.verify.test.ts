@@ -1,4 +1,7 @@
-/** Every command of docs/operate/operating.md, word for word and in its order. Only the ports are free ones. */
+/**
+ * Every command of docs/operate/operating.md, word for word and in its order. Only the ports are
+ * replaced, by free ones.
+ */
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';

@@ -33,7 +33,7 @@ import { temporaryDirectory } from '../support/temporary-directory.ts';
 const INSTALL_MS = 1_200_000;
 
 const execute = promisify(execFile);
-/** Without what npm tells the program that runs this test. */
+/** The environment without the variables that npm sets for this test process. */
 const env = Object.fromEntries(
   Object.entries(process.env).filter(([name]) => !/^(npm_|NODE_OPTIONS$)/.test(name)),
 );
@@ -52,13 +52,13 @@ const OLDEST = {
   version: `v${major}.${minor}.0`,
 };
 
-/** What is installed, made below a folder. */
+/** The installable forms of the package, each built below a given folder. */
 const packages = {
   async tarball(folder: string): Promise<string> {
     const packed = await run(root, 'npm', 'pack', '--silent', '--pack-destination', folder);
     return join(folder, packed.trim());
   },
-  /** Of the files as they are, committed or not. */
+  /** A repository of the working tree's files, committed or not. */
   async repository(folder: string): Promise<string> {
     const files = await run(root, 'git', 'ls-files', '-z', '-co', '--exclude-standard');
     for (const file of new Set(files.split('\0').filter(Boolean))) {
@@ -72,7 +72,10 @@ const packages = {
   },
 };
 
-/** The projects are below it, and find there what a developer installs beside the package. */
+/**
+ * The parent folder of the test projects. It holds the tools that a developer installs along with
+ * the package.
+ */
 const workspace = temporaryDirectory();
 beforeAll(() => installTools(workspace.path, run), INSTALL_MS);
 afterAll(() => workspace.remove());
@@ -248,7 +251,7 @@ describe.each(KINDS)('from the %s', (kind, make) => {
         await kvstore('put', 'greeting', 'hello', '--endpoints', first);
         expect(await kvstore('get', 'greeting', '--endpoints', third)).toBe('hello');
 
-        // As npm does when it installs another version.
+        // Replace the package, as npm does when it installs another version.
         renameSync(installed, `${installed}-old`);
         const { pid } = second();
         process.kill(pid, 'SIGKILL');

@@ -1,6 +1,6 @@
 /**
- * Storages that lose or damage what they keep, in a real cluster: they are rebuilt from the others while
- * writes go on, whoever is killed meanwhile.
+ * Storages that lose or damage what they keep, in a real cluster: they are rebuilt from the others
+ * while writes continue, whichever process is killed meanwhile.
  */
 import { readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -49,7 +49,7 @@ const metric = (process: string, name: string, label?: string): Promise<number> 
 const folder = (): string => join(directory.path, cluster.member(target).node as string, 'storage');
 const asides = (): string[] => readdirSync(folder()).filter((name) => name.includes('.aside-'));
 
-/** In the middle of the largest segment, which a storage that starts does not read. */
+/** Flips a byte in the middle of the largest segment, which a storage does not read at startup. */
 function flipByte(): void {
   const segments = join(folder(), 'g0/segments');
   const paths = readdirSync(segments).map((name) => join(segments, name));

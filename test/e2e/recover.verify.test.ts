@@ -79,7 +79,7 @@ test('one directory that is left serves every write that its node had, and grows
   expect((await put(now, 'later')).status).toBe(201);
 });
 
-/** The values, and the answers to the same requests with the same idempotency keys. */
+/** Checks the values, and the answers to the same requests with the same idempotency keys. */
 async function expectAll(
   origin: string,
   keys: readonly string[],

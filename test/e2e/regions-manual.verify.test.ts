@@ -1,4 +1,4 @@
-/** The commands of docs/operate/regions.md, word for word. Only the ports are free ones. */
+/** The commands of docs/operate/regions.md, word for word. Only the ports are replaced, by free ones. */
 import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';

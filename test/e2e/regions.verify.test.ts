@@ -33,7 +33,7 @@ function count(primary: Region): () => Promise<void> {
   return () => ((isOn = false), writing);
 }
 
-/** Undefined: it does not answer. */
+/** Returns undefined if the region does not answer. */
 async function counted(region: Region): Promise<number | undefined> {
   const page = await region.call('GET', 'keys').catch(() => undefined);
   const entries = page?.['entries'] as readonly Entry[] | undefined;

@@ -165,7 +165,7 @@ test('a kill or a damaged file leaves nothing that serves, and the next restore 
     await eventually(step, () => existsSync(join(data, step)) || child.exitCode !== null);
     child.kill('SIGKILL');
     await exited;
-    // The restore may have been faster.
+    // The restore may have finished before the kill.
     if (existsSync(join(data, 'standalone'))) break;
     const { output } = await NodeProcess.startFails({ dataDir: path('new') });
     expect(output).toContain('was interrupted');

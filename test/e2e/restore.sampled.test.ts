@@ -1,4 +1,4 @@
-/** Restores as an operator has them: all data is lost, and a fresh node gets back what was acknowledged. */
+/** Restores as an operator uses them: all data is lost, and a fresh node gets back what was acknowledged. */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -47,7 +47,7 @@ interface Restored {
   readonly source: { readonly cluster_id: string; readonly revision: number };
 }
 
-/** `kvstore backup …`, with the lines of JSON that it prints. */
+/** Runs `kvstore backup …`, and returns the JSON lines that it prints. */
 function backup(node: Pick<NodeProcess, 'rest'>, ...words: readonly string[]) {
   const main = join(root, 'dist/cli/main.js');
   const all = [main, 'backup', ...words, '--endpoints', node.rest, '-o', 'json'];
@@ -59,11 +59,11 @@ function backup(node: Pick<NodeProcess, 'rest'>, ...words: readonly string[]) {
 interface Acknowledged {
   readonly revision: number;
   readonly key: string;
-  /** Undefined: it was deleted. */
+  /** Undefined if the key was deleted. */
   readonly value: string | undefined;
 }
 
-/** What a client was told, with when: a later time is after everything before. */
+/** Records the acknowledged writes of a client, in order. */
 class Writes {
   readonly all: Acknowledged[] = [];
   readonly #node: NodeProcess;
@@ -125,7 +125,8 @@ longTest()(
     expect(backup(old, 'now').status).toBe(0);
     await writes.write(80);
     const middle = writes.all.at(-1)!.revision;
-    // Why a write of its own: times are those of the log, which has milliseconds.
+    // Log time has millisecond resolution, so leave a margin between this time and the writes
+    // around it.
     const time = new Date(Date.now() + 2);
     await eventually('the time has passed', () => Date.now() > time.getTime() + 2);
     await writes.write(80);
@@ -143,7 +144,7 @@ longTest()(
     const [{ source, new_revision: present }] = toTime.rows as [Restored];
     expect(present).toBeGreaterThan(last + 1_000_000);
 
-    // What a client remembers of the old cluster means nothing here.
+    // An ETag from the old cluster must not match here.
     const conditional = await fetch(first.url('k/1'), {
       method: 'PUT',
       body: 'lost update',
@@ -155,7 +156,7 @@ longTest()(
     });
     expect(await watch.text()).toContain('event: compacted');
 
-    // A part of the running cluster, from the old one.
+    // Restore a part of the old cluster's keys into the running cluster.
     const from = ['--from', source.cluster_id, '--revision', String(last)];
     await fetch(first.url('other'), { method: 'PUT', body: 'stays' });
     const refused = backup(first, 'restore', '--prefix', 'k/1', ...from);

@@ -1,4 +1,4 @@
-/** A sole founder that has lost its disk, beside the cluster that it once founded. */
+/** A sole founder that has lost its disk, while the cluster that it once founded still exists. */
 import { NatsServer } from '@kvstore/testing';
 import { eachLayout } from '../support/cluster-process.ts';
 import { killLeftoverServices } from '../support/service-process.ts';
@@ -60,7 +60,7 @@ describe.each(eachLayout({ inCi: 'nodes' }))('in the layout %s', (layout) => {
       cluster.start(2, 3);
       await expectIntactMajority();
       await untilLogged(1, 'founded an empty store');
-      // A gateway without a disk goes over to the first store.
+      // A gateway without a disk switches to the first store.
       if (layout === 'services') await untilServed(1, 'old');
       else expect((await put(1, 'lost')).isOk).toBe(false);
 
@@ -98,7 +98,7 @@ describe.each(eachLayout({ inCi: 'nodes' }))('in the layout %s', (layout) => {
       await cluster.until('node-1 is removed', async () => {
         return (await cluster.call(2, 'DELETE', 'admin/members/node-1')).isOk;
       });
-      // They forget its address at their start.
+      // Nodes 2 and 3 forget the address of node-1 when they restart.
       await cluster.kill(2, 3);
       cluster.start(2, 3);
       await expectIntactMajority();

@@ -45,7 +45,10 @@ const untilReady = (addresses: readonly string[]): Promise<void> =>
     90_000,
   );
 
-/** The first answer that is no outage. On a busy machine, another election can follow the first. */
+/**
+ * Returns the first answer that is not an outage error. On a busy machine, another election can
+ * follow the first.
+ */
 async function readAt(address: string): Promise<string> {
   let text = '';
   await eventually(`${address} serves a read`, async () => {
@@ -70,7 +73,7 @@ onLinux('three machines serve, and go on when one of them is gone', async () => 
   });
   expect(await readAt(third)).toBe('still here');
 
-  // Only the third machine is left, for ever.
+  // All machines but the third are lost permanently.
   await machines.kill();
   const former = join(directory.path, 'former-machines');
   renameSync(machines.path(), former);

@@ -1,6 +1,6 @@
 /**
- * The data source for Spark, in local mode on real nodes. `PYSPARK_PYTHON` names a Python with pyspark, which needs Java.
- * `SPARK_KEYS=1000000` reads so many keys while they change.
+ * The data source for Spark, in local mode on real nodes. `PYSPARK_PYTHON` names a Python with
+ * pyspark, which needs Java. `SPARK_KEYS=1000000` reads that many keys while they change.
  */
 import { execFile } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -53,12 +53,12 @@ function runSpark(words: readonly string[], variables: Readonly<Record<string, s
     SPARK_LOCAL_HOSTNAME: 'localhost',
     TMPDIR: directory.path,
   };
-  // It ends before the test does, so that the error shows how far it came.
+  // The process times out before the test does, so that the error shows how far it got.
   const timeout = TIMEOUT_MS - 60_000;
   return promisify(execFile)(python, words, { cwd: directory.path, env, timeout });
 }
 
-/** Returns the options of the data source for it, without credentials. */
+/** Starts a secured node, and returns the data source options for it, without credentials. */
 async function startSecureNode(): Promise<Readonly<Record<string, string>>> {
   const dataDir = join(directory.path, 'secure');
   mkdirSync(dataDir);

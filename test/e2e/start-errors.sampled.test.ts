@@ -1,4 +1,4 @@
-/** What keeps a node from starting is one line that says what and what to do, and a failing code. */
+/** A node that cannot start prints one line with the cause and the remedy, and exits with a non-zero code. */
 import { once } from 'node:events';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
@@ -117,7 +117,7 @@ describe('a node that cannot start', () => {
       'the log is cut',
       async () => {
         const puts = Array.from({ length: 20 }, (_, i) =>
-          // Why the longest timeout: a busy machine takes its time for 6 MB.
+          // Uses the longest timeout, because 6 MB is slow on a busy machine.
           fetch(node.url(`key-${i}`, '?timeout=60s'), { method: 'PUT', body }),
         );
         for (const { ok } of await Promise.all(puts)) expect(ok).toBe(true);

@@ -1,4 +1,4 @@
-/** The cluster secret is plain text, also beside encrypted data. */
+/** The cluster secret is plain text, even if the data is encrypted. */
 import { randomBytes } from 'node:crypto';
 import { renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

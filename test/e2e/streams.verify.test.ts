@@ -1,6 +1,6 @@
 /**
- * A listing of a million keys as one stream: what gateway and storage hold of it does not grow with it, nor with a
- * reader that is slow; one that goes away ends the reading.
+ * Streams a listing of a million keys. The memory of gateway and storage grows neither with the
+ * listing nor with a slow reader. If the reader disconnects, reading stops.
  */
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
@@ -14,7 +14,7 @@ import { temporaryDirectory } from '../support/temporary-directory.ts';
 const KEYS = 1_000_000;
 /** The lines alone have 300 MB; the caches of a storage may take 192 MiB. */
 const GROWTH_MAX = { gateway: 200 * 2 ** 20, storage: 256 * 2 ** 20 };
-/** The share of a listing that may be on its way to a client that takes nothing. */
+/** The share of a listing that may be in flight to a client that reads nothing. */
 const SHARE_AHEAD_MAX = 0.05;
 /** The storage sends at least this much for the whole listing. */
 const LISTING_BYTES_MIN = 100 * KEYS;
@@ -28,7 +28,7 @@ beforeAll(async () => {
   const args = ['--no-restart', '--nodes', '1'];
   cluster = await ClusterProcess.start({ dataDir: directory.path, args });
   await putMany(cluster.http[0] as string, 'key/', KEYS);
-  // Why again: what filling has left free would hide what a stream takes.
+  // Restart both, because memory freed after the fill would hide what a stream uses.
   const both = cluster.names('gateway', 'storage');
   await cluster.kill(...both);
   await cluster.startAgain(...both);
@@ -60,7 +60,7 @@ function processFigure(name: string, file: 'io' | 'status', field: string): numb
 
 const resident = (name: string): number => processFigure(name, 'status', 'VmRSS') * 1024;
 
-/** Parts are no measure of size: each has a time limit, so a busy machine makes more and smaller ones. */
+/** Counts bytes, not parts. Each part has a time limit, so a busy machine makes more and smaller ones. */
 const bytesReadByGateway = (): number => processFigure('gateway-1', 'io', 'rchar');
 
 /** The bytes that the gateway has read since `before`, once the storage sends no more. */
@@ -75,7 +75,7 @@ async function bytesSince(before: number): Promise<number> {
   return bytesReadByGateway() - before;
 }
 
-/** Calls `work`, during which neither process may grow by more than it may. */
+/** Runs `work`, and checks that neither process grows by more than `GROWTH_MAX`. */
 async function inBoundedMemory(work: () => Promise<void>): Promise<void> {
   const before = { gateway: resident('gateway-1'), storage: resident('storage-1') };
   const most = { ...before };

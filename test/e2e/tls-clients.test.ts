@@ -1,4 +1,4 @@
-/** A store with TLS and users, asked by gRPC for Python and by a page in a browser (openssl in PATH). */
+/** A store with TLS and users, used by gRPC for Python and by a page in a browser (openssl in PATH). */
 import { execFile } from 'node:child_process';
 import { createHash, X509Certificate } from 'node:crypto';
 import { promisify } from 'node:util';
@@ -18,7 +18,7 @@ let authority: Authority;
 let certificate: X509Certificate;
 let node: NodeProcess;
 
-/** Made by a client that trusts nothing but what it is given, as its user would. */
+/** Sets up the store as a user would, with a client that trusts only the CA that it is given. */
 async function start(): Promise<void> {
   authority = new Authority(folder.path, 'ca');
   const names = 'DNS:localhost,IP:127.0.0.1';

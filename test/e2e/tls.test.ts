@@ -1,4 +1,4 @@
-/** A store with TLS, as its users start and use it: the specification's settings in a file (openssl in PATH). */
+/** A store with TLS, as its users start and use it: with the settings in a file. Requires openssl on PATH. */
 import { execFile } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

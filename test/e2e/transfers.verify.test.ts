@@ -29,7 +29,7 @@ test.each(eachLayout({ inCi: 'services' }))(
       for (const [at, names] of victims.entries()) {
         await bank.transferred(TRANSFERS);
         await cluster.kill(...names);
-        // Without a majority, or without messages, there is none.
+        // No transfer can succeed without a majority or without the bus.
         if (at < 2) await bank.transferred(TRANSFERS);
         await cluster.startAgain(...names);
         await cluster.untilReady();

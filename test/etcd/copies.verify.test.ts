@@ -1,4 +1,4 @@
-/** What only the etcd port can write, through every feature that copies keys. */
+/** Passes data that only the etcd port can write through every feature that copies keys. */
 import { createHash, randomBytes } from 'node:crypto';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -17,7 +17,7 @@ interface Answer {
 const env = { KVSTORE_ETCD_PORT: '0' };
 const ALL = { key: btoa('\0'), range_end: btoa('\0') };
 const LEASE = '-9000000000000000001';
-/** More than one of our own commands changes. */
+/** More keys than a single native command can change. */
 const MANY = 1_280;
 
 const directory = directoryForEachTest();

@@ -1,6 +1,6 @@
 /**
- * An entry of the catalogue: one fault, how it is injected and repaired, and what is expected of it.
- * Each expectation has a runner, which passes over the faults that lack it:
+ * An entry of the catalogue: one fault, how it is injected and repaired, and what is expected of
+ * it. Each expectation has a runner, which skips the faults that lack it:
  *
  *   symptom   test/e2e/faults.verify.test.ts; also a row of docs/operate/faults.md
  *   chaos     `npm run chaos`, and the suites of test/chaos
@@ -27,7 +27,7 @@ export interface Fault {
   readonly alerts?: AlertRun;
 }
 
-/** Chooses processes by name. Where several would do, `turn` counts through them. */
+/** Chooses processes by name. Where several would do, `turn` cycles through them. */
 export type Victims = (cluster: ClusterProcess, turn: number) => Promise<readonly string[]>;
 
 /** Resolves when the fault is in force, with its repair. A fault that passes by itself has none. */
@@ -83,7 +83,7 @@ export interface ChaosRun {
   readonly lasts?: number | 'until-served';
   readonly trials: number;
   readonly bounds: Bounds;
-  /** Replaces `bounds` in the layout `nodes`. */
+  /** Overrides `bounds` in the layout `nodes`. */
   readonly boundsOfNodes?: Bounds;
   /** The fault must cause no election. */
   readonly keepsTerm?: boolean;

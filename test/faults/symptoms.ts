@@ -24,7 +24,7 @@ export function equals(metric: string, value: number, at: Observers, label?: str
 export interface Series {
   readonly metric: string;
   readonly at: Observers;
-  /** Such as `role="voter"`. Default: all series of the metric. */
+  /** A label filter, such as `role="voter"`. Default: all series of the metric. */
   readonly label?: string | ((target: Target) => string) | undefined;
 }
 
@@ -46,7 +46,7 @@ export function compared(
   };
 }
 
-/** The leader hears nothing from this part of some member. */
+/** The leader receives nothing from this part of some member. */
 export function memberIsSilent(part: 'consensus' | 'storage'): Metric {
   const metric = 'kvstore_raft_member_silent';
   const series = { metric, at: atLeader, label: `part="${part}"` };

@@ -9,7 +9,7 @@ import type { Trial } from './trial.ts';
 const key = `${PREFIX}burst`;
 const COPIES = amount(2, 16, 2);
 const WRITES = amount(32, 160, 32);
-/** Parsed, these become objects, exact numbers and proxies. */
+/** When parsed, these elements become objects, exact numbers and proxies. */
 const TINY_ELEMENTS = ['{"0":0}', '1.0', '{}'].slice(0, amount(1, 3, 1));
 const PUT_JSON = `mutation ($v: JSON) { put(input: {key: "${key}", json: $v}) { revision } }`;
 

@@ -15,7 +15,7 @@ export interface CappedClusterOptions {
 }
 
 export class CappedCluster implements CappedStore {
-  /** By the name of the process. */
+  /** The cgroups by process name. */
   readonly #groups: ReadonlyMap<string, MemoryCgroup>;
   readonly #cluster: ClusterProcess;
 

@@ -179,7 +179,7 @@ function documented(code: string | undefined, text: string): Answer {
   throw new Error(`no documented refusal: ${code} ${text.slice(0, 500)}`);
 }
 
-/** The client makes up these statuses when a connection breaks. etcd's errors have a prefix. */
+/** The client generates these statuses when a connection breaks. etcd's errors have a prefix. */
 function statusAnswer(code: status, text: string): Answer {
   const mayBeBroken = [status.UNAVAILABLE, status.CANCELLED, status.DEADLINE_EXCEEDED].includes(
     code,

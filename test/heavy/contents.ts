@@ -22,7 +22,7 @@ export interface Content {
 
 const numbered = (n: number): string => PREFIX + String(n).padStart(5, '0');
 
-/** The most elements that an index takes of an array. */
+/** A value with the maximum number of array elements that an index accepts. */
 export function taggedValue(version: number): string {
   const tags = Array.from({ length: 256 }, (_, i) => ((version % 128) * 256 + i).toString(36));
   return JSON.stringify({ tags });

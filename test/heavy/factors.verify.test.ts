@@ -1,6 +1,7 @@
 /**
- * No request takes a node down: every operation in every protocol, with the worst legal content, under the features
- * that multiply its work, against a node in 512 MiB. `trial.ts` has what is checked. `SEED` repeats a run.
+ * No request takes a node down: every operation in every protocol, with the worst legal content,
+ * under the features that multiply its work, against a node in 512 MiB. `trial.ts` lists the
+ * checks. `SEED` repeats a run.
  */
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
@@ -173,7 +174,7 @@ test(
   TEST_MS,
 );
 
-/** A text still fits a URL. */
+/** Inflates lists and texts, but keeps each text short enough for a URL. */
 function inflate(value: unknown): unknown {
   if (Array.isArray(value)) return times(50_000, () => (value[0] as unknown) ?? '');
   return typeof value === 'string' ? value.padEnd(4_000, '\0') : value;

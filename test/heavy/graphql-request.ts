@@ -1,4 +1,4 @@
-/** Spells a request in GraphQL, by the published schema. The document selects the fields of the answer. */
+/** Expresses a request in GraphQL, by the published schema. The document selects the fields of the answer. */
 import type { OperationName } from '@kvstore/api';
 import { getNamedType, type GraphQLType, isInputObjectType } from 'graphql';
 import { fields } from '../../apps/gateway/test/access/operations.ts';
@@ -8,7 +8,7 @@ import { type Fields, TIMEOUT } from './rest-request.ts';
 
 /** Names that the schema has in place of the declared ones. */
 const RENAMED: Readonly<Record<string, string>> = { value: 'text', limit: 'first' };
-/** Undefined: GraphQL does not have the operation. */
+/** Returns undefined if GraphQL does not have the operation. */
 export function graphqlRequest(name: OperationName, request: Fields): HttpRequest | undefined {
   const [fieldName = ''] = Object.entries(fields).find(([, [served]]) => served === name) ?? [];
   const mutation = schema.getMutationType()?.getFields()[fieldName];

@@ -1,4 +1,4 @@
-/** HTTP for answers of any size: all is read, and only the start is kept. */
+/** An HTTP client for responses of any size. It reads the whole body, and keeps only the start. */
 import { type IncomingMessage, request } from 'node:http';
 
 const KEPT_BYTES = 16 * 1024 * 1024;

@@ -1,6 +1,6 @@
 /**
- * Preloaded into the processes of a capped cluster. Each service executes itself again within its own cgroup, and so
- * starts as it would in a container.
+ * Preloaded into the processes of a capped cluster. Each service re-executes itself within its own
+ * cgroup, and so starts as it would in a container.
  */
 import { basename, dirname } from 'node:path';
 

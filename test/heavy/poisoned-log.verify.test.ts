@@ -1,4 +1,7 @@
-/** The way out for a log with an entry that 0.3.0 accepted, and that no node can apply in its memory. */
+/**
+ * Tests the recovery from a log with an entry that 0.3.0 accepted, and that no node can apply in
+ * its memory.
+ */
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
 import { releasedPackage } from '../releases/fixtures.ts';

@@ -1,4 +1,4 @@
-/** Spells a request in REST, by the route that its operation declares. */
+/** Expresses a request in REST, by the route that its operation declares. */
 import { type OperationName, operationOf, type Route } from '@kvstore/api';
 import type { HttpRequest } from './http-request.ts';
 

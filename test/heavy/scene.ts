@@ -24,7 +24,7 @@ const WRITERS = 8;
 interface Action {
   readonly name: string;
   readonly effect: Effect;
-  /** One for each protocol. */
+  /** One way to send the action for each protocol. */
   readonly ways: readonly { readonly protocol: string; readonly send: () => Promise<Answer> }[];
 }
 
@@ -78,7 +78,10 @@ export class Scene {
     }
   }
 
-  /** Removes all keys beside watchers. The first removal has most of the work, and the others get what it leaves. */
+  /**
+   * Removes all keys while watchers are open. The first removal has most of the work, and the
+   * others get what it leaves.
+   */
   async remove(turn: number): Promise<void> {
     const trial = this.#trial;
     const fates = await trial.step('watch', () =>
@@ -107,7 +110,7 @@ export class Scene {
     return { content: this.#content, lease: this.#lease, version: this.#version++ };
   }
 
-  /** In random order. */
+  /** The actions with these effects, in random order. */
   #actions(...effects: readonly Effect[]): readonly Action[] {
     const { clients } = this.#trial;
     const own = Object.entries(WORST).map(([name, [effect, request]]): Action => ({

@@ -5,7 +5,10 @@ import { temporaryDirectory } from '../support/temporary-directory.ts';
 import { CappedNode, type CappedStore } from './capped-store.ts';
 import { Trial } from './trial.ts';
 
-/** `HEAVY_BUILD` names another build, as one without a fix: the folder that has its `dist`. */
+/**
+ * `HEAVY_BUILD` selects another build, such as one without a fix. It names the folder that contains
+ * `dist`.
+ */
 const BUILT_NODE = [
   process.execPath,
   join(process.env['HEAVY_BUILD'] ?? root, 'dist/standalone/main.js'),

@@ -49,8 +49,8 @@ function cancelledOnClose(stream: ClientReadableStream<Buffer>): Readable {
 }
 
 /**
- * Runs `work`, which must leave no key, beside watchers. Each watcher must then have got all changes, or have been
- * ended by the store. Returns how each has fared.
+ * Runs `work`, which must delete all keys, while watchers are open. Each watcher must then have
+ * received all changes, or have been ended by the store. Returns the outcome of each watcher.
  */
 export async function whileWatching(
   clients: Clients,

@@ -28,7 +28,7 @@ const INDEX = 'tags-0';
 export const SCHEMA = JSON.stringify({
   properties: { tags: { uniqueItems: true }, items: { items: { type: ['object', 'number'] } } },
 });
-/** What fits a JSON body of 4 MiB in each protocol. */
+/** A payload size that fits a JSON body of 4 MiB in each protocol. */
 const BODY_BYTES = 3_600_000;
 const ETCD_BYTES = 1_400_000;
 const ETCD_OPERATIONS = 128;

@@ -43,7 +43,7 @@ async function act(client: ClusterClient, action: ActiveAction): Promise<void> {
   });
 }
 
-/** Returns the backlog before it. */
+/** Pulls from `peer`, and returns the backlog before the pull. */
 async function pull(client: ClusterClient, peer: ClusterClient): Promise<number> {
   const { cursor, step, backlog } = (await read(client)).states[0] as ActiveState;
   const page = await read(peer, cursor);

@@ -37,10 +37,10 @@ import { temporaryDirectory } from '../support/temporary-directory.ts';
 const CLUSTER_ID = '7e57c1a5-0000-4000-8000-000000000000';
 const KEYS = 200;
 const WRITERS = 8;
-/** Of each writer in a round. */
+/** Writes per writer in each round. */
 const WRITES = 50;
 
-/** What the writers were told: the value of a key from a revision on. Undefined: it was deleted. */
+/** An acknowledged write: the value of a key from a revision on. The value is undefined for a delete. */
 interface Acknowledged {
   readonly revision: number;
   readonly key: string;
@@ -84,7 +84,7 @@ afterEach(async () => {
   directory.remove();
 });
 
-/** Writes so many times with each writer, and returns what was acknowledged. */
+/** Writes `WRITES` times with each writer, and returns what was acknowledged. */
 async function write(round: number): Promise<Acknowledged[]> {
   const acknowledged: Acknowledged[] = [];
   const writer = async (seed: number): Promise<void> => {

@@ -1,4 +1,4 @@
-/** Wall clocks that jump under running members: of machines that slept, were paused, or set. */
+/** Wall clocks that jump while members run, because a machine slept, was paused, or had its clock set. */
 import type { ClusterClient } from '@kvstore/cluster-client';
 import type { SequencerNotice } from '@kvstore/sequencer';
 import type { NodeId } from '@kvstore/std';
@@ -102,7 +102,7 @@ test("one wrong clock among three has no effect, even if it is the leader's", as
     clocks.jump(-2 * HOUR, [node]);
   }
   expect(await kindOf(client, 'before')).toBe('found');
-  // Why not the elections: a machine that stalls has them too.
+  // Checks notices instead of elections, because a stalling machine causes elections too.
   expect(clocks.notices.filter(({ kind }) => kind === 'clocks-ahead')).toEqual([]);
   await clocks.stop();
 });

@@ -1,4 +1,7 @@
-/** Storages that hold other data than the others although they applied the right log: found by comparison, and mended. */
+/**
+ * Storages whose data differs from the others although they applied the right log are detected by
+ * comparison, and repaired.
+ */
 import type { ClusterClient } from '@kvstore/cluster-client';
 import { keptPairs } from '@kvstore/state-machine';
 import { type NodeId, nodeId } from '@kvstore/std';
@@ -50,7 +53,7 @@ const replicaOf = (node: NodeId) => cluster.member(node).replica;
 const fences = (): number[] => nodes.map((node) => replicaOf(node).counters.fences);
 const compared = () => replicaOf(cluster.leader as NodeId).compared;
 
-/** Changes the last byte of one value among the keys that begin so, as no entry did. */
+/** Corrupts the last byte of one value under `prefix`, bypassing the log. */
 function spoil(node: NodeId, prefix: string, by = 1): void {
   const start = Buffer.from(prefix.replaceAll(' ', ''), 'hex');
   const isWanted = (key: Uint8Array): boolean => start.equals(key.subarray(0, start.length));
@@ -60,7 +63,7 @@ function spoil(node: NodeId, prefix: string, by = 1): void {
   storeOf(node).put(key.slice(), bytes);
 }
 
-/** Another revision comes with every look, so that the storages need not wait for one. */
+/** Each poll writes a new revision, so that the storages need not wait for one. */
 const whileWriting = (what: string, condition: () => boolean): Promise<void> =>
   eventually(what, async () => {
     await client.write(put('busy', 'value'), 10_000);

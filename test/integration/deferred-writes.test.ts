@@ -39,7 +39,7 @@ test('deferred writes are applied once and in order, and a write of another key 
     kind: 'set-ttl',
     ttlMs: undefined,
   }));
-  // Each large value is a batch of its own, so several batches are on their way.
+  // Each large value is a batch of its own, so several batches are in flight.
   const ordered = [large, ...copies, large, ...copies, put('large', 'last')].map(write);
   const other = await write(put('other', ''));
   const outcomes = await Promise.all(ordered);

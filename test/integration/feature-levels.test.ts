@@ -86,7 +86,8 @@ const LOGS: Readonly<Record<string, Kind>> = {
   'level-1': { level: 1, hasLives: false },
   'level-2': { level: 2, hasLives: false },
   'level-3': { level: 3, hasLives: false },
-  // Its sums were made by a build of level 3, to which the life of a key is a part of its text.
+  // The sums of this log were made by a level-3 build, which treats the TTL suffix of an
+  // idempotency key as ordinary text.
   'level-3-lives': { level: 3, hasLives: true },
   'level-4': { level: 4, hasLives: true },
   'level-5': { level: 5, hasLives: true },
@@ -111,7 +112,7 @@ const LOGS: Readonly<Record<string, Kind>> = {
   'level-26': { level: 26, hasLives: true },
 };
 
-/** The levels that have changed what a mirror applies, and the entry from which their logs have one. */
+/** The levels that have changed what a mirror applies, and the entry from which their logs have a mirror. */
 const MIRRORS_FROM: Readonly<Record<number, number>> = {
   [MIRRORS_LEVEL]: 150,
   [NESTED_TRANSACTIONS_LEVEL]: 240,
@@ -124,7 +125,7 @@ function apply(machine: StateMachine, opening: boolean, body: Uint8Array): reado
   return machine.apply(entry).encoded;
 }
 
-/** Applies every entry of a log and sums up all outcomes and all that is stored then. */
+/** Applies every entry of a log and returns a checksum of all outcomes and of the final state. */
 function sumOf(log: Uint8Array): string {
   const store = new MemoryOrderedStore();
   const machine = new StateMachine(store, APPLY_FEATURES);
@@ -152,15 +153,15 @@ function sumOf(log: Uint8Array): string {
 function writeLog({ level, hasLives }: Kind): Uint8Array {
   const random = new SeededRandom(level);
   const log = new ByteWriter();
-  /** Has applied what is written. */
+  /** This machine has applied the log written so far. */
   const machine = new StateMachine(new MemoryOrderedStore(), APPLY_FEATURES);
   const next = new Map<number, number>();
-  /** Of the entry that is written. */
+  /** The index of the entry being written. */
   let index = 0;
   const leases = [1];
-  /** With the number of their chunks. */
+  /** The uploads, each with its number of chunks. */
   const uploads: { readonly id: number; chunks: number }[] = [];
-  /** Come before all others: they empty the store and move its revision ahead. */
+  /** Commands that run before all others. They empty the store and advance its revision. */
   const due: Encodable[] = [];
   // Ids follow log time from 2020 on, which is about the last third of a log. Only the earlier ones are guessed here.
   let stampMs = level < TIMED_IDS_LEVEL ? 1_000_000 : Date.UTC(2020, 0) - 24 * HOUR_MS;
@@ -437,7 +438,7 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
       },
     ],
   });
-  /** With one chunk of three bytes, in `default`. */
+  /** The latest upload, which has one chunk of three bytes and is in `default`. */
   let lastUpload = 0;
   const ofEtcd = (): Encodable => {
     const write = {
@@ -747,7 +748,8 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
 test.each(Object.entries(LOGS))('the log %s leaves the state that it always left', (name, kind) => {
   const log = join(DIRECTORY, `${name}.log.gz`);
   const sum = join(DIRECTORY, `${name}.sum.txt`);
-  // Why not with all the others: these files are what released builds have made of them.
+  // Each log must be named to be rewritten, because these files record what released builds
+  // produced.
   if (process.env['REWRITE'] === name) {
     writeFileSync(log, gzipSync(writeLog(kind)));
     writeFileSync(sum, sumOf(gunzipSync(readFileSync(log))));

@@ -1,6 +1,6 @@
 /**
- * Faults forced at an exact place over a real nats-server: what was committed is applied by everybody
- * once, whoever dies or is cut off between two steps.
+ * Faults forced at an exact point over a real nats-server: what was committed is applied once by
+ * every storage, whichever process dies or is cut off between two steps.
  */
 import {
   decodePullReply,
@@ -66,7 +66,7 @@ describe('the last live message is lost and nothing is written any more', () => 
     await cluster.startAll();
     const leader = await cluster.untilLed();
     const client = await cluster.client('gateway-1');
-    // Why: raising it is an entry too.
+    // Wait first, because raising the feature level also writes an entry.
     await eventually('the feature level rises', () => client.featureLevel === FEATURE_LEVEL);
     const gateway = await rawGateway(leader);
     const session = await gateway.register();
@@ -179,7 +179,8 @@ describe('a consensus that was started again', () => {
     expect(cluster.consensus(old).sequencer.status().lastIndex).toBeGreaterThan(kept);
     expect(alone).toMatchObject({ commitIndex: 0, firstIndex: 1, entries: [] });
 
-    // Its longer log must not win: the others elect one of them before they hear it.
+    // The old leader's longer log must not win, so the others elect a leader before they can reach
+    // it.
     const { lanes } = cluster.consensus(old);
     lanes.control.arrives = () => false;
     lanes.data.arrives = (subject) => subject.endsWith('.pull');
@@ -224,7 +225,7 @@ async function storagePuller() {
 }
 
 describe('a data connection is dead while the one for votes and heartbeats lives', () => {
-  /** Written one after the other; returns the longest that one took. */
+  /** Makes `count` sequential writes, and returns the longest latency. */
   const longestWriteMs = async (client: ClusterClient, count: number): Promise<number> => {
     let longest = 0;
     for (let i = 0; i < count; i++) {
@@ -298,7 +299,10 @@ describe('a data connection is dead while the one for votes and heartbeats lives
 });
 
 describe('a follower is cut off from NATS and comes back', () => {
-  /** Whether there was an election or a write that waited, as the follower must not bring about. */
+  /**
+   * Cuts off a follower. Returns whether there was an election or a delayed write, which the
+   * follower must not cause.
+   */
   async function cutOff(direction: 'both' | 'to-server' | 'to-client'): Promise<boolean> {
     const proxies = new Map<string, TcpProxy>();
     await start({
@@ -335,7 +339,8 @@ describe('a follower is cut off from NATS and comes back', () => {
   test.each(['both', 'to-server', 'to-client'] as const)(
     '(%s): there is no election, and writes are not held up',
     async (direction) => {
-      // Why again: a machine that stalls for as long as an election timeout does so without any fault.
+      // Retries, because a machine that stalls for an election timeout has the same effect without
+      // any fault.
       for (let trial = 1; await cutOff(direction); trial++) {
         if (trial === TRIALS_MAX)
           throw new Error(`it disturbed the others in each of ${trial} trials`);
@@ -407,7 +412,7 @@ describe('a storage that missed everything', () => {
   }
 });
 
-/** Holds nothing below an index, as a log that was cut there. */
+/** Wraps a log so that it appears to be cut below an index. */
 function cuttable(log: MemoryLogStore, cutBelow: () => LogIndex): LogStore {
   return {
     get recovered() {

@@ -44,7 +44,7 @@ async function isReady(): Promise<boolean> {
   return found !== undefined && 'state' in found && decodeIndexState(found.state).phase === 'ready';
 }
 
-/** `n key` of all entries at the point, from the index or by a scan. */
+/** Lists all entries at the read point as `n key`, from the index or by a scan. */
 async function entries(client: ClusterClient, by: 'index' | 'range', at: IndexQuery['at']) {
   const found: string[] = [];
   const all = { kind: 'index', name: 'n', equal: [], from: undefined, keysOnly: false } as const;

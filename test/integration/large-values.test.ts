@@ -1,4 +1,7 @@
-/** Chunks of values in a cluster: they are on every member, and go with log time, also without further writes. */
+/**
+ * Chunks of values in a cluster: they are on every member, and expire by log time, even without
+ * further writes.
+ */
 import type { ClusterClient } from '@kvstore/cluster-client';
 import type { NodeId } from '@kvstore/std';
 import type { Outcome, UploadOutcome, WriteRequest } from '@kvstore/state-machine';
@@ -8,7 +11,7 @@ import { del, get, put } from '../support/requests.ts';
 
 const HOUR = 3_600_000;
 const CHUNK = new Uint8Array(256 * 1024).fill(7);
-/** What a member has of chunks. */
+/** The chunk statistics of a member. */
 interface Staged {
   readonly uploads: number;
   readonly bytes: number;
@@ -62,7 +65,7 @@ async function upload(chunks: number): Promise<number> {
 
 const staged = (node: NodeId): Staged => cluster.member(node).replica.staged;
 
-/** Waits until every member has this. */
+/** Waits until every member matches `what`. */
 const untilAll = (what: Partial<Staged>): Promise<void> =>
   eventually(`all have ${JSON.stringify(what)}`, () =>
     cluster.nodes.every((node) =>
@@ -99,7 +102,7 @@ test('the chunks of a value that was replaced or deleted are removed with its hi
   // History keeps the newest change, with what it has replaced.
   await write(put('later', 'v'));
   await untilAll({ uploads: 0, chunks: 6 });
-  // Nothing is written: the leader wakes for it.
+  // Nothing is written, so the leader must wake up by itself to remove the chunks.
   aheadMs = 25 * HOUR;
   await untilAll({ chunks: 2 });
   const found = await client.get(get('stays'), 30_000);

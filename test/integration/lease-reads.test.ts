@@ -45,7 +45,7 @@ describe('a read by the lease of a leader', () => {
       const writer = cluster.nodes[times % cluster.nodes.length]!;
       const before = asked();
       await writeAndRead(writer, leader, `value-${times++}`);
-      // On a busy machine the lease may be over, and then the leader is asked.
+      // On a busy machine the lease may have expired, and then the leader is asked.
       return times > 30 && asked() === before;
     });
   });

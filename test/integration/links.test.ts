@@ -1,4 +1,4 @@
-/** What Raft notices of direct links that break while the bus behind them works: nothing. */
+/** Raft must not notice direct links that break while the fallback bus works. */
 import { LinkedBus, LinkListener } from '@kvstore/bus';
 import { ConsensusOperation, type Lanes, Subjects } from '@kvstore/contract';
 import type { NodeId } from '@kvstore/std';
@@ -14,7 +14,7 @@ const CONFIG = { electionTicks: 10 };
 let cluster: LocalCluster;
 const listeners: LinkListener[] = [];
 const buses = new Map<NodeId, Readonly<Record<keyof Lanes, LinkedBus>>>();
-/** Each is dialled through one. */
+/** Each member is dialled through its own proxy. */
 const proxies = new Map<string, TcpProxy>();
 let lost: number;
 

@@ -72,7 +72,7 @@ async function untilVoter(node: NodeId): Promise<void> {
   );
 }
 
-/** As marks tell it from now on. */
+/** Tracks the cut point that marks announce from now on. */
 function watchCutPoint(): () => number {
   const { identity } = cluster;
   const frames = new FrameCodec({

@@ -1,4 +1,7 @@
-/** The whole path in one process: client, sequencer, replica over a bus that may lose and double. */
+/**
+ * The whole path in one process: client, sequencer, replica over a bus that may drop and duplicate
+ * messages.
+ */
 import type { ClusterClient } from '@kvstore/cluster-client';
 import { type NodeId, revision, SeededRandom } from '@kvstore/std';
 import type { Outcome, WriteRequest } from '@kvstore/state-machine';
@@ -13,7 +16,7 @@ import { lastingStores } from '../support/lasting-stores.ts';
 import { RawGateway } from '../support/raw-gateway.ts';
 import { del, get, put } from '../support/requests.ts';
 
-/** Lasting stores whose present replica store a test can reach. */
+/** Stores that survive restarts, and expose their current replica store to the test. */
 function storesToLookInto() {
   const open = lastingStores();
   const latest = new Map<NodeId, MemoryReplicaStore>();
@@ -209,7 +212,7 @@ describe('a lossy bus', () => {
     const random = new SeededRandom(11);
     let entries = 0;
     const lossy = (subject: string, deliver: () => void): void => {
-      // Some are lost at any rate, however few the batches are.
+      // Always drop some messages, however few batches there are.
       if (subject.endsWith('.live') && ++entries === 2) return;
       if (random.below(100) < 15) return;
       deliver();

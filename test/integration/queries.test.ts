@@ -42,7 +42,7 @@ async function listed(query: RangeQuery): Promise<{ at: ReadPoint; pages: RangeR
   return { at, pages };
 }
 
-/** Changes, removes and adds keys, some of which end soon, until it is told to stop. */
+/** Changes, removes and adds keys, some of which expire soon, until it is stopped. */
 function churn(random: SeededRandom): { stop(): Promise<void> } {
   let isStopped = false;
   const change = async (): Promise<void> => {
@@ -62,7 +62,7 @@ function churn(random: SeededRandom): { stop(): Promise<void> } {
   };
 }
 
-/** What was live at the point, asked key by key. */
+/** The keys that were live at the read point, read one by one. */
 async function liveAt({ revision, logTime }: ReadPoint): Promise<Map<string, KvEntry>> {
   const live = new Map<string, KvEntry>();
   for (let i = 0; i < KEYS; i++) {

@@ -1,4 +1,7 @@
-/** Quotas in a cluster: the leader drives their counting, and writers of several gateways cannot pass them. */
+/**
+ * Quotas in a cluster: the leader drives their counting, and writers of several gateways cannot
+ * exceed them.
+ */
 import { type ClusterClient, Definitions } from '@kvstore/cluster-client';
 import {
   decodeQuota,
@@ -89,7 +92,7 @@ test('a large value of unknown size is refused at the first chunk above the quot
     TIMEOUT_MS,
   );
   expect(done).toMatchObject({ code: 'QUOTA_EXCEEDED' });
-  // None is sent twice: those after the refused one can never be stored.
+  // No chunk is sent twice, because those after the refused chunk can never be stored.
   expect(chunks).toBeLessThanOrEqual(8);
   await eventually('it is discarded', async () => (await usageOf(namespace)).uploadBytes === 0);
 });

@@ -1,4 +1,4 @@
-/** A whole cluster on its way to a new feature level: real members, and gateways that come while it rises. */
+/** Raises the feature level of a whole cluster, with real members and with gateways that start meanwhile. */
 import type { Delivery } from '@kvstore/bus';
 import type { ClusterClient } from '@kvstore/cluster-client';
 import { FEATURE_LEVEL, Subjects } from '@kvstore/contract';

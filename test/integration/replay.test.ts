@@ -1,6 +1,6 @@
 /**
- * A storage that starts behind its log takes it up as it did the first time: memtable by memtable. What the
- * log holds above the durable position may be many times what fits the memory.
+ * A storage that starts behind its log replays it as it was first applied: memtable by memtable.
+ * What the log holds above the durable position may be many times what fits the memory.
  */
 import { lsmConfig, LsmStore } from '@kvstore/lsm';
 import type { NodeId } from '@kvstore/std';
@@ -20,7 +20,7 @@ const VALUE = 'v'.repeat(20 * KIB);
 const VALUES = 100;
 const MEMTABLE_BYTES = 128 * KIB;
 const NUM_MEMTABLES = 2;
-/** Of one entry, with what belongs to it: it may fill a memtable beyond its size. */
+/** The largest size of one entry with its overhead, by which a memtable may exceed its limit. */
 const ENTRY_BYTES_MAX = 400 * KIB;
 
 test('a log that holds many memtables is replayed with no more live memtables than in normal operation', async () => {
@@ -62,7 +62,7 @@ test('a log that holds many memtables is replayed with no more live memtables th
   const applied = store?.applied.index ?? 0;
   await cluster.stop(node);
 
-  // Nothing of it was durable.
+  // Start with empty files, as if nothing had been durable.
   files = new MemoryEngineFiles();
   const memtables = { alive: 0 };
   files.segments.hook = async () => {

@@ -48,7 +48,7 @@ const requests = {
   get: (key: string) => client.get(get(key), 60_000),
 };
 
-/** Followers go on after the answer. What they do for it belongs to the sample. */
+/** Followers keep working after the answer is sent, and that work belongs to the sample. */
 async function untilApplied(): Promise<void> {
   const applied = () =>
     cluster.nodes.map((node) => cluster.member(node).replica.status().appliedIndex);

@@ -112,7 +112,7 @@ async function written(
     clock: realClock,
     keys: KEY_RULES,
     setsAside: false,
-    // So small that compactions drop history.
+    // The limits are so small that compactions drop history.
     config: { memtableBytes: 16 * 1024, levelZeroSegments: 2 },
     onFatal: (error) => {
       throw error;

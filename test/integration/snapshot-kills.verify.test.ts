@@ -1,4 +1,4 @@
-/** A snapshot over a real nats-server, with either end killed in the middle, beside logs that were cut. */
+/** A snapshot over a real nats-server, with either end killed in the middle, after the logs were cut. */
 import { decodeSnapshotRequest, FrameCodec, FrameKind } from '@kvstore/contract';
 import type { ClusterClient } from '@kvstore/cluster-client';
 import type { NodeId } from '@kvstore/std';
@@ -47,14 +47,14 @@ async function write(key: string): Promise<void> {
   expect(result).toMatchObject({ kind: 'decided' });
 }
 
-/** Calls `then` at the n-th piece of a file that the third storage asks for, with whom it asks. */
+/** Calls `then` at the n-th piece of a file that the third storage asks for, with the source node. */
 function atPiece(n: number, then: (source: NodeId) => void): void {
   const sender = { role: 'storage', name: 'node-1', incarnation: 1 } as const;
   const frames = new FrameCodec({ ...cluster.identity, sender });
   let pieces = 0;
   cluster.storage(third).lanes.data.leaves = (subject, payload) => {
     if (!subject.endsWith('.snapshot')) return true;
-    // Storages also compare their data there.
+    // Storages also use this subject to compare their data.
     const request = frames.receive(payload, FrameKind.snapshotRequest, decodeSnapshotRequest)?.body;
     if (request?.kind !== 'read' || request.file === 0 || ++pieces !== n) return true;
     then(subject.split('.').at(-2) as NodeId);

@@ -1,6 +1,7 @@
 /**
- * Storages that cannot be mended by the log: overtaken by its cutting, with another history, with damaged
- * files. They are rebuilt from the others, over the memory bus, on stores in memory and on real files.
+ * Storages that cannot be repaired from the log: overtaken by its cutting, with another history,
+ * with damaged files. They are rebuilt from the others, over the memory bus, on stores in memory
+ * and on real files.
  */
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -29,9 +30,12 @@ import { get, put } from '../support/requests.ts';
 
 const [n1, n2, n3] = ['node-1', 'node-2', 'node-3'].map(nodeId) as [NodeId, NodeId, NodeId];
 const VALUE_BYTES = 20_000;
-/** In a segment file. A compaction would not notice a changed byte that means nothing. */
+/**
+ * An offset within the first block of a segment file. A compaction would not notice damage to an
+ * unused byte.
+ */
 const FIRST_BLOCK_AT = 2 * 65_536 + 64;
-/** Cut as soon as may be, whoever lags. */
+/** Cuts the log as early as possible, even if a reader lags. */
 const CUT_AT_ONCE = { cutPeriodMs: 20, logReserveBytes: 0, logLagBytesMax: 0, tailBytesMax: 0 };
 
 let cluster: LocalCluster;
@@ -62,7 +66,7 @@ async function start(openStore: OpenStore, config = {}): Promise<void> {
     members: 3,
     config: { ...CUT_AT_ONCE, ...config },
     delivery: (subject, deliver) => delivery(subject, deliver),
-    // They travel on the same subjects, whose messages the tests count and drop.
+    // Comparisons are off, because they use the subjects whose messages the tests count and drop.
     comparisonRestMs: Infinity,
     openStores: async (node, failed) => {
       const log = logs.get(node)?.crash() ?? new MemoryLogStore();
@@ -251,12 +255,13 @@ describe('on stores in memory', () => {
     store.damagedBy = damage;
     const { replica } = cluster.member(n1);
     const newest = store.newest.bind(store);
-    // Why each read until then: the first may be one ahead of an entry, which leaves the error to applying it.
+    // Every read fails until the fence, because the first may be a read-ahead, which leaves the
+    // error to apply.
     store.newest = (from, prefixLength) => {
       if (replica.counters.fences === 0) throw damage;
       return newest(from, prefixLength);
     };
-    // In the middle of applying it.
+    // The damage is found while this write is applied.
     await write(1);
     await eventually('it is fenced', () => replica.counters.fences > 0);
     await write(3);
@@ -288,7 +293,7 @@ describe('on real files', () => {
     keyrings.clear();
     stores = new Map();
   });
-  // Why not after each: the cluster is stopped later.
+  // `afterEach` would be too early, because the cluster is stopped later.
   afterAll(() => {
     for (const directory of directories) directory.remove();
   });
@@ -322,14 +327,15 @@ describe('on real files', () => {
     await cluster.stop(n3);
     await write(40);
     await cutLogs(stores, [n1, n2]);
-    // One write per piece: neither can be too fast for the other.
+    // One write per piece, so that neither the writes nor the transfer can outrun the other.
     const writes: Promise<void>[] = [];
     delivery = (subject, deliver) => {
       if (subject.endsWith('.snapshot')) writes.push(write(1));
       deliver();
     };
     await cluster.start(n3);
-    // Why not exactly one: the log may be cut behind it while the rest of it is pulled.
+    // More than one snapshot may be installed, because the log may be cut again while its rest is
+    // pulled.
     await eventually('installed', () => (outcomes(n3)['installed'] ?? 0) > 0);
     delivery = (_, deliver) => deliver();
     await Promise.all(writes);

@@ -30,7 +30,7 @@ export async function damage(life: Life, place: Destination, part: 'file' | 'log
   const value = randomBytes(SHARED_BYTES).toString('base64');
   await life.api.json('PUT', 'keys/shared?namespace=unread', value);
   await backUp(life);
-  // Each leaves a piece of the log, so that the damaged one is not the last.
+  // Each `settle` leaves a piece of the log, so that the damaged one is not the last.
   if (part === 'log') for (let piece = 0; piece < 2; piece++) await life.settle();
   await verifyAll(life);
   const folder = join(life.site.placeOf(place), life.source);
@@ -59,7 +59,7 @@ async function verifyAll(life: Life): Promise<void> {
   await eventually('the verification ends', hasEnded, REPAIR_MS);
 }
 
-/** In both destinations, from the newest backup. */
+/** Waits until both destinations are restorable from the newest backup. */
 async function untilRestorable({ api }: Life): Promise<void> {
   let seen: unknown;
   await eventually(

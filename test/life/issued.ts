@@ -12,7 +12,7 @@ export class Issued {
     this.#leases = leases;
   }
 
-  /** For a store that goes on beside this one. */
+  /** A copy for a store that runs alongside this one. */
   copy(): Issued {
     const copy = new Issued(this.#leases);
     copy.#lease = this.#lease;
@@ -20,7 +20,7 @@ export class Issued {
     return copy;
   }
 
-  /** For a new store, which has no predecessor until it is restored. */
+  /** A fresh record for a new store, which has no predecessor until it is restored. */
   unrelated(): Issued {
     return new Issued(this.#leases);
   }

@@ -6,7 +6,7 @@ import type { Life } from './life.ts';
 import { restart } from './operations.ts';
 import { beSingle } from './restore-steps.ts';
 
-/** As the manual says. The first change encrypts a plain store. */
+/** Changes the master key as the manual describes. The first change encrypts a plain store. */
 export async function changeMasterKey(life: Life): Promise<void> {
   await beSingle(life);
   const { site } = life;
@@ -32,7 +32,7 @@ export async function overwriteMasterKey(life: Life): Promise<void> {
   await restart(life);
 }
 
-/** Returns the status at its end, which is empty if it was refused. */
+/** Returns the final status of the reseal, which is empty if the reseal was refused. */
 export async function reseal({ api }: Life, timeoutMs?: number): Promise<Encryption> {
   if (!(await api.send('POST', 'admin/encryption/reseal', {})).ok) return {};
   let status: Encryption = {};

@@ -7,12 +7,12 @@ export interface Value {
   readonly lease: number | undefined;
 }
 
-/** By `namespace key`. */
+/** Values by `namespace key`. */
 export type Keys = ReadonlyMap<string, Value>;
 
 export interface State {
   readonly keys: Keys;
-  /** Names. Empty: the store is open. */
+  /** The user names. If empty, the store is open. */
   readonly users: readonly string[];
   readonly retentionSeconds: number;
   /** A unique index on the tag `term` of the keys in `RULED`. */
@@ -57,12 +57,15 @@ export function withoutLease(state: State, lease: number): State {
   return { ...state, keys: filter(state.keys, (_, value) => value.lease !== lease) };
 }
 
-/** In a new store. Leases belong to the clients of the old one. */
+/**
+ * The state after a restore into a new store. Leased keys are left out, because leases belong to
+ * the old store's clients.
+ */
 export function restoredWhole(past: State): State {
   return { ...past, keys: filter(past.keys, (_, { lease }) => lease === undefined) };
 }
 
-/** Keys outside the range stay, and so do the keys of live leases. */
+/** The state after a restore of a range. Keys outside the range stay, and so do the keys of live leases. */
 export function restoredRange(present: State, past: State, { namespace, prefix }: Range): State {
   const isInRange = (id: string): boolean => id.startsWith(idOf(namespace, prefix));
   const back = filter(restoredWhole(past).keys, isInRange);
@@ -70,7 +73,10 @@ export function restoredRange(present: State, past: State, { namespace, prefix }
   return { ...present, keys: new Map([...back, ...kept]) };
 }
 
-/** In a running store. It keeps its settings and rules, and the keys of its leases. */
+/**
+ * The state after a restore into a running store, which keeps its settings and rules, and the keys
+ * of its leases.
+ */
 export function restoredInPlace(present: State, past: State): State {
   const leased = filter(present.keys, (_, { lease }) => lease !== undefined);
   return { ...present, keys: new Map([...restoredWhole(past).keys, ...leased]) };

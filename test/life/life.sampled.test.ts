@@ -1,7 +1,8 @@
 /**
- * A store's life beside its model: writes, users, rules, backups and their damage, restores, recoveries, copied
- * directories and changes of members and keys in a random order. A restore gives a state that once was, protected as
- * it was. A refusal has changed nothing, what is reported as restorable restores, and no id or revision comes twice.
+ * Checks a store's life against a model: writes, users, rules, backups and their damage, restores,
+ * recoveries, copied directories and changes of members and keys in a random order. A restore gives
+ * an earlier state, with its access protection. A refusal has changed nothing, what is reported as
+ * restorable restores, and no id or revision comes twice.
  *
  * `SEED=N` chooses another life, and `STEPS=a,b` names its steps.
  */
@@ -16,7 +17,7 @@ type Step = keyof typeof STEPS;
 
 const { SEED: given, STEPS: named } = process.env;
 const SEED = Number(given ?? 2);
-/** A step takes seconds, and a long life has every one. */
+/** A step takes seconds, and a long life has every step. */
 const LIFE_MS_MAX = 30 * 60_000;
 const ALL = Object.keys(STEPS) as Step[];
 

@@ -1,10 +1,12 @@
 /**
- * A store that lives beside its model: the nodes that serve, what they have acknowledged, and the points of their past.
+ * A real store and its model: the nodes that serve, what they have acknowledged, and the points of
+ * their past.
  *
  * Invariants, checked after each step
  *   1. The store has the keys, users and settings of the model, and each user may read what the model says.
- *   2. The metrics of backups say that all writes are archived, and the files of the place agree.
- *   3. The metric of the newest backup is the time of a backup that is in the place.
+ *   2. The metrics of backups say that all writes are archived, and the files in the destination
+ *      agree.
+ *   3. The metric of the newest backup is the time of a backup that is in the destination.
  *   4. The ids of leases and the revisions only rise, also across restores and recoveries.
  */
 import type { SeededRandom } from '@kvstore/std';
@@ -26,7 +28,7 @@ import { loginOf, NAMESPACES, type StoreApi } from './store-api.ts';
 export const PREFIXES = ['app/', 'secret/'] as const;
 const KEYS_PER_PREFIX = 4;
 const TERMS = 6;
-/** Stored in chunks. */
+/** Large enough to be stored in chunks. */
 const LARGE_BYTES = 400_000;
 
 export class Life {
@@ -37,11 +39,11 @@ export class Life {
   hasGrown = false;
   state: State = EMPTY;
   issued = new Issued();
-  /** Those that the archive has to have, the oldest first. */
+  /** The points that the archive must be able to restore, oldest first. */
   points: readonly Point[] = [];
-  /** The folder of the place that has the backups of this store. */
+  /** The folder in the destination that has the backups of this store. */
   source = '';
-  /** Of the keys of all stores that were restored whole. */
+  /** The revisions of the keys in all fully restored stores. */
   readonly restoredRevisions: Set<number>;
   #writes = 0;
 
@@ -65,7 +67,7 @@ export class Life {
     const copy = new Life(this.site, this.#random, node, this.restoredRevisions);
     copy.state = this.state;
     copy.issued = this.issued.copy();
-    // Its values differ from those of the original.
+    // Makes the copy write different values from the original.
     copy.#writes = this.#writes + 1_000_000;
     return copy;
   }
@@ -89,7 +91,7 @@ export class Life {
     return this.put(this.#someId('default'));
   }
 
-  /** Returns the revision, or 0 if a rule refuses it. */
+  /** Returns the revision, or 0 if a rule refuses the put. */
   put(id = this.#someId(), hasTtl = false, term = this.#someTerm()): Promise<number> {
     const number = String(this.#writes++);
     const value = this.#random.below(30) === 0 ? number.padEnd(LARGE_BYTES, '.') : number;
@@ -135,11 +137,11 @@ export class Life {
   /** Ends a step: checks the invariants, and adds a point. */
   async settle(): Promise<void> {
     await this.#untilBackedUp();
-    // Before the next writes, which may overwrite what the step got wrong.
+    // Check before the next writes, which may overwrite what the step got wrong.
     await expectState(this.api, this.state);
     const revision = await this.write();
     const { state } = this;
-    // Log time has milliseconds.
+    // Log time has millisecond resolution.
     const timeMs = Date.now() + 2;
     await eventually('the time has passed', () => Date.now() > timeMs + 2);
     // A point is then followed by a write, so its revision and its time name one state.
@@ -207,7 +209,7 @@ function pathOf(id: string): string {
   return `keys/${key}?namespace=${namespace}`;
 }
 
-/** Returns the revisions of its keys. */
+/** Asserts that the store is in the expected state, and returns the revisions of its keys. */
 export async function expectState(api: StoreApi, expected: State): Promise<readonly number[]> {
   const { state, revisions } = await api.read();
   expect(comparable(state)).toEqual(comparable(expected));
@@ -218,7 +220,7 @@ export async function expectState(api: StoreApi, expected: State): Promise<reado
   return revisions;
 }
 
-/** Large values would hide the difference. */
+/** Shortens large values, which would hide the difference in a failure message. */
 function comparable({ keys, ...rest }: State) {
   const short = [...keys].map(([id, each]) => {
     const value = each.value.replace(/[.]+$/, (dots) => ` and ${dots.length} dots`);

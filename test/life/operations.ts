@@ -1,4 +1,4 @@
-/** What an operator does within several steps. */
+/** Operator actions that several steps share. */
 import { eventually } from '@kvstore/testing';
 import type { Life } from './life.ts';
 import { metric } from './site.ts';

@@ -15,7 +15,7 @@ const RESEAL_MS_MAX = 300_000;
 afterEach(killLeftovers);
 const directory = directoryForEachTest();
 
-/** A link to itself fails every access, also for root. The result ends the outage. */
+/** A symlink to itself fails every access, even for root. Returns a function that ends the outage. */
 function makeUnreachable(path: string): () => void {
   const saved = join(directory.path, 'unreachable');
   renameSync(path, saved);

@@ -1,4 +1,7 @@
-/** A restore beside a node of 2176e1d4, whose state machine cannot skip ids. The end of the upgrade does. */
+/**
+ * A restore in a cluster with a node of release 2176e1d4, whose state machine cannot skip ids. The
+ * ids are skipped when the upgrade finishes.
+ */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
@@ -10,7 +13,7 @@ import { Machine } from './founding/machine.ts';
 import { Issued } from './issued.ts';
 import { StoreApi } from './store-api.ts';
 
-/** The new cluster has fewer entries than this, so it does not pass their ids by itself. */
+/** The new cluster has fewer entries than this, so it does not pass the ids of the lost leases by itself. */
 const LOST_LEASES = 300;
 
 afterEach(killLeftoverServices);

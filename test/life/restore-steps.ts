@@ -1,4 +1,4 @@
-/** The steps that restore. A restore gives a state that once was, or is refused and has changed nothing. */
+/** The steps that restore. A restore gives an earlier state, or is refused and has changed nothing. */
 import { randomUUID } from 'node:crypto';
 import { eventually } from '@kvstore/testing';
 import {
@@ -49,7 +49,10 @@ async function expectRefusal(life: Life, api: StoreApi, request: object): Promis
   expect(await life.api.revision()).toBe(revision);
 }
 
-/** Everything goes back but the locks. The store then has no history, and its older backups still pass verification. */
+/**
+ * Rolls back everything except the locks. The store then has no history, and its older backups
+ * still pass verification.
+ */
 export async function restoreInPlace(life: Life): Promise<void> {
   const { api } = life;
   await backUp(life);
@@ -81,7 +84,7 @@ export async function restoreBeforeSkips(life: Life): Promise<void> {
   await restoreFromFiles(life, 'first', point);
 }
 
-/** They write keys that no point has, in a namespace that the model does not read. */
+/** The clients write keys that no point has, in a namespace that the model does not read. */
 async function whileClientsWrite(api: StoreApi, work: () => Promise<void>): Promise<void> {
   const done = new AbortController();
   const clients = Array.from({ length: 4 }, async () => {
@@ -90,7 +93,7 @@ async function whileClientsWrite(api: StoreApi, work: () => Promise<void>): Prom
   await Promise.all([work().finally(() => done.abort()), ...clients]);
 }
 
-/** Without a point: everything that was acknowledged. */
+/** Without `point`, restores everything that was acknowledged. */
 export async function restoreElsewhere(life: Life, point?: Point): Promise<void> {
   const sources = life.site.sources();
   if (point !== undefined) await grantLeases(life);
@@ -105,7 +108,7 @@ export async function restoreNamespacesElsewhere(life: Life): Promise<void> {
   await life.settle();
   const sources = life.site.sources();
   const { api, process } = await life.site.startOpen(undefined, '--etcd-port', '0');
-  // A probe is no use of the store.
+  // A health probe does not count as use of the store.
   const probe = { method: 'POST', body: JSON.stringify({ key: btoa('health') }) };
   expect((await fetch(`${process.etcd}/v3/kv/range`, probe)).ok).toBe(true);
   let expected: State = EMPTY;
@@ -122,7 +125,7 @@ export async function restoreNamespacesElsewhere(life: Life): Promise<void> {
   life.site.removeSourcesBut(sources);
 }
 
-/** The store goes on as a restored one. */
+/** Loses all nodes, and continues with a restored store. */
 export async function loseEverything(life: Life): Promise<void> {
   for (const { process } of life.nodes) await process.kill();
   const node = await restoreWhole(life, undefined);
@@ -131,7 +134,7 @@ export async function loseEverything(life: Life): Promise<void> {
   Object.assign(life, { nodes, state: restoredWhole(life.state), points: [], hasGrown: false });
 }
 
-/** By `kvstore restore`. Without a point: everything that the destination has now. */
+/** Restores with `kvstore restore`. Without `point`, restores everything that the destination has now. */
 export async function restoreFromFiles(
   life: Life,
   from: Destination,
@@ -150,7 +153,10 @@ export async function restoreFromFiles(
   site.removeSourcesBut(sources);
 }
 
-/** A restored store knows nothing of them, and has fewer entries than it takes to pass their ids by chance. */
+/**
+ * A restored store knows nothing of these leases, and has fewer entries than it takes to pass their
+ * ids by chance.
+ */
 export async function grantLeases(life: Life): Promise<void> {
   for (let lease = 0; lease < LOST_LEASES; lease++) await life.grant('default');
 }
@@ -164,7 +170,7 @@ async function expectNewIds({ issued }: Life, restored: StoreApi): Promise<void>
 const LOST_LEASES = 20;
 const SKIPS = 3;
 const DONE = { outcome: 'done' };
-/** The revisions of two restored stores must not meet within this many writes. */
+/** The revisions of two restored stores must not overlap within this many writes. */
 const WRITES_MAX = 10_000;
 
 async function restoreWhole(life: Life, point: Point | undefined): Promise<Node> {
@@ -206,7 +212,10 @@ function fieldsOf(life: Life, { revision, timeMs }: Point): object {
   return life.pick([{ revision }, { time: new Date(timeMs).toISOString() }]);
 }
 
-/** Members keep their ports, which another test may take while they are stopped. */
+/**
+ * Reduces the store to a single node, because members keep their ports, which another test may take
+ * while they are stopped.
+ */
 export async function beSingle(life: Life): Promise<void> {
   if (!life.hasGrown) return;
   await loseEverything(life);

@@ -54,7 +54,7 @@ async function addIndex(life: Life): Promise<void> {
   life.state = { ...life.state, hasIndex: true };
 }
 
-/** `room`: for so many further keys. */
+/** Sets a quota that leaves space for `room` more keys. */
 async function setQuota(life: Life, room: number): Promise<void> {
   const path = `admin/quotas/${RULED}`;
   const keysMax = ruledValues(life.state).length + room;

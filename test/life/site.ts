@@ -24,7 +24,7 @@ export interface Node {
 export type Destination = 'first' | 'copy';
 
 export class Site {
-  /** Files. The first is the present one, and the others are `previous`. */
+  /** The master key files. The first is the current key, and the others are `previous`. */
   masterKeys: readonly string[] = [];
   readonly #root: string;
   readonly #place: string;
@@ -52,7 +52,7 @@ export class Site {
     return newKeyFile(this.newFolder(), 'key');
   }
 
-  /** Of a folder whose node is stopped. */
+  /** Copies a folder whose node is stopped. */
   copy(folder: string): string {
     const copy = this.newFolder();
     cpSync(folder, copy, { recursive: true, preserveTimestamps: true });
@@ -64,7 +64,7 @@ export class Site {
     cpSync(copy, folder, { recursive: true, preserveTimestamps: true });
   }
 
-  /** With a token, because a node joins a store with users by it. */
+  /** Starts a node with a token, which a node needs to join a store with users. */
   async start(folder: string, ...args: readonly string[]): Promise<Node> {
     const env = {
       ...this.#keyVariables,
@@ -114,7 +114,7 @@ export class Site {
     };
   }
 
-  /** Folders of the place that have backups: what `from` of a restore can name. */
+  /** Folders in the destination that have backups: what `from` of a restore can name. */
   sources(): readonly string[] {
     return readdirSync(this.#place).filter((id) => existsSync(join(this.#place, id, 'backups')));
   }
@@ -125,21 +125,24 @@ export class Site {
     );
   }
 
-  /** The last entry of the log that the files of a source have, by their names. */
+  /** The index of the last archived log entry of a source, according to its file names. */
   archivedIndex(source: string): number {
     const folder = join(this.#place, source, 'log');
     const pieces = existsSync(folder) ? readdirSync(folder) : [];
     return Math.max(0, ...pieces.map((name) => Number(/^\d+-(\d+)$/.exec(name)?.[1] ?? 0)));
   }
 
-  /** As an operator does when a store is gone for good. */
+  /** Removes all other sources, as an operator does when a store is permanently gone. */
   removeSourcesBut(kept: readonly string[]): void {
     for (const id of this.sources()) {
       if (!kept.includes(id)) rmSync(join(this.#place, id), { recursive: true });
     }
   }
 
-  /** Leaves the bare mount point. The result mounts it again, and returns what was written below it. */
+  /**
+   * Leaves the bare mount point. The returned function mounts it again, and returns what was
+   * written below it.
+   */
   unmount(): () => readonly string[] {
     const away = join(this.#root, 'unmounted');
     renameSync(this.#place, away);
@@ -153,7 +156,7 @@ export class Site {
   }
 }
 
-/** Of the first node that has it. */
+/** Reads a metric from the first node that has it. */
 export async function metric(nodes: readonly Node[], name: string): Promise<number | undefined> {
   for (const { process } of nodes) {
     const page = await (await fetch(process.metrics)).text();

@@ -1,4 +1,4 @@
-/** What happens to a store in its life. Each step changes the store and its model alike. */
+/** The steps that can happen to a store in its life. Each step changes the store and its model alike. */
 import { eventually } from '@kvstore/testing';
 import { damage } from './damage-steps.ts';
 import { changeMasterKey, overwriteMasterKey } from './key-steps.ts';
@@ -99,7 +99,7 @@ async function kill(life: Life): Promise<void> {
   life.nodes = [await life.site.start(life.node.folder)];
 }
 
-/** The store goes on from an older copy of its directory: what came after the copy is abandoned. */
+/** The store continues from an older copy of its directory: what came after the copy is abandoned. */
 async function putBackACopy(life: Life): Promise<void> {
   const copy = await copyData(life);
   const { state } = life;
@@ -122,7 +122,7 @@ async function runACopyBeside(life: Life): Promise<void> {
   const copy = await copyData(life);
   const staging = life.branch(await life.site.start(copy));
   await staging.write();
-  // Either of them may be the one that begins another history.
+  // Either store may be the one that begins another history.
   life.points = [];
   for (const each of [staging, life, staging, life]) await each.settle();
   expect(staging.source).not.toBe(life.source);
@@ -190,7 +190,10 @@ async function recoverAnOlderDisk(life: Life): Promise<void> {
   await life.putLeased();
 }
 
-/** The operator says that the directory is an older copy. Both recoveries skip the lost revisions, each to its own. */
+/**
+ * The operator says that the directory is an older copy. Both recoveries skip the lost revisions,
+ * each to a different revision.
+ */
 async function recoverACopyTwice(life: Life): Promise<void> {
   const copy = await copyData(life);
   const { state, issued } = life;

@@ -18,7 +18,7 @@ export interface Restored {
 
 export interface Health {
   readonly state: string;
-  /** The one that is proven. */
+  /** The backup that is proven restorable. */
   readonly backup?: string;
 }
 
@@ -63,7 +63,7 @@ export class StoreApi {
     return new StoreApi(this.#rest, login);
   }
 
-  /** A body that is no string is sent as JSON. */
+  /** A body that is not a string is sent as JSON. */
   async send(method: string, path: string, body?: unknown): Promise<Response> {
     const isText = typeof body === 'string';
     let answer: Response | undefined;
@@ -112,7 +112,10 @@ export class StoreApi {
     return { trouble, filesOnly: backups?.find((each) => each.id === id)?.verified_files_only };
   }
 
-  /** Follows it to its end with the first login alone, also if it brings users back. */
+  /**
+   * Starts a restore and polls it to its end, using only the first login, even if the restore
+   * brings users back.
+   */
   async restore(request: object): Promise<Restored> {
     const caller = this.as(this.#logins[0]);
     const begun = await caller.send('POST', 'admin/restore', request);
@@ -130,7 +133,7 @@ export class StoreApi {
     return { outcome: state?.trouble?.code ?? 'done', detail: JSON.stringify(state) };
   }
 
-  /** `revisions`: those of the keys. */
+  /** Returns the state of the store, and the revisions of its keys. */
   async read(): Promise<{ readonly state: State; readonly revisions: readonly number[] }> {
     const keys = new Map<string, Value>();
     const revisions: number[] = [];

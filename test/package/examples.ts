@@ -14,9 +14,9 @@ import type { Run } from './tools.ts';
 
 const LONG_MS = 300_000;
 const ENDLESS = 'Configuration that reloads itself';
-/** It does not end either. It is only compiled: `client-nest-microservice` runs its like. */
+/** This example never exits either, so it is only compiled. `client-nest-microservice` runs similar code. */
 const CONSUMER = 'NestJS microservices';
-/** It is only compiled too: `live-pages` runs it in a browser. */
+/** This example is also only compiled. `live-pages` runs it in a browser. */
 const LIVE_VIEW = 'A live view';
 
 const examples = [...readPages()]
@@ -37,7 +37,7 @@ void NestFactory.createApplicationContext(AppModule, { logger: ['error'] }).then
   await app.close();
 });`;
 
-/** `withPrograms`: false runs the application alone. */
+/** If `withPrograms` is false, only the application runs. */
 export function testExamples(project: string, run: Run, withPrograms: boolean): void {
   const [esm, commonjs] = [join(project, 'esm'), join(project, 'commonjs')];
   const tools = join(project, '../../node_modules');

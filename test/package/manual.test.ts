@@ -1,4 +1,7 @@
-/** The manual, by the `files` of package.json. `e2e/package.verify.test.ts` checks the same in an installed package. */
+/**
+ * Checks the manual against the `files` of package.json. `e2e/package.verify.test.ts` checks the
+ * same in an installed package.
+ */
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from '../support/node-process.ts';

@@ -6,7 +6,7 @@ import type { Run } from './tools.ts';
 
 export function testNestService(project: string, run: Run, tarball: () => string): void {
   test('a copy of examples/nest-service installs, compiles and passes its tests', async () => {
-    // Outside the project, it finds only the dependencies that it declares.
+    // Outside the project, the copy finds only the dependencies that it declares.
     const copy = temporaryDirectory();
     try {
       cpSync(join(project, 'node_modules/kvstore/examples/nest-service'), copy.path, {

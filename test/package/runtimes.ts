@@ -16,7 +16,7 @@ for await (const { value } of changes) {
 if (process.argv[2] === 'close') await store.close();
 console.log('done');`;
 
-/** The variables that name their binaries. */
+/** The environment variable that names the binary of each runtime. */
 const RUNTIMES = { Bun: 'KV_BUN', 'Node.js 20': 'KV_NODE_20' };
 
 export function testRuntimes(project: string, run: Run): void {

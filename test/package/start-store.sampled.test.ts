@@ -24,7 +24,7 @@ async function programWith(rest: string) {
     PATH: process.env['PATH'],
     TMPDIR: directory.path,
     NODE_DISABLE_COMPILE_CACHE: '1',
-    // The store would not start with it.
+    // The store must ignore this variable, or it would fail to start.
     KVSTORE_CONFIG: 'missing.yaml',
     KVSTORE_MEMTABLE_SIZE: 'invalid',
   };

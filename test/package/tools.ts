@@ -1,4 +1,7 @@
-/** What a developer installs beside the package to compile, run and test the examples of the docs. */
+/**
+ * The tools that a developer installs along with the package to compile, run and test the examples
+ * of the docs.
+ */
 import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { root } from '../support/node-process.ts';
@@ -6,7 +9,7 @@ import { root } from '../support/node-process.ts';
 /** Resolves with the standard output. */
 export type Run = (cwd: string, ...line: readonly [string, ...string[]]) => Promise<string>;
 
-/** Why no devDependencies: `npm ci` and every install from git would fetch them. */
+/** These are not devDependencies, because `npm ci` and every install from git would fetch them. */
 const FETCHED = ['vitest@5.1.2', 'vite@8.4.6', 'express@5.3.0', '@nestjs/config@12.1.1'];
 const LINKED = [
   'jest',

@@ -3,7 +3,8 @@
  *
  * Invariants
  *   1. Regions that both call themselves `active`, without a backlog, have the same keys.
- *   2. Unless one has lost data since they were joined, they become so, and each key has its last write.
+ *   2. Unless one has lost data since they were joined, they reach that state, and each key has its
+ *      last write.
  */
 import { SeededRandom } from '@kvstore/std';
 import { Region, until } from '../../apps/gateway/test/mirrors/pair.test-support.ts';
@@ -32,7 +33,10 @@ export class ActiveModel implements Model {
   readonly #sites: readonly [Site, Site];
   /** The last write of each key since the regions were joined. */
   readonly #written = new Map<string, Written>();
-  /** Often one region alone: an older disk is harder to notice if it lacks only its own writes. */
+  /**
+   * The regions that write. Often only one does, because an older disk is harder to notice if it
+   * lacks only its own writes.
+   */
   #writers: readonly Site[];
   #hasLostData = false;
   #isLinked = true;
@@ -137,7 +141,7 @@ export class ActiveModel implements Model {
     this.#hasLostData = true;
   }
 
-  /** As the manual says. */
+  /** Joins the regions again as the manual describes. */
   async #joinAgain(emptied: Site): Promise<void> {
     this.#link(true);
     for (const { region } of this.#sites) await region.call('DELETE', PATH);

@@ -3,7 +3,7 @@ import { until } from '../../apps/gateway/test/mirrors/pair.test-support.ts';
 import { REVISIONS_APART } from '@kvstore/features/regions/apply';
 import type { Site } from './site.ts';
 
-/** The regions reach each other. */
+/** Requires that the regions can reach each other. */
 export async function checkMirror(
   mirror: Site,
   [east, west]: readonly [Site, Site],
@@ -57,7 +57,7 @@ export async function checkExport(demoted: Site, other: Site): Promise<void> {
     (demoted.wasReinstated || other.wasReinstated) && oldest % REVISIONS_APART === 1;
   if (hasAdvanced && from !== undefined && from <= oldest) {
     await expect(demoted.exported(from)).rejects.toThrow('`kvstore export` the present keys');
-    // The remedy of that message works.
+    // Check that the remedy in that message works.
     await demoted.exported(oldest + 1);
     return;
   }
@@ -69,7 +69,7 @@ export async function checkExport(demoted: Site, other: Site): Promise<void> {
   expect([...(await demoted.keys())].filter(([, value]) => !saved.has(value))).toEqual([]);
 }
 
-/** The regions reach each other. */
+/** Requires that the regions can reach each other. */
 export async function checkNamedRules(demoted: Site, primary: Site): Promise<void> {
   const theirs = await primary.rules();
   const lost = [...(await demoted.rules())].filter(([name, rule]) => theirs.get(name) !== rule);
@@ -90,7 +90,7 @@ export async function checkUnique(primary: Site): Promise<void> {
   expect(await primary.region.call('PUT', 'keys/u/twin', { mail: '99' })).toHaveProperty('code');
 }
 
-/** The region serves. */
+/** Requires that the region is serving. */
 export async function checkSchema({ region }: Site): Promise<void> {
   const { schemas } = await region.call('GET', 'admin/schemas');
   if ((schemas as object[]).length === 0) return;

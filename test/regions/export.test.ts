@@ -1,4 +1,4 @@
-/** `mirror export` beside keys that only the etcd port can write. */
+/** Tests `mirror export` with keys that only the etcd port can write. */
 import { Region } from '../../apps/gateway/test/mirrors/pair.test-support.ts';
 import { Site } from './site.ts';
 

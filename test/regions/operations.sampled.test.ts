@@ -1,4 +1,7 @@
-/** The models of two regions. `SEED=N` repeats the steps of a seed, and `SEEDS=N` runs so many from that one on. */
+/**
+ * The models of two regions. `SEED=N` repeats the steps of a seed, and `SEEDS=N` runs N seeds
+ * starting at that one.
+ */
 import { amount } from '@kvstore/testing';
 import { Region } from '../../apps/gateway/test/mirrors/pair.test-support.ts';
 import { ActiveModel } from './active-model.ts';
@@ -11,7 +14,7 @@ const { SEED, SEEDS } = process.env;
 const FIRST = Number(SEED ?? 1);
 const COUNT = Number(SEEDS ?? (SEED === undefined ? amount(3, 48) : 1));
 const STEPS = (SEED ?? SEEDS) === undefined ? amount(6, 20) : 20;
-/** A run mostly waits for the polls of its gateways. */
+/** Seeds run concurrently, because a run mostly waits for the polls of its gateways. */
 const AT_ONCE = Number(process.env['AT_ONCE'] ?? 16);
 
 /** Of four seeds, one has a witness and one is active-active. */

@@ -1,4 +1,4 @@
-/** A store of the model, with the truth about it that the model keeps. */
+/** One store in the model, with the facts that the model tracks about it. */
 import { KvClient } from '@kvstore/client';
 import { QUOTA_KIND } from '@kvstore/features/quotas/apply';
 import { SCHEMA_KIND } from '@kvstore/features/schemas/apply';
@@ -11,17 +11,23 @@ export const LARGE_BYTES = 330_000;
 export class Site {
   readonly name: string;
   readonly region: Region;
-  /** Names its last promotion. */
+  /** Identifies this region's last promotion. */
   promotion = 0;
-  /** The promotion of the other region that it has certainly learned of while it was no primary. */
+  /**
+   * The promotion of the other region that this region has certainly learned of while it was not
+   * the primary.
+   */
   knows: number | undefined;
-  /** It has had a unique index that was ready in either region. */
+  /** Whether this region has had a unique index that was ready in either region. */
   isUnique = false;
-  /** Its sink has been continued or resynced since it became the primary. */
+  /** Whether this region's sink has been continued or resynced since it became the primary. */
   feedsReceiver = false;
-  /** It was promoted from the role `demoted` beside a witness, which may have dropped its history. */
+  /**
+   * Whether this region was promoted from the role `demoted` with a witness, which may have dropped
+   * its history.
+   */
   wasReinstated = false;
-  /** Every value that it was seen to have, or to have copied. */
+  /** Every value that this region was seen to have, or to have copied. */
   readonly values = new Set<string>();
   putDiskBack: (() => void) | undefined;
 
@@ -34,7 +40,7 @@ export class Site {
     return (await this.region.ask({ kind: 'mirror' })).role;
   }
 
-  /** Without the keys that only fill the index. */
+  /** The region's keys, except those that only fill the index. */
   async keys(): Promise<Map<string, string>> {
     const { entries } = await this.region.call('GET', 'keys?prefix=k/&consistency=eventual');
     return new Map((entries as Shown[]).map((entry) => [entry.key, contentOf(entry)]));
@@ -96,7 +102,7 @@ export class Site {
     );
   }
 
-  /** Call it before its history is lost. */
+  /** Call this before the region's history is lost. */
   async recordValues(): Promise<void> {
     const { oldest } = await this.region.ask({ kind: 'retention' });
     for (const change of await this.changesAfter(oldest)) this.values.add(contentOf(change));

@@ -32,10 +32,10 @@ import {
 import { LARGE_BYTES, Site } from './site.ts';
 import { type Model, pickStep, type Step } from './steps.ts';
 
-/** An index over these takes two steps to build. */
+/** An index over this many keys takes two steps to build. */
 const INDEXED_KEYS = 140;
 const STEP_MS = 1_000;
-/** The silence and the wait of a takeover fit into so many leaps of the witness's clock. */
+/** The silence and the wait of a takeover fit into this many leaps of the witness's clock. */
 const TAKEOVER_LEAPS = 10;
 
 export class StandbyModel implements Model {
@@ -44,7 +44,7 @@ export class StandbyModel implements Model {
   readonly #sites: readonly [Site, Site];
   readonly #edge: Site;
   readonly #witness: Witness | undefined;
-  /** Only some seeds have them, because each gateway starts a thread for them. */
+  /** Only some seeds use schemas, because each gateway starts a thread to validate them. */
   readonly #hasSchemas: boolean;
   readonly #rolledBack = new Set<Site>();
   #receiver = new Receiver();
@@ -152,7 +152,7 @@ export class StandbyModel implements Model {
     }
   }
 
-  /** It takes writes for a while, which are not copied. */
+  /** Isolates a region, which accepts writes for a while that are not copied. */
   async #isolate(site: Site): Promise<void> {
     this.#link(false);
     this.#witness?.cutOff(site.region.harness);
@@ -250,7 +250,7 @@ export class StandbyModel implements Model {
     if (wasStandby) site.isUnique = (await site.indexState()) !== undefined;
   }
 
-  /** Under a writer. The receiver and the builds are stalled at first. */
+  /** Switches regions while a client writes. The receiver and the builds are stalled at first. */
   async #switchTo(site: Site): Promise<void> {
     const source = this.#other(site);
     await site.recordValues();
@@ -276,7 +276,7 @@ export class StandbyModel implements Model {
     await this.#receive(site);
   }
 
-  /** Returns whether it has succeeded. */
+  /** Returns whether the promotion has succeeded. */
   async #promote(site: Site, timeout: string, meanwhile?: () => Promise<void>): Promise<boolean> {
     let answer: object | undefined;
     const answered = site.region
@@ -313,7 +313,7 @@ export class StandbyModel implements Model {
     return String(detail).includes('this store has lost');
   }
 
-  /** Rounds of the failover, each after a third of a promise. */
+  /** Rounds of the failover, each after a third of the lease. */
   async #passTime(leaps: number): Promise<void> {
     for (let leap = 0; leap < leaps; leap++) await this.#round(true);
   }

@@ -4,7 +4,7 @@ import type { SeededRandom } from '@kvstore/std';
 export interface Model {
   /** The steps so far, for the report of a violation. */
   readonly trace: readonly string[];
-  /** Both reject if an invariant is violated. */
+  /** Both methods reject if an invariant is violated. */
   step(): Promise<void>;
   end(): Promise<void>;
   close(): Promise<void>;

@@ -9,7 +9,10 @@ interface Backups {
   readonly restore?: { readonly phase: string };
 }
 
-/** With credentials if the store asks for them: a restore brings users while it runs. */
+/**
+ * Lists the backups, with credentials if the store asks for them, because a restore brings users
+ * while it runs.
+ */
 async function backups(rest: string): Promise<Backups> {
   const open = await call(rest, 'admin/backups', { login: null });
   return (await (open.status === 401 ? await call(rest, 'admin/backups') : open).json()) as Backups;
@@ -35,7 +38,7 @@ export async function backUp(rest: string): Promise<void> {
   );
 }
 
-/** Into a store without users. Returns the state at its end. */
+/** Restores into a store without users. Returns the final state of the restore. */
 export async function restore(rest: string): Promise<unknown> {
   const begun = await call(rest, 'admin/restore', { method: 'POST', json: {}, login: null });
   if (!begun.ok) throw new Error(await begun.text());

@@ -8,7 +8,7 @@ import { SESSION_OPTIONS } from '../../apps/cli/src/client/session.ts';
 import { commands } from '../../apps/cli/src/commands.ts';
 import { root } from '../support/node-process.ts';
 
-/** Their flags are not in the table of options, so they are read from the help. */
+/** The flags of these commands are not in the table of options, so they are read from the help. */
 const WITH_OWN_FLAGS = ['cluster', 'restore', 'recover', 'operator', 'configure', 'certificates'];
 
 export function commandNames(): readonly string[] {

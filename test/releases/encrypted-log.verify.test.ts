@@ -1,4 +1,4 @@
-/** The release 540eda48 refuses a directory whose log is encrypted, and does not take it for damage. */
+/** The release 540eda48 refuses a directory whose log is encrypted, and does not mistake it for damage. */
 import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

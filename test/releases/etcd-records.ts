@@ -8,7 +8,7 @@ import { ADMIN } from './every-record.ts';
 const ID = '7587869753155676431';
 const key = btoa('/registry/lease');
 
-/** The release imports one before its last backup, and one after it. */
+/** The release imports one lease before its last backup, and one after it. */
 export const IMPORTED_LEASES = {
   inSegments: '7587869753155676432',
   inLog: '7587869753155676433',

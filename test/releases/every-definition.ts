@@ -30,7 +30,7 @@ export async function untilIndexed(rest: string): Promise<void> {
   await eventually('the index is built', async () => (await call(rest, BY_MAIL)).ok);
 }
 
-/** What the definitions are, what they have derived from the keys, and what they refuse. */
+/** Reads the definitions, what they have derived from the keys, and what they refuse. */
 export async function readEveryDefinition(rest: string): Promise<Answers> {
   const answers: Record<string, Answer> = {};
   const reads = {

@@ -12,7 +12,7 @@ type Login = typeof ADMIN | typeof SHOP;
 export interface Answer {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
-  /** JSON of the API as it is; a value as its SHA-256. */
+  /** The API's JSON unchanged, or the SHA-256 of a value. */
   readonly body: unknown;
 }
 
@@ -23,7 +23,7 @@ interface Call {
   readonly body?: string | Uint8Array;
   readonly json?: unknown;
   readonly headers?: Readonly<Record<string, string>>;
-  /** Null: without credentials. */
+  /** Null sends the request without credentials. */
   readonly login?: Login | null;
 }
 

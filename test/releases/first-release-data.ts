@@ -2,8 +2,8 @@
  * Data directories that the first release, 66b2b92, has written: `testdata/release-66b2b92`. Every later version opens
  * them whole.
  *
- * Both hold what `expectReleasedData` reads. One node was stopped, started again, and killed after two further writes;
- * the cluster of three was too, after one.
+ * Both hold what `expectReleasedData` reads. One node was stopped, started again, and killed after
+ * two further writes; the cluster of three went through the same, with one further write.
  */
 import { fixturePath, unpack } from './fixtures.ts';
 

@@ -1,4 +1,4 @@
-/** What each release has built and written: `testdata/release-COMMIT`, made by `make-fixtures.ts`. */
+/** The build and the stored data of each release: `testdata/release-COMMIT`, made by `make-fixtures.ts`. */
 import { execFileSync } from 'node:child_process';
 import {
   cpSync,
@@ -24,7 +24,7 @@ export const RELEASED_LEVELS = {
 } as const;
 export type Release = keyof typeof RELEASED_LEVELS;
 
-/** CI upgrades a cluster from this one. */
+/** CI upgrades a cluster from this release. */
 export const NEWEST_RELEASE = 'f2b7a88e' satisfies Release;
 /** Releases that have the definitions of `every-definition.ts`, audit files, regions and a recorded GraphQL schema. */
 export const RELEASES_WITH_DEFINITIONS = [NEWEST_RELEASE, '2176e1d4'] as const;
@@ -54,7 +54,7 @@ export interface Recording {
   readonly answers: Answers;
   /** Absent if the release has no definitions. */
   readonly definitions?: {
-    /** Those that the sources of the release declare. */
+    /** The kinds of definition that the sources of the release declare. */
     readonly kinds: readonly string[];
     readonly answers: Answers;
     readonly regions: object;
@@ -123,14 +123,14 @@ export function releasedPackage(release: Release): string {
   try {
     renameSync(unpacked, installed);
   } catch (error) {
-    // Another test file was quicker.
+    // Another test file may have unpacked the release first.
     if (!existsSync(installed)) throw error;
     rmSync(unpacked, { recursive: true });
   }
   return installed;
 }
 
-/** The entry point of one of its programs. */
+/** The entry point of one of a release's programs. */
 export function releasedMain(release: Release, app = 'standalone'): string {
   return join(releasedPackage(release), `dist/${app}/main.js`);
 }

@@ -50,7 +50,7 @@ const MUTATIONS = [
 function selectionOf(declared: GraphQLType | undefined, dice: Dice): string {
   const type = getNamedType(declared);
   if (!isObjectType(type)) return '';
-  // A cursor holds a time of its store.
+  // Cursors are left out, because they contain a time that differs between stores.
   const fields = Object.values(type.getFields()).filter(({ name }) => !/cursor/i.test(name));
   const selected = fields
     .filter(() => !dice.oneIn(3))

@@ -1,4 +1,7 @@
-/** 0.2.0 knows no options of indexed fields, and never takes such a field for a plain one. */
+/**
+ * Release 0.2.0 does not support options on indexed fields, and must never mistake such a field for
+ * a plain one.
+ */
 import { KvClient } from '@kvstore/client';
 import { eventually, TcpProxy } from '@kvstore/testing';
 import { kvstore } from '../support/encrypted-data.ts';

@@ -59,7 +59,8 @@ test('links are unencrypted while a node of the release runs, and never again af
   await eventually('plain links are ruled out', () => existsSync(recorded), 240_000);
   await eventually('the etcd port serves', async () => (await etcdPut()).ok);
 
-  // The release again, with the secret and the addresses of node-2, beside a node-1 that has just started.
+  // Start the release again with the secret and addresses of node-2, next to a freshly started
+  // node-1.
   await Promise.all([upgraded.stop(), last.stop()]);
   for (const part of ['consensus', 'storage']) {
     rmSync(join(directory.path, 'b/data/node-2', part), { recursive: true });

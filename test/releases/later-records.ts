@@ -9,7 +9,7 @@ import { type Answer, answerOf, type Answers, call, senderTo } from './every-rec
 export const LATER_RECORDS_LEVEL = 24;
 
 export const LATER_KEYS = ['patched', 'visits'];
-/** Those keys, three posts, and two blocks of a series. */
+/** `LATER_KEYS`, three posts, and two blocks of a series. */
 export const LATER_KEY_COUNT = LATER_KEYS.length + 5;
 
 const SAMPLE_TIME = '2026-01-01T00:00:00Z';
@@ -35,7 +35,7 @@ export async function writeLaterDefinitions(rest: string): Promise<void> {
   const posts = { namespace: 'blog', prefix: 'posts/' };
   await put('admin/indexes/labels', { ...posts, fields: ['each:/labels'] });
   await put('admin/indexes/title', { ...posts, fields: ['nocase:/title'], unique: true });
-  // The unknown keyword makes it one of dialect 2.
+  // The unknown keyword makes this a schema of dialect 2.
   await put('admin/schema?timeout=60s', {
     ...posts,
     schema: '{"type":"object","x-owner":"editors"}',
@@ -56,7 +56,7 @@ export async function untilLaterIndexed(rest: string): Promise<void> {
   }
 }
 
-/** What the definitions are, what they have derived from the keys, and what they refuse. */
+/** Reads the definitions, what they have derived from the keys, and what they refuse. */
 export async function readLaterDefinitions(rest: string): Promise<Answers> {
   const answers: Record<string, Answer> = {};
   const reads = {

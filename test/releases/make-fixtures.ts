@@ -18,7 +18,8 @@ const release = String(execFileSync('git', ['-C', checkout, 'rev-parse', 'HEAD']
 
 function archive(file: string, folder: string, ...words: readonly string[]): void {
   const tar = execFileSync('tar', ['-cf', '-', '-C', folder, ...words], { maxBuffer: 2 ** 30 });
-  // The programs of a package share most of their code, megabytes apart.
+  // Long-distance matching helps, because the programs of a package share most of their code,
+  // megabytes apart.
   const params = {
     [constants.ZSTD_c_compressionLevel]: 19,
     [constants.ZSTD_c_enableLongDistanceMatching]: 1,

@@ -1,6 +1,7 @@
 /**
- * `npm run cluster` with a build of its own for each process: the one whose folder `builds/<process>` in the data
- * directory names, else `builds/default`. For `MixedCluster`.
+ * `npm run cluster` with a separate build for each process, used by `MixedCluster`. The file
+ * `builds/<process>` in the data directory names the build's folder, with `builds/default` as the
+ * fallback.
  */
 import { parseCommand } from '../../apps/supervisor/src/cli/arguments.ts';
 import { runCluster } from '../../apps/supervisor/src/cluster/run-cluster.ts';

@@ -31,7 +31,10 @@ export class MixedCluster {
     this.cluster = cluster;
   }
 
-  /** Resolves when all of it serves. `current`: processes that are of this build from the beginning. */
+  /**
+   * Resolves when the whole cluster serves. `current` lists the processes that run this build from
+   * the start.
+   */
   static async start(
     dataDir: string,
     { nodes = 3, gateways = 2, current = [] }: MixedClusterOptions = {},
@@ -44,7 +47,7 @@ export class MixedCluster {
     return new MixedCluster(await ClusterProcess.start({ dataDir, args, main: MAIN }));
   }
 
-  /** An orderly stop of each process in turn, if it runs, and its start from that build. */
+  /** Gracefully stops each named process in turn, if it runs, and starts it from `build`. */
   async replace(build: Build, ...names: readonly string[]): Promise<void> {
     for (const name of names) {
       if (this.cluster.member(name).state === 'running') await this.#tell('stop', name);
@@ -54,7 +57,7 @@ export class MixedCluster {
     }
   }
 
-  /** By the gateway at this place, which must be of this build. */
+  /** Reads the upgrade status from the gateway with this index, which must run this build. */
   async upgrade(gateway = 0): Promise<UpgradeStatus> {
     const response = await fetch(`${this.cluster.http[gateway]}/api/v1/admin/status`);
     const { feature_level, upgrade_pending } = (await response.json()) as UpgradeStatus;
@@ -67,7 +70,7 @@ export class MixedCluster {
     const { dataDir } = cluster;
     await cluster.untilEqual();
     for (const name of cluster.names('consensus')) await this.#tell('stop', name);
-    // What was committed last goes to every storage; nothing comes after it.
+    // Wait until every storage has the last committed entry. Nothing is written after it.
     await eventually('all storages stand at one entry', async () => {
       const [group] = (await cluster.status()).groups;
       const applied = group?.members.map(({ storage }) => storage?.applied_index) ?? [];
@@ -85,7 +88,7 @@ export class MixedCluster {
     return states[0] as StoredState;
   }
 
-  /** As `npm run cluster -- stop NAME`, without a process for each. */
+  /** Like `npm run cluster -- stop NAME`, but without spawning a process for each command. */
   async #tell(kind: 'start' | 'stop', name: string): Promise<void> {
     const reply = await askSupervisor(join(this.cluster.dataDir, 'cluster'), { kind, name });
     if (reply?.kind !== 'done') throw new Error(`${kind} ${name}: ${reply?.reason}`);

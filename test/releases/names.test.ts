@@ -1,6 +1,7 @@
 /**
- * Error codes, options, metrics, commands and client functions that were released are still there. The reference pages are
- * generated from the code, and a test keeps them current. After a release, `RELEASED=1` adds what it brought.
+ * Error codes, options, metrics, commands and client functions that were released are still there.
+ * The reference pages are generated from the code, and a test keeps them current. After a release,
+ * `RELEASED=1` adds its new names.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

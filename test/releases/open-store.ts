@@ -8,7 +8,7 @@ import { openLsmStore } from '@kvstore/sqlite';
 import { KEY_RULES } from '@kvstore/state-machine';
 import { realClock, realTimers } from '@kvstore/testing';
 
-/** `root` is its folder `data/standalone`. */
+/** `root` is the node's folder `data/standalone`. */
 export function openStore(root: string, keyring: Keyring | undefined): Promise<LsmStore> {
   const identity = readFileSync(join(root, 'identity.json'), 'utf8');
   const { cluster, node } = JSON.parse(identity) as { cluster: string; node: string };

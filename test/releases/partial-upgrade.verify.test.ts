@@ -1,4 +1,4 @@
-/** Processes of 66b2b92 and of this build are one cluster: upgraded one by one, and taken back. */
+/** Processes of 66b2b92 and of this build are one cluster: upgraded one by one, and rolled back. */
 import { FEATURE_LEVEL } from '@kvstore/state-machine';
 import { eventually } from '@kvstore/testing';
 import { NumberedWriters } from '../support/numbered-writers.ts';

@@ -10,7 +10,7 @@ import { withoutFields } from './every-definition.ts';
 import { type Answer, answerOf, type Answers, call, senderTo } from './every-record.ts';
 import { startPair, untilAccepted, untilCopied, WITH_TOKEN } from './regions.ts';
 
-/** Its folder in the fixture. */
+/** The store's folder in the fixture. */
 export const PROMOTED = 'promoted';
 
 /** The build has to last until the promotion arrives. `stored-regions` checks that it did. */

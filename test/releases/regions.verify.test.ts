@@ -1,4 +1,4 @@
-/** A region of a release beside one of this version, operated with the command line of this version. */
+/** A region of a release paired with one of this version, operated with the command line of this version. */
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';

@@ -59,7 +59,10 @@ async function fill(rest: string, level: number): Promise<(gateway: string) => P
   return (gateway) => Promise.all(readers.map((read) => read(gateway)));
 }
 
-/** Nothing is lost, and the backups continue. `directory` is empty. */
+/**
+ * Upgrades a cluster, and asserts that nothing is lost and that backups continue. `directory` must
+ * be empty.
+ */
 export async function expectRollingUpgrade(
   directory: string,
   release: Release,
@@ -101,7 +104,8 @@ export async function expectRollingUpgrade(
   const written = await (await call(rest, 'keys/writer-0')).text();
   await cluster.stop();
   if (release === '540eda48' && layout === 'nodes') {
-    // The released supervisor ran a nats-server and a backup process. This one lets a node continue their backups.
+    // The released supervisor ran a nats-server and a backup process. The current supervisor lets a
+    // node continue their backups.
     const restarted = await ClusterProcess.start(options);
     expect(restarted.names('nats', 'backup')).toEqual([]);
     await backUp(restarted.http[0] as string);

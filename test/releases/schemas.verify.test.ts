@@ -1,4 +1,4 @@
-/** Schemas of 0.2.0 in this version, and schemas of this version beside 0.2.0. */
+/** Schemas of 0.2.0 in this version, and schemas of this version while 0.2.0 still runs. */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';

@@ -1,4 +1,4 @@
-/** A gateway of 0.2.0 gets the requests of series that it does not know. */
+/** Sends a 0.2.0 gateway the time series requests that it does not know. */
 import { KvClient } from '@kvstore/client';
 import { NodeProcess } from '../support/node-process.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';

@@ -1,4 +1,7 @@
-/** When the feature level of a single node rises, and for how long a release can open its data again. */
+/**
+ * Tests when the feature level of a single node rises, and for how long a release can open its data
+ * again.
+ */
 import { join } from 'node:path';
 import { FEATURE_LEVEL } from '@kvstore/state-machine';
 import { NodeProcess } from '../support/node-process.ts';
@@ -73,7 +76,7 @@ test('the history that 66b2b92 has written can be read until a rule is set', asy
   expect(await featureLevel(node)).toBe(FEATURE_LEVEL);
   const kept = { age_seconds: 0, revisions: 0, oldest: 0 };
   expect(await (await fetch(retention)).json()).toMatchObject(kept);
-  // Among others, an old revision of a key that has changed since.
+  // The check includes an old revision of a key that has changed since.
   await expectReleasedData(node.rest);
 
   const rule = { method: 'PUT', headers: { 'content-type': 'application/json' } };
@@ -91,7 +94,8 @@ test('data that begins with this version has the newest level, and keeps a day o
   await node.stop();
 });
 
-// The next feature level ends this: then expect the refusal, and change the upgrade guide.
+// The next feature level will break this test. Then expect a refusal instead, and update the
+// upgrade guide.
 test('the newest release opens its data again after this version has written to it', async () => {
   const store = { release: NEWEST_RELEASE, kind: 'plain' } as const;
   const { timeMs, lease, answers } = recording(store);

@@ -61,7 +61,8 @@ test.each(RELEASES_WITH_DEFINITIONS)(
     const { changes = [] } = await after.call('Changes', { after: '0' });
     const ids = changes.map(({ id }) => id);
     expect([...new Set(await idsAt(hook))]).toEqual(ids);
-    // The server drops what is repeated, so both versions send the same `Nats-Msg-Id`.
+    // The server drops duplicates by `Nats-Msg-Id`, so this shows that both versions send the same
+    // id.
     expect(await idsAt(stream)).toEqual(ids);
   },
 );

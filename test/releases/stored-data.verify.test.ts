@@ -36,7 +36,7 @@ import { openStore } from './open-store.ts';
 const CLI = join(root, 'dist/cli/main.js');
 const directory = directoryForEachTest();
 
-/** Without its revisions, which a copy has of its own. */
+/** The content of an answer without its revisions, which differ in a copy. */
 function contentOf({ status, headers, body }: Answer) {
   const kept = Object.entries(headers).filter(([name]) => /^(content-|kv-tag-)/.test(name));
   return { status, body, headers: Object.fromEntries(kept) };
@@ -86,7 +86,7 @@ describe.each(STORES)('$release, $kind', (store) => {
     oldClock = clockAt(timeMs);
   });
 
-  /** Without a folder of its own, it starts on the data of the release. */
+  /** Without `folder`, the node starts on the release's data. */
   function start(folder = '', ...args: string[]): Promise<NodeProcess> {
     const dataDir = join(directory.path, folder);
     mkdirSync(dataDir, { recursive: true });
@@ -181,7 +181,7 @@ describe.each(STORES)('$release, $kind', (store) => {
     expect(await (await call(fresh.rest, 'keys/new')).text()).toBe('new');
   });
 
-  /** Both ways to restore it into a new node. */
+  /** Both ways to restore the backup into a new node. */
   const RESTORES = {
     'through the log': async (): Promise<NodeProcess> => {
       const node = await start('fresh');

@@ -1,4 +1,4 @@
-/** The regions that a release has set up continue. */
+/** Regions that a release has set up keep working after the upgrade. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { decodeIndexState } from '../../libs/features/src/indexes/apply/index-state.ts';
@@ -29,7 +29,8 @@ import {
 
 const directory = directoryForEachTest();
 
-// The plain store of a release has the same records, and the other regions are plain in both.
+// Only the encrypted store is tested. The plain store of a release has the same records, and the
+// other regions are plain in both.
 describe.each(RELEASES_WITH_DEFINITIONS)('%s, encrypted', (release) => {
   const store = { release, kind: 'encrypted' } as const;
   const { timeMs, definitions } = recording(store);

@@ -11,7 +11,7 @@ import { temporaryDirectory } from '../support/temporary-directory.ts';
 import { fixturePath, releasedPackage, unpack } from './fixtures.ts';
 
 const directory = temporaryDirectory();
-/** Below `dist`, so that packages of the project are found from it. */
+/** A checkout below `dist`, so that it can resolve the project's packages. */
 let checkout: string;
 
 beforeEach(() => {
@@ -26,7 +26,7 @@ afterAll(() => directory.remove());
 const pidsOf = (cluster: ClusterProcess): ReadonlyMap<string, number> =>
   new Map(cluster.file.processes.map(({ name, pid }) => [name, pid]));
 
-/** Returns its supervisor. */
+/** Creates a second build, and returns the path of its supervisor. */
 function anotherBuild(): string {
   execFileSync('cp', ['-r', `${root}/dist/package/.`, checkout]);
   return join(checkout, 'dist/supervisor/main.js');
@@ -53,7 +53,7 @@ test('from 66b2b92, under its own supervisor: nothing is lost or applied twice',
   const main = join(checkout, 'scripts/cluster/main.js');
   const cluster = await ClusterProcess.start({ dataDir: join(directory.path, 'released'), main });
   expect(await cluster.status()).not.toHaveProperty('feature_level');
-  // As `git pull` and a build do.
+  // Replace the build, as `git pull` and a rebuild would.
   rmSync(dist);
   symlinkSync(join(root, 'dist'), dist);
 

@@ -8,7 +8,7 @@ import { temporaryDirectory } from '../support/temporary-directory.ts';
 const TEST_MS = 300_000;
 let directory: ReturnType<typeof temporaryDirectory>;
 let kvstore: string;
-/** A machine of its own, where the default ports are free. */
+/** A shell on an isolated machine, where the default ports are free. */
 let shell: Shell;
 
 beforeEach(async () => {
@@ -22,7 +22,7 @@ afterEach(async () => {
   directory.remove();
 });
 
-/** Resolves when it has printed its banner. */
+/** Resolves when the program has printed its banner. */
 async function start(words: string, variables = ''): Promise<Program> {
   const program = shell(`${variables} exec ${kvstore} ${words}`);
   await program.untilPrinted('/keys/greeting');

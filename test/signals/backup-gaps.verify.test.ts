@@ -1,4 +1,4 @@
-/** Restore points are not lost in silence: a reseal keeps them, and `backup list` shows those that are gone. */
+/** Restore points are not lost silently: a reseal keeps them, and `backup list` shows those that are gone. */
 import { randomBytes } from 'node:crypto';
 import { globSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

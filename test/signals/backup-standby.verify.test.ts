@@ -1,4 +1,4 @@
-/** Three nodes name one backup folder, and two of them see a disk of their own there. */
+/** Three nodes are configured with the same backup folder, but on two of them the path is on a local disk. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, readdirSync } from 'node:fs';

@@ -8,7 +8,7 @@ import { type NodeOptions, NodeProcess } from '../support/node-process.ts';
 export type Period = Readonly<Record<'state' | 'from' | 'to', string>>;
 
 const WAIT_MS = 150_000;
-/** Each attempt starts a process. */
+/** The pause between attempts is long, because each attempt starts a process. */
 const PAUSE_MS = 2_000;
 
 export async function startNode(options: NodeOptions): Promise<NodeProcess> {

@@ -38,7 +38,8 @@ test.each([
       await withFault(kill, second);
       await untilWritten(target, 'after a restart of the second machine');
 
-      // Only its last address leads to the first machine now. With NATS, no other server is left.
+      // The first machine is now reachable only by its last known address. With NATS, no other
+      // server is left.
       const hasNats = cluster.names('nats').length > 0;
       await withFault(hasNats ? keepDown : undefined, aimedAt(target, 'nats-2'), async () => {
         await untilWritten(target, 'through the first machine');

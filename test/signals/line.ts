@@ -27,7 +27,10 @@ export interface Line {
   readonly fault: string;
   /** The flags of each cluster that the line runs in. */
   readonly clusters: readonly (readonly string[])[];
-  /** Sets up the running cluster, as by adding a sink. Lines share clusters, so this may run more than once. */
+  /**
+   * Sets up the running cluster, for example by adding a sink. Lines share clusters, so this may
+   * run more than once.
+   */
   readonly prepare?: (target: Target) => Promise<unknown>;
   readonly signals: readonly Signal[];
   /** Every signal turns red within this time after the injection. */

@@ -43,7 +43,7 @@ export function check(name: string, at: Observers = () => [], text = ''): Signal
   };
 }
 
-/** A 503 has the checks as members of its problem. */
+/** A 503 has the checks as fields of its problem document. */
 async function checksAt(gateway: string): Promise<Readonly<Record<string, string>>> {
   const page = await getJson<{ checks?: object }>(`${gateway}/readyz?verbose`);
   return (page.checks ?? page) as Record<string, string>;
@@ -107,7 +107,7 @@ export function kvstore(target: Target, ...words: readonly string[]) {
   return runInstalled(words, variables);
 }
 
-/** The URL of a gateway, if possible of one that is no victim. */
+/** The URL of a gateway, if possible of one that is not a victim. */
 export function gatewayOf({ cluster, victims }: Target): string {
   const spared = cluster.file.gateways.find(({ name, node }) => !victims.includes(node ?? name));
   return spared?.http ?? (cluster.http[0] as string);

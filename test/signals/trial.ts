@@ -1,4 +1,7 @@
-/** Tries one line on a running cluster, beside a writer: green, the fault, red in time, the repair, and green again. */
+/**
+ * Tries one line on a running cluster, while a client writes: green, the fault, red in time, the
+ * repair, and green again.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Fault, type Target, withFault } from '../faults/fault.ts';
 import type { Line, Signal } from './line.ts';

@@ -73,7 +73,7 @@ export function parseArguments(args: readonly string[]): SimArguments {
   };
 }
 
-/** The command that runs a seed so again. */
+/** The command that reruns a seed with the same settings. */
 export function commandOf(seed: number, reduction: Reduction, mutant: string | undefined): string {
   const { without, clientsMax, safetyMsMax, rewinds, comparisons, shortHistory } = reduction;
   const { only, lastGroup, ownStorages, busyGateways, leaseReads, slowClock } = reduction;

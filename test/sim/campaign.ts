@@ -33,7 +33,7 @@ export interface Totals {
 export interface Failure {
   readonly seed: number;
   readonly violation: InvariantViolation;
-  /** Of the violation: errors lose it in JSON. */
+  /** The violation's message, kept separately because errors lose it in JSON. */
   readonly message: string;
   readonly command: string;
 }

@@ -4,7 +4,7 @@
  */
 import { parseArguments, type SimArguments, USAGE, UsageError } from './arguments.ts';
 
-/** Runs of at least this many seeds must have seen everything. */
+/** Runs of at least this many seeds must have injected every fault and checked every invariant. */
 const COMPLETE_FROM_SEEDS = 500;
 
 async function main(): Promise<number> {
@@ -31,7 +31,8 @@ async function simulate(args: SimArguments): Promise<number> {
   const { failCurrentSeed } = await import('./run-seed.ts');
   process.on('unhandledRejection', failCurrentSeed);
   const progress = (line: string): void => void process.stderr.write(`${line}\n`);
-  // Why not here: a seed runs all microtasks itself, which it cannot do from within one.
+  // Runs in `setImmediate`, because a seed drains the microtask queue itself, which is impossible
+  // from within a microtask.
   const result = await new Promise<ReturnType<typeof runCampaign>>((resolve) => {
     setImmediate(() => resolve(runCampaign(args, progress)));
   });

@@ -1,6 +1,6 @@
 /**
- * What a simulated run must not touch: real time and real chance. Whoever reaches for them fails the
- * seed instead of making it another one each time.
+ * Makes real time and real randomness throw during a simulated run. Code that uses them fails the
+ * seed instead of making it nondeterministic.
  */
 const FORBIDDEN = [
   [globalThis, 'setTimeout'],
@@ -12,7 +12,7 @@ const FORBIDDEN = [
   [process, 'hrtime'],
 ] as const;
 
-/** Runs `work` with all of them poisoned. */
+/** Runs `work` with every forbidden function replaced by one that throws. */
 export function withoutRealTime<Result>(work: () => Result): Result {
   const kept = FORBIDDEN.map(([owner, name]) => Reflect.get(owner, name) as unknown);
   for (const [owner, name] of FORBIDDEN) {

@@ -1,7 +1,7 @@
 /**
- * One seed, from nothing to its verdict: a cluster starts, clients work while faults happen (safety
- * phase), the faults end and everything must come to rest in a bounded time (liveness phase), and what
- * clients saw is held against what was committed.
+ * Runs one seed from start to verdict: a cluster starts, clients work while faults happen (safety
+ * phase), the faults end and everything must come to rest in a bounded time (liveness phase), and
+ * what clients saw is checked against what was committed.
  */
 import { ClusterChecker } from './invariants/cluster-checker.ts';
 import { reaches } from './invariants/ghost.ts';
@@ -28,7 +28,7 @@ export interface SeedReport {
   readonly events: number;
   readonly simulatedMs: number;
   readonly operations: number;
-  /** Its history was too hard to order: I18 or S7 was not checked. */
+  /** Whether the history was too hard to order, so that I18 or S7 was not checked. */
   readonly gaveUp: boolean;
   readonly faults: FaultAtlas;
   readonly ledger: Ledger;
@@ -37,16 +37,22 @@ export interface SeedReport {
 /** Ten election timeouts of at most 600 ms. */
 const LEADER_WITHIN_MS = 6_000;
 const CONVERGED_WITHIN_MS = 10_000;
-/** The longest time to live twice, for one leader more, and what it takes to notice. */
+/**
+ * Twice the longest time to live, to allow for one more leader change, plus the time to notice the
+ * expiry.
+ */
 const LEASES_ENDED_WITHIN_MS = 6_000;
 const STEADY_MS = 1_000;
-/** Until a leader has nothing to do, and rests. */
+/** The time within which an idle leader must start to rest. */
 const REST_WITHIN_MS = 3_000;
-/** The longest election timeout, on a slow clock, and the way of whoever asks. */
+/** The longest election timeout on a slow clock, plus the network delay of the request. */
 const MISSED_WITHIN_MS = 700;
-/** Where all disks were full lately, each leaves another one that much more time to stand. */
+/**
+ * If all disks were full recently, each node waits this much longer for another node to stand for
+ * election.
+ */
 const RELUCTANT_MS = 700;
-/** All attempts of a request time out. */
+/** Long enough for all attempts of a request to time out. */
 const GIVEN_UP_WITHIN_MS = 120_000;
 const STEP_MS = 50;
 
@@ -61,7 +67,7 @@ export function runSeed(
 
 let current: Scheduler | undefined;
 
-/** A promise that nobody waited for was rejected: a bug of the code under simulation. */
+/** Handles an unhandled rejection, which is a bug in the simulated code. */
 export function failCurrentSeed(error: unknown): void {
   if (current === undefined) throw error;
   current.fail(error);
@@ -135,8 +141,8 @@ class SeedRun {
   }
 
   /**
-   * Why before all faults: there are no leases, no comparisons and no rules for history before every process has said that
-   * it knows them.
+   * Runs before any fault, because leases, comparisons and retention rules are unavailable until
+   * every process has reported that it supports them.
    */
   #knowLevel(): void {
     const { gateways } = this.#cluster;
@@ -171,9 +177,10 @@ class SeedRun {
     const before = this.#leadership;
     const { reliefs, clockJumps } = this.#checker;
     this.#scheduler.runUntil(this.#scheduler.nowUs + STEADY_MS * 1000);
-    // Why: leadership may be on its way to a voter of higher priority just now.
+    // Why: leadership may be moving to a voter of higher priority just now.
     this.#within('L1', LEADER_WITHIN_MS, () => this.#hasLeader, 'no leader');
-    // Why once: a change of members that ends after the faults can put the clocks of a majority ahead.
+    // One retry is allowed, because a membership change that completes after the faults can put the
+    // clocks of a majority ahead.
     if (mayFollowClocks && this.#checker.clockJumps > clockJumps)
       return this.#expectSteadyLeader(false);
     const now = this.#leadership;
@@ -184,7 +191,10 @@ class SeedRun {
     });
   }
 
-  /** Nobody notices by heartbeats for a while; those who want something do. */
+  /**
+   * The loss of a resting leader is not noticed by heartbeats for a while, but must be noticed
+   * through requests.
+   */
   #loseIdleLeader(): void {
     const leader = this.#leader;
     if (leader === undefined) return;
@@ -199,7 +209,7 @@ class SeedRun {
     if (leader.consensus === undefined || !this.#checker.isAtRest(leader.id)) return;
     this.#cluster.kill(leader.consensus);
     const answered = this.#lastRound();
-    // Why not the next leader: an election may end in a tie.
+    // Waits for a candidate instead of a new leader, because an election may end in a tie.
     const stands = (): boolean =>
       this.#members.some(({ sequencer }) => sequencer?.status().role !== 'follower');
     const mayHoldBack = this.#options.periods['disk-full'] !== undefined;
@@ -208,7 +218,7 @@ class SeedRun {
     this.#within('L2', CONVERGED_WITHIN_MS, answered, 'the last requests wait');
   }
 
-  /** Returns whether all are answered. */
+  /** Returns a function that tells whether all requests are answered. */
   #lastRound(): () => boolean {
     let answered = false;
     this.#clients.finalRound().then(
@@ -270,7 +280,7 @@ class SeedRun {
     new LockInvariants(this.#ledger, leases, replayed.changes()).check(history);
   }
 
-  /** Who takes part and can be expected to run: a damaged node may refuse to. */
+  /** The members that can be expected to run. A damaged node may refuse to start. */
   get #members() {
     const leader = this.#leader;
     const members = leader && replicasOf(this.#checker.ghost.logOf(leader.id).configuration);
@@ -309,8 +319,9 @@ class SeedRun {
   }
 
   /**
-   * A damaged voter refuses to start, and no log of the others reaches the torn tails of a quorum: the damaged
-   * one may have the only copy of a committed entry, so nobody may be elected.
+   * True if a damaged voter refuses to start, and no log of the others reaches the torn tails of a
+   * quorum: the damaged one may have the only copy of a committed entry, so no leader may be
+   * elected.
    */
   get #waitsForLostVoter(): boolean {
     const { nodes } = this.#cluster;
@@ -332,7 +343,7 @@ class SeedRun {
     return new Set([...commits, ...applied]).size === 1;
   }
 
-  /** That some storage still has. */
+  /** The highest number of leases that any storage still has. */
   get #leases(): number {
     return Math.max(...this.#cluster.nodes.map(({ replica }) => replica?.replica.leases ?? 0));
   }

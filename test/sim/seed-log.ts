@@ -1,4 +1,4 @@
-/** What happens in one seed, a line per event that says something, in fixed columns. */
+/** The log of one seed: a line per notable event, in fixed columns. */
 import type { LogLine } from './run-seed.ts';
 
 const LEGEND = `# ms        simulated milliseconds since the beginning

@@ -14,7 +14,10 @@ const ROOT = join(import.meta.dirname, '../..');
 const SEEDS = amount(6, 500, 100);
 /** Every hundredth seed is run twice. */
 const FIRST_SEED = amount(95, 1);
-/** Ends a run that hangs. The seeds take five minutes of a core, and share it with the clusters of other tests. */
+/**
+ * Ends a run that hangs. The limit is generous, because the seeds share the CPU with the clusters
+ * of other tests.
+ */
 const RUN_MS_MAX = 1_800_000;
 
 type Printed = CampaignResult & { readonly unseen: readonly string[] };
@@ -33,7 +36,7 @@ async function simulate(
   return { status, result: JSON.parse(line) as Printed };
 }
 
-/** Of the command that a failure names. */
+/** Extracts the arguments from the command that a failure prints. */
 function argumentsOf(command: string): readonly string[] {
   return command.split(' -- ')[1]?.split(' ') ?? [];
 }
@@ -62,7 +65,8 @@ test(
     const { status, result } = await simulate('--last-group', '--seed', '4');
     expect(result.failure?.message).toBeUndefined();
     expect(status).toBe(0);
-    // If this fails, the seed no longer reaches that moment: take one of `--last-group` that does.
+    // If this fails, the seed no longer reaches that moment: use `--last-group` to find a seed that
+    // does.
     expect(result.totals.faults[FaultClass.lastGroupLost]).toBeGreaterThan(0);
   },
   RUN_MS_MAX,

@@ -1,6 +1,7 @@
 /**
- * A bank: clients move money between accounts by transactions over REST, others read all accounts at once, and what
- * each of them saw is one history. No account is ever opened or closed, so every read has the same sum.
+ * A bank: clients move money between accounts by transactions over REST, others read all accounts
+ * at once, and what each of them saw is recorded in one history. No account is ever opened or
+ * closed, so every read has the same sum.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { SeededRandom } from '@kvstore/std';
@@ -16,7 +17,7 @@ import { CLIENT_TIMEOUT_MS, unanswered, undecided } from '../chaos/workload/stor
 
 const ACCOUNTS = Array.from({ length: 8 }, (_, i) => `account/${i}`);
 const BALANCE = 100;
-/** Of accounts: a listing has three pages. */
+/** Accounts per page, so that a listing has three pages. */
 const PAGE = 3;
 const RETRY_MS = 20;
 /** A session that a gateway left behind may hold transactions back for a minute. */
@@ -55,7 +56,7 @@ interface Page {
 
 export class Bank {
   readonly history: AnyOperation[] = [];
-  /** What the accounts had together, of every read. */
+  /** The total of all accounts in each read. */
   readonly sums: number[] = [];
   readonly #gateways: readonly string[];
   readonly #random: SeededRandom;
@@ -64,11 +65,12 @@ export class Bank {
   #waiting: { readonly transfers: number; readonly resolve: () => void } | undefined;
   #isClosed = false;
 
-  /** Resolves when the accounts are there, and its clients are at work. */
+  /** Resolves when the accounts exist and the clients are running. */
   static async open(gateways: readonly string[], seed: number): Promise<Bank> {
     const bank = new Bank(gateways, seed);
     const success = ACCOUNTS.map((key) => ({ kind: 'put' as const, key, value: String(BALANCE) }));
-    // Why more than once: a cluster takes transactions when all its processes have said that they can.
+    // Retries, because a cluster accepts transactions only after all its processes have reported
+    // that they support them.
     await eventually(
       'the accounts are open',
       async () => {
@@ -86,7 +88,7 @@ export class Bank {
       (client: number) => bank.#readAtOnce(client),
     ];
     bank.#clients = tasks.map((act, client) => bank.#work(client, act));
-    // Why: the next call that waits tells the failure.
+    // A failure is ignored here, because the next call that waits reports it.
     for (const each of bank.#clients) each.catch(() => undefined);
     return bank;
   }
@@ -96,7 +98,7 @@ export class Bank {
     this.#random = new SeededRandom(seed);
   }
 
-  /** Resolves when so many more transfers are acknowledged; rejects when a client has failed. */
+  /** Resolves when `count` more transfers are acknowledged; rejects when a client has failed. */
   async transferred(count: number): Promise<void> {
     const done = new Promise<void>((resolve) => {
       this.#waiting = { transfers: this.#transfers + count, resolve };
@@ -110,14 +112,14 @@ export class Bank {
     await Promise.all(this.#clients);
   }
 
-  /** `act` tells whether it was answered. */
+  /** `act` returns whether its request was answered. */
   async #work(client: number, act: (client: number) => Promise<boolean>): Promise<void> {
     while (!this.#isClosed) {
       if (!(await act(client))) await pause(RETRY_MS);
     }
   }
 
-  /** Puts both balances if they are still what they were when it read them. */
+  /** Writes both balances if they have not changed since the client read them. */
   async #transferByCompare(client: number): Promise<boolean> {
     const [from, to] = this.#twoAccounts();
     const steps = [from, to].map((key) => ({ kind: 'get' as const, key }));
@@ -163,7 +165,7 @@ export class Bank {
     return true;
   }
 
-  /** All pages are one read. */
+  /** All pages together count as one read. */
   async #list(client: number): Promise<boolean> {
     const call = performance.now();
     const entries: Entry[] = [];
@@ -216,7 +218,7 @@ export class Bank {
       kind: 'transaction',
       result,
     } as const;
-    // What certainly did nothing says nothing.
+    // An operation that certainly had no effect is left out of the history.
     if (result.kind !== 'not-applied') this.history.push(operation);
     return operation;
   }
@@ -259,7 +261,7 @@ export class Bank {
   }
 }
 
-/** With compares in one of the two forms, without them in the other. */
+/** Uses the compare form of the request if there are compares, and the plain list of operations otherwise. */
 function bodyOf({ compares, success, failure }: Transaction): object {
   if (compares.length === 0) return { operations: success.map(operationOf) };
   const compare = compares.map(({ key, operand }) => {

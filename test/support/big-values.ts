@@ -28,7 +28,7 @@ export class BigValues {
     }
   }
 
-  /** Looks at the first and the last ones. */
+  /** Checks the first two values and the last one. */
   async expectThere(): Promise<void> {
     for (const i of [0, 1, this.#count - 1]) {
       const body = new Uint8Array(await (await fetch(this.#url(i))).arrayBuffer());

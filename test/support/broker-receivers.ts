@@ -34,7 +34,10 @@ export async function jetstreamReceiver(): Promise<Receiver> {
   };
 }
 
-/** The mock has its records in memory, so it is cut off instead of killed. It drops old ones, so they are read as they come. */
+/**
+ * The mock has its records in memory, so it is cut off instead of killed. It drops old records, so
+ * they are read as they arrive.
+ */
 export async function kafkaReceiver(): Promise<Receiver> {
   const topic = 'changes';
   const mock = await KafkaMock.start();

@@ -1,4 +1,4 @@
-/** Writers that keep a cluster busy, and do not mind when a write fails. */
+/** Writers that keep a cluster busy, and ignore failed writes. */
 import { KvClient } from '@kvstore/client';
 import type { ClusterProcess } from './cluster-process.ts';
 
@@ -8,13 +8,13 @@ export class BusyWriters {
   #isOver = false;
   written = 0;
 
-  /** Each writes to one random key of `prefixes` after the other. */
+  /** Each writer sequentially writes random keys under `prefixes`. */
   constructor(cluster: ClusterProcess, prefixes: readonly string[], writers = 8) {
     this.#kv = new KvClient(cluster.http, { timeout: '2s' });
     this.#running = Array.from({ length: writers }, (_, writer) => this.#run(writer, prefixes));
   }
 
-  /** The revision that the store has then. */
+  /** Stops the writers, and returns the store's revision. */
   async stop(): Promise<number> {
     this.#isOver = true;
     await Promise.all(this.#running);

@@ -1,4 +1,4 @@
-/** Certificates of openssl for tests: authorities, and what they sign. */
+/** Test certificates made with openssl: authorities, and the certificates that they sign. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -6,7 +6,7 @@ import { join } from 'node:path';
 export interface Issued {
   readonly certFile: string;
   readonly keyFile: string;
-  /** As the file has it. */
+  /** The content of the certificate file. */
   readonly cert: Buffer;
   readonly key: Buffer;
 }
@@ -14,10 +14,10 @@ export interface Issued {
 export interface Subject {
   /** `CN`, or a whole subject, which begins with a slash. */
   readonly name: string;
-  /** Such as `DNS:localhost,IP:127.0.0.1`. */
+  /** Subject alternative names, such as `DNS:localhost,IP:127.0.0.1`. */
   readonly names?: string;
   readonly use?: 'serverAuth' | 'clientAuth';
-  /** Negative: it has ended. */
+  /** The validity in days. A negative value gives an expired certificate. */
   readonly days?: number;
 }
 
@@ -27,7 +27,7 @@ interface Parent extends Pick<Subject, 'use' | 'days'> {
 
 const hasOpenssl = spawnSync('openssl', ['version']).status === 0;
 
-/** For tests with certificates: without openssl in `PATH` they are skipped, and there are none. */
+/** Declares a test that needs certificates. It is skipped if openssl is not on `PATH`. */
 export const withOpenssl = hasOpenssl ? test : test.skip;
 
 const KEY = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes'];
@@ -37,7 +37,7 @@ export class Authority {
   readonly #name: string;
   readonly caFile: string;
 
-  /** With `parent`, of the same folder, it is an intermediate authority. */
+  /** With `parent`, which must use the same folder, creates an intermediate authority. */
   constructor(folder: string, name: string, parent?: Parent) {
     this.#folder = folder;
     this.#name = name;
@@ -69,7 +69,7 @@ export class Authority {
     return readFileSync(this.caFile);
   }
 
-  /** Replaces what has the same `file`. */
+  /** Overwrites any earlier certificate with the same `file`. */
   issue(file: string, subject: Subject): Issued {
     return this.#sign(file, { use: 'serverAuth', ...subject }, 'CA:FALSE');
   }

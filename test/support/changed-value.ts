@@ -1,4 +1,4 @@
-/** Changes what a storage has on its disk, as faulty memory would: every checksum fits the wrong bytes. */
+/** Changes what a storage has on its disk, as faulty memory would: every checksum matches the wrong bytes. */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { logIndex } from '@kvstore/std';

@@ -1,6 +1,7 @@
 /**
- * Keys that clients change, remove, let end and add, with every version that the cluster has acknowledged: what a
- * listing of any revision must be. The load is counted in operations, so that a busy machine has the same one.
+ * Keys that clients update, delete, expire and add. Every acknowledged version is recorded, which
+ * gives the expected listing at any revision. The load is counted in operations, so it is the same
+ * on a busy machine.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { eventually } from '@kvstore/testing';
@@ -13,14 +14,14 @@ const ANSWERED_MS_MAX = 120_000;
 
 interface Change {
   readonly revision: number;
-  /** 0: removed. */
+  /** 0 if the key was deleted. */
   readonly version: number;
   readonly value: string;
-  /** As the API writes times, which sort as text; empty: never. */
+  /** The expiry time in the API's format, which sorts as text. Empty if the key never expires. */
   readonly endsAt: string;
 }
 
-/** A time that no clock of the test knows, between two that the cluster has told. */
+/** A time that the test cannot know exactly, bounded by two times that the cluster has reported. */
 export interface Moment {
   readonly notBefore: string;
   readonly notAfter: string;
@@ -47,7 +48,7 @@ export class ChangingKeys {
   readonly #api: string;
   readonly #random = new SeededRandom(7);
   readonly #changes = new Map<string, Change[]>();
-  /** Those that are there and never end. */
+  /** The keys that exist and never expire. */
   readonly #lasting: string[] = [];
   #asked = 0;
 
@@ -70,7 +71,7 @@ export class ChangingKeys {
     }
   }
 
-  /** Changes, removes and adds keys in one revision, and lets one end soon. */
+  /** Changes, removes and adds keys in one revision, and makes one key expire soon. */
   async change(): Promise<void> {
     const taken = Array.from({ length: CHANGES }, () => this.#take());
     const ending = this.#take();
@@ -90,19 +91,19 @@ export class ChangingKeys {
     this.#changed(ending, { ...put, value: 'ends', endsAt: put.expires_at as string });
   }
 
-  /** What the cluster's clock has reached. */
+  /** The current time on the cluster's clock. */
   async now(): Promise<string> {
     return (await this.#put('clock', '')).updated_at;
   }
 
-  /** Every key that was to end has ended. */
+  /** Waits until every key with a time to live has expired. */
   async untilEnded(): Promise<void> {
     const ends = [...this.#changes.values()].flat().map(({ endsAt }) => endsAt);
     const last = ends.reduce((a, b) => (a < b ? b : a));
     await eventually('the last key has ended', async () => (await this.now()) > last);
   }
 
-  /** Throws unless it has every key of its revision once, in order, as it was then. */
+  /** Throws unless the listing has every key of its revision once, in order, as it was then. */
   check(listed: Listed): void {
     const names = new Set([...listed.entries.map(({ key }) => key), ...listed.prefixes]);
     const entries: string[] = [];
@@ -133,7 +134,7 @@ export class ChangingKeys {
     changes.push(change);
   }
 
-  /** Nothing else changes it meanwhile. */
+  /** Takes a random key out of the pool, so that nothing else changes it meanwhile. */
   #take(): string {
     const at = this.#random.below(this.#lasting.length);
     const key = this.#lasting[at] as string;
@@ -151,7 +152,7 @@ export class ChangingKeys {
     return this.#decided(path, { method: 'POST', body: JSON.stringify(request), headers });
   }
 
-  /** Repeats under one idempotency key what was not decided: processes are killed meanwhile. */
+  /** Retries under one idempotency key until the outcome is known, because processes are killed meanwhile. */
   async #decided<Answer>(path: string, init: Write): Promise<Answer> {
     const headers = { ...init.headers, 'idempotency-key': `change-${this.#asked++}` };
     for (const until = performance.now() + ANSWERED_MS_MAX; ; await sleep(20)) {
@@ -192,7 +193,7 @@ function lineOf({ key, version, mod_revision: revision, value }: ListedEntry): s
   return value === undefined ? line : `${line} = ${value}`;
 }
 
-/** Why not all at once: a difference of so many lines says nothing. */
+/** Reports only the first difference, because a full diff would be unreadable. */
 function expectSame(found: readonly string[], expected: readonly string[]): void {
   const at = expected.findIndex((line, i) => line !== found[i]);
   const first = at < 0 ? expected.length : at;

@@ -1,6 +1,6 @@
 /**
- * A real local cluster: `npm run cluster`'s supervisor as a process of its own, with free ports in a
- * data directory of the test's. Processes are named as in `cluster.json`, killed with real signals by
+ * A real local cluster: `npm run cluster`'s supervisor as a process of its own, with free ports in
+ * the test's data directory. Processes are named as in `cluster.json`, killed with real signals by
  * their pid, and started again by the command line, as a user would.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
@@ -22,13 +22,16 @@ export const LAYOUTS = {
 } as const;
 export type Layout = keyof typeof LAYOUTS;
 
-/** Of `test.each`: the name of a layout, and its flags. */
+/** Rows for `test.each`: the name of a layout, and its flags. */
 export const EACH_LAYOUT = Object.entries(LAYOUTS) as readonly (readonly [
   Layout,
   readonly string[],
 ])[];
 
-/** `EACH_LAYOUT` for a suite that runs on every commit: there it takes one layout, and in its group both. */
+/**
+ * `EACH_LAYOUT` for a suite that runs on every commit: CI uses one layout, and the run of the
+ * suite's group uses both.
+ */
 export function eachLayout({ inCi }: { readonly inCi: Layout }): typeof EACH_LAYOUT {
   return EACH_LAYOUT.filter(([layout]) => !IS_CI || layout === inCi);
 }
@@ -38,7 +41,7 @@ export interface ClusterFile {
   readonly processes: readonly ClusterMember[];
   readonly gateways: readonly {
     readonly name: string;
-    /** The process that it is a part of, where it has none of its own. */
+    /** The node process that contains the gateway, if the gateway has no process of its own. */
     readonly node?: string;
     readonly http: string;
     readonly grpc: string;
@@ -82,7 +85,7 @@ export interface ClusterOptions {
   readonly dataDir: string;
   readonly args?: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
-  /** What is run in place of `npm run cluster`. */
+  /** A script to run instead of `npm run cluster`. */
   readonly main?: string | undefined;
   /** A program, with its arguments, that replaces itself by the supervisor. */
   readonly launcher?: readonly string[];
@@ -95,7 +98,7 @@ export interface CommandResult {
 
 const running = new Set<ChildProcess>();
 
-/** Ends what a failed test left running: call it in `afterEach`. */
+/** Kills the clusters that a failed test left running: call it in `afterEach`. */
 export async function killLeftoverClusters(): Promise<void> {
   await Promise.all(
     [...running].map(async (child) => {
@@ -129,7 +132,7 @@ export class ClusterProcess {
     return cluster;
   }
 
-  /** Resolves at once; `untilReady` tells when it serves. */
+  /** Returns at once. Use `untilReady` to wait until the cluster serves. */
   static launch({
     dataDir,
     args = [],
@@ -175,7 +178,7 @@ export class ClusterProcess {
     return this.#child.pid as number;
   }
 
-  /** `cluster.json` as it is now; undefined before it exists. */
+  /** The current content of `cluster.json`. Throws if the file does not exist yet. */
   get file(): ClusterFile {
     return JSON.parse(readFileSync(join(this.dataDir, 'cluster.json'), 'utf8')) as ClusterFile;
   }
@@ -188,7 +191,7 @@ export class ClusterProcess {
     return this.file.gateways.map((gateway) => gateway.grpc);
   }
 
-  /** The URLs of the etcd ports, if it was started with `--etcd-port`. */
+  /** The URLs of the etcd ports, if the cluster was started with `--etcd-port`. */
   get etcd(): readonly string[] {
     return this.file.gateways.flatMap((gateway) => gateway.etcd ?? []);
   }
@@ -203,7 +206,7 @@ export class ClusterProcess {
     return this.file.processes.filter(({ app }) => apps.includes(app)).map(({ name }) => name);
   }
 
-  /** The processes in which these parts run: in a cluster of nodes, each of them has all. */
+  /** The processes in which these parts run. In a cluster of nodes, every node process has all parts. */
   processesOf(
     ...parts: readonly ('consensus' | 'storage' | 'gateway' | 'nats')[]
   ): readonly string[] {
@@ -212,7 +215,7 @@ export class ClusterProcess {
     return this.names(...new Set(apps));
   }
 
-  /** The process that has this part, as `storage-1`: in a cluster of nodes, the whole node. */
+  /** The process that runs a part such as `storage-1`. In a cluster of nodes, that is the node process. */
   processWith(part: string): string {
     return this.names('node').length > 0 ? part.replace(/^\w+-/, 'node-') : part;
   }
@@ -238,7 +241,7 @@ export class ClusterProcess {
 
   async #isReady(): Promise<boolean> {
     try {
-      // A gateway with TLS is asked on its metrics port, which needs no authority.
+      // A gateway with TLS is asked on its metrics port, which needs no CA certificate.
       const urls = this.file.gateways.map(({ name, node, http }) =>
         http.startsWith('https:') ? (this.member(node ?? name).metrics as string) : http,
       );
@@ -249,7 +252,7 @@ export class ClusterProcess {
     }
   }
 
-  /** By the first gateway that answers; rejects while none does. */
+  /** Returns the status from the first gateway that answers. Rejects if none does. */
   async status(): Promise<StatusAnswer> {
     let failure: unknown;
     for (const http of this.http) {
@@ -280,11 +283,12 @@ export class ClusterProcess {
     process.kill(this.member(name).pid, signal);
   }
 
-  /** SIGKILL; resolves when the supervisor knows that it is dead. */
+  /** Sends SIGKILL, and resolves when the supervisor has noticed that the processes are dead. */
   async kill(...names: readonly string[]): Promise<void> {
     const killed = names.map((name) => ({ name, pid: this.member(name).pid }));
     for (const name of names) this.signal(name, 'SIGKILL');
-    // Why also another pid: a supervisor that restarts processes does so within a tenth of a second.
+    // A new pid also counts, because a supervisor that restarts processes does so within a tenth of
+    // a second.
     await eventually(`${names.join(', ')} dead`, () =>
       killed.every(({ name, pid }) => {
         const member = this.member(name);
@@ -293,7 +297,7 @@ export class ClusterProcess {
     );
   }
 
-  /** `npm run cluster -- start NAME` of each; resolves when they are spawned. */
+  /** Runs `npm run cluster -- start NAME` for each process, and resolves when all are spawned. */
   async startAgain(...names: readonly string[]): Promise<void> {
     await Promise.all(
       names.map(async (name) => {
@@ -307,7 +311,7 @@ export class ClusterProcess {
     return ClusterProcess.commandOn(this.dataDir, ...words);
   }
 
-  /** Of a cluster with users. */
+  /** Runs a command with credentials, for a cluster with users. */
   commandAs(
     { username, password }: { readonly username: string; readonly password: string },
     ...words: readonly string[]
@@ -318,7 +322,7 @@ export class ClusterProcess {
     return ClusterProcess.#run(this.dataDir, words, env);
   }
 
-  /** Also of a cluster that does not run. */
+  /** Runs a command on a data directory, whether or not its cluster is running. */
   static commandOn(dataDir: string, ...words: readonly string[]): Promise<CommandResult> {
     return ClusterProcess.#run(dataDir, words);
   }
@@ -339,7 +343,7 @@ export class ClusterProcess {
     return { code, output };
   }
 
-  /** Every storage has applied everything, to the same chain. */
+  /** Waits until every storage has applied all entries and has the same chain. */
   async untilEqual(
     timeoutMs = 60_000,
   ): Promise<{ readonly index: number; readonly chain: number }> {
@@ -366,7 +370,7 @@ export class ClusterProcess {
     return same as { readonly index: number; readonly chain: number };
   }
 
-  /** For a failure: the logs go with the directory of the test. */
+  /** The tails of the logs for a failure message, because the logs are deleted with the test's directory. */
   #lastWords(): string {
     const tails = this.file.processes.map(({ name, state, log }) => {
       const text = existsSync(log) ? readFileSync(log, 'utf8') : '';
@@ -375,21 +379,24 @@ export class ClusterProcess {
     return tails.join('\n');
   }
 
-  /** No process has ended. */
+  /** Asserts that no process has exited. */
   expectAllRun(): void {
     const states = this.file.processes.map(({ name, state }) => `${name} ${state}`);
     expect(states.filter((each) => !each.endsWith('running'))).toEqual([]);
   }
 
-  /** No nats-server has refused a process a subject: it would miss what it was never told. */
+  /**
+   * Asserts that no nats-server has denied a process a subject, which would make the process miss
+   * messages silently.
+   */
   expectNothingForbidden(): void {
     const lines = this.names('nats').flatMap((name) => this.log(name).split('\n'));
     expect(lines.filter((line) => line.includes('Violation'))).toEqual([]);
   }
 
   /**
-   * What the process answers at /metrics. It is waited for, because the cluster is ready without it.
-   * Rejects if the process does not run.
+   * Returns the process's /metrics page. Waits for it, because the cluster can be ready before the
+   * page is served. Rejects if the process does not run.
    */
   async metrics(name: string): Promise<string> {
     let text: string | undefined;
@@ -419,7 +426,7 @@ export class ClusterProcess {
     return readFileSync(this.member(name).log, 'utf8');
   }
 
-  /** The exit code of an orderly stop of everything. */
+  /** Stops the cluster gracefully, and returns the supervisor's exit code. */
   async stop(): Promise<number | null> {
     if (this.#child.exitCode !== null) return this.#child.exitCode;
     const exit = once(this.#child, 'exit');

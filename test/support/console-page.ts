@@ -1,4 +1,4 @@
-/** The console in a browser, used by what a person sees of it: the words on buttons, links and labels. */
+/** Drives the console in a browser by its visible text: the words on buttons, links and labels. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
@@ -7,7 +7,7 @@ import type { Browser } from '../../apps/gateway/test-support/browser.ts';
 const SIZES = { wide: [1280, 800], narrow: [390, 844] } as const;
 const TABS_MAX = 100;
 
-/** Expressions that give an element. */
+/** These functions build JavaScript expressions that evaluate to an element. */
 const control = (name: string): string =>
   `[...(document.querySelector('dialog[open]') ?? document).querySelectorAll('a, button, input')].find((each) => each.checkVisibility() &&
     (each.ariaLabel ?? each.textContent) === ${JSON.stringify(name)})`;
@@ -31,7 +31,7 @@ export class ConsolePage {
     await this.#browser.open(`${gateway}/${fragment}`);
   }
 
-  /** With single spaces. */
+  /** The text of the page, with white space collapsed to single spaces. */
   async text(): Promise<string> {
     return String(await this.#browser.evaluate('document.body.innerText')).replaceAll(/\s+/g, ' ');
   }
@@ -82,7 +82,7 @@ export class ConsolePage {
       value: ${JSON.stringify(value)} }).dispatchEvent(new Event('change', { bubbles: true }))`);
   }
 
-  /** As if the button had opened the browser's dialog, and the user had chosen this file. */
+  /** Uploads a file as if the button had opened the browser's dialog, and the user had chosen this file. */
   async upload(button: string, name: string, type: string, bytes: Buffer): Promise<void> {
     await this.#browser.evaluate(`{
       const chosen = new DataTransfer();
@@ -130,7 +130,10 @@ export class ConsolePage {
     }
   }
 
-  /** Why again: what the page loads can move the element between aim and click. A click that misses has no effect. */
+  /**
+   * Retries, because loading content can move the element just before the click. A click that
+   * misses has no effect.
+   */
   async #hit(element: string): Promise<void> {
     await eventually(`a click reaches ${element}`, async () => {
       await this.#present(element);

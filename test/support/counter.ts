@@ -10,7 +10,7 @@ export class Counter {
   readonly key: string;
   readonly #cluster: ClusterProcess;
   #value = 0;
-  /** Place of the gateway that is asked. The next one is when it does not answer. */
+  /** The index of the current gateway. The next gateway is used if it does not answer. */
   #gateway = 0;
 
   constructor(cluster: ClusterProcess, key = 'counter') {
@@ -35,7 +35,7 @@ export class Counter {
     });
   }
 
-  /** Goes on writing until `until` settles. */
+  /** Keeps writing until `until` settles. */
   async advanceDuring<Result>(until: Promise<Result>): Promise<Result> {
     let over = false;
     const settled = until.finally(() => {

@@ -1,4 +1,7 @@
-/** Markers in everything that a client can store, and the commands of encryption at rest. */
+/**
+ * Writes plain-text markers into everything that a client can store, and wraps the commands for
+ * encryption at rest.
+ */
 import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -49,7 +52,10 @@ export async function expectMarkers(rest: string, ...rounds: readonly string[]):
   }
 }
 
-/** Paths from `folder`. Processes may be running: a file that disappears meanwhile has none. */
+/**
+ * Returns paths relative to `folder`. Processes may be running, so a file that disappears meanwhile
+ * is skipped.
+ */
 export function filesWithMarker(folder: string): readonly string[] {
   return readdirSync(folder, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())

@@ -24,7 +24,7 @@ const LEASES = ['1', '77', '9007199254740993', '9223372036854775807'];
 const OPERANDS = ['version', 'create_revision', 'mod_revision', 'value', 'lease'];
 
 export class EtcdRequests {
-  /** The present one. The test keeps it up to date. */
+  /** The store's current revision. The test keeps it up to date. */
   revision = 0;
   readonly #dice: Dice;
 
@@ -104,7 +104,7 @@ export class EtcdRequests {
     return { ...this.span(), target, result: dice.below(4), [OPERANDS[target] as string]: operand };
   }
 
-  /** Of single keys, as Kubernetes sends them. */
+  /** A transaction on single keys, like those that Kubernetes sends. */
   #flatTxn(): object {
     const dice = this.#dice;
     const operation = (): object =>

@@ -1,8 +1,8 @@
 /**
- * A bus with which a test forces a fault at an exact place: decides per message whether it leaves or
- * arrives, and can die, after which nothing passes in either direction, as of a process that was
- * killed at that very line. A publish that is dropped counts as handed over, as on a network; a
- * request that is dropped is told that nobody listens.
+ * A bus that lets a test force a fault at an exact point. The test decides for each message whether
+ * it is sent or received. The bus can also die, after which nothing passes in either direction, as
+ * if the process had been killed at that line. A dropped publish counts as sent, as on a network. A
+ * dropped request fails as having no listener.
  */
 import {
   type Bus,
@@ -13,13 +13,13 @@ import {
   payloadBytes,
 } from '@kvstore/contract';
 
-/** False: the message is lost. */
+/** Return false to drop the message. */
 export type Passes = (subject: string, payload: Uint8Array) => boolean;
 
 export class FaultyBus implements Bus {
-  /** Asked of what this process publishes and requests. */
+  /** Filters the messages and requests that this process sends. */
   leaves: Passes = always;
-  /** Asked of what arrives here. */
+  /** Filters the messages that this process receives. */
   arrives: Passes = always;
   readonly #inner: Bus;
   #dead = false;
@@ -70,12 +70,12 @@ export class FaultyBus implements Bus {
   }
 
   #leaves(subject: string, payload: Payload): boolean {
-    // Why in this order: the test may let the process die at this very message.
+    // `#dead` is checked again, because the filter may kill the process at this very message.
     return !this.#dead && this.leaves(subject, payloadBytes(payload)) && !this.#dead;
   }
 }
 
-/** Nobody listens there. */
+/** A subject without subscribers. */
 const NOWHERE = 'nowhere';
 
 function always(): boolean {

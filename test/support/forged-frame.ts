@@ -1,5 +1,5 @@
 /**
- * Frames as no honest process makes them: with the cluster's own key and any sender, kind and body.
+ * Forges frames that are signed with the cluster's own key, and have any sender, kind and body.
  * Layout and MAC as in `libs/contract/src/frame.ts`.
  */
 import { createHmac } from 'node:crypto';

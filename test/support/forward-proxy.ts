@@ -1,4 +1,4 @@
-/** A company's proxy. Every tunnel leads to the requested port of 127.0.0.1, whatever host it names. */
+/** A fake corporate proxy. Every tunnel leads to the requested port of 127.0.0.1, whatever host it names. */
 import { once } from 'node:events';
 import { createServer, type IncomingHttpHeaders } from 'node:http';
 import { type AddressInfo, connect } from 'node:net';

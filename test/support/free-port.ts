@@ -11,7 +11,7 @@ export async function freePort(): Promise<number> {
   return port!;
 }
 
-/** Why not `freePort`: it reserves its port by binding it for UDP. */
+/** `freePort` cannot be used for UDP, because it reserves its port by binding it for UDP. */
 export async function freeUdpPort(): Promise<number> {
   const socket = createSocket('udp4');
   await once(socket.bind(0, '127.0.0.1'), 'listening');

@@ -23,6 +23,7 @@ export async function repeatWithThreads(path: string): Promise<void> {
     if (before === undefined) Reflect.deleteProperty(process.env, VARIABLE);
     else process.env[VARIABLE] = before;
   });
-  // Why a query: this process may have loaded the file already.
+  // The query string bypasses the module cache, because this process may have loaded the file
+  // already.
   await import(`${pathToFileURL(join(import.meta.dirname, '../..', path)).href}?threads`);
 }

@@ -17,7 +17,10 @@ export interface Input {
 }
 
 export const schema = buildSchema(readFileSync(join(root, 'schema.graphql'), 'utf8'));
-/** `edges` and `value` repeat `nodes` and `text`, for which a large answer is refused. `json` is an error for other values. */
+/**
+ * Fields that are not selected. `edges` and `value` duplicate `nodes` and `text`, which would get a
+ * large answer refused. `json` is an error for values that are not JSON.
+ */
 const UNSELECTED = new Set(['edges', 'value', 'json']);
 
 /** Passes each variable as the argument of its name, and selects the fields of the answer. */

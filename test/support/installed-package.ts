@@ -26,7 +26,7 @@ export function installedPackage(): Promise<InstalledPackage> {
   return installed;
 }
 
-/** Runs the installed `kvstore`. The output has both streams. */
+/** Runs the installed `kvstore`. The output has both stdout and stderr. */
 export async function runInstalled(
   words: readonly string[],
   variables: Readonly<Record<string, string>> = {},
@@ -41,7 +41,7 @@ export async function runInstalled(
 }
 
 async function findOrInstall(): Promise<InstalledPackage> {
-  // Outside the checkout, whose node_modules would supply what the package lacks.
+  // Installs outside the checkout, whose node_modules would supply what the package lacks.
   const folder = join(tmpdir(), `kvstore-installed-${hash('sha256', root).slice(0, 8)}`);
   const build = hashOfBuild();
   const project = join(folder, build);

@@ -1,4 +1,4 @@
-/** moto, a server with the API of AWS KMS, on a free port. `PATH` names `moto_server`. */
+/** moto, a server with the API of AWS KMS, on a free port. Requires `moto_server` on `PATH`. */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { eventually } from '@kvstore/testing';

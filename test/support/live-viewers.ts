@@ -26,7 +26,7 @@ const TRANSPORTS = {
   ws: (address: string) => resuming(createClient, { url: `ws://${address}` }),
   sse: (address: string) =>
     resuming(createSseClient, { url: `http://${address}` }) as unknown as Client,
-  /** It subscribes again without a revision, and gets a snapshot each time. */
+  /** This client subscribes again without a revision, and gets a snapshot each time. */
   plain: (address: string) =>
     createClient({
       url: `ws://${address}`,

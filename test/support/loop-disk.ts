@@ -7,8 +7,9 @@ import { needs, needsRootOnLinux } from '@kvstore/testing';
 /** The image is sparse. */
 const IMAGE_BYTES = 2 * 1024 ** 3;
 /**
- * Thaws when its input ends, so also if the test is killed: a process cannot even be killed while it
- * waits for a frozen disk. Without the mount, `fsfreeze` would hit the file system of the machine.
+ * A script that freezes the disk until its stdin closes, so the disk also thaws if the test is
+ * killed. That matters, because a process cannot even be killed while it waits for a frozen disk.
+ * Without the mount, `fsfreeze` would hit the file system of the machine.
  */
 const FREEZER = 'mountpoint -q "$0" && fsfreeze -f "$0" && { echo; cat; fsfreeze -u "$0"; }';
 

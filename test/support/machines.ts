@@ -12,7 +12,7 @@ import { root } from './node-process.ts';
 
 const PROGRAM = '/opt/kvstore/node_modules/.bin/kvstore';
 const PLACE = '/etc/kvstore/';
-/** By the layout that `kvstore configure` was told. */
+/** The services of a machine in each layout of `kvstore configure`. */
 const SERVICES = { services: ['consensus', 'storage', 'gateway'], nodes: ['node'] } as const;
 
 type Layout = keyof typeof SERVICES;
@@ -42,7 +42,7 @@ export class Machines {
     return new Machines(folder, ports);
   }
 
-  /** Of `kvstore configure`, for a new cluster. */
+  /** The port flags of `kvstore configure` for a new cluster. */
   get portFlags(): readonly string[] {
     const { nats, route } = this.#ports;
     return ['--nats-port', String(nats), '--route-port', String(route)];
@@ -52,7 +52,7 @@ export class Machines {
     return this.#ports.http;
   }
 
-  /** The folder of a machine, or of all. */
+  /** The folder of a machine, or their common parent folder. */
   path(...names: readonly string[]): string {
     return join(this.#folder, 'machines', ...names);
   }
@@ -67,10 +67,10 @@ export class Machines {
     return stdout;
   }
 
-  /** Resolves when it listens. */
+  /** Resolves when the nats-server listens. */
   async startNats(address: string): Promise<void> {
     const config = this.path(address, 'nats.conf');
-    // Why: it is in another folder here.
+    // Rewrite the paths, because the files are in a different folder in this test.
     writeFileSync(config, readFileSync(config, 'utf8').replaceAll(PLACE, `${this.path(address)}/`));
     const log = this.path(address, 'nats.log');
     const starts = (): number => readFileSync(log, 'utf8').split('is ready').length;
@@ -94,7 +94,7 @@ export class Machines {
     await exit;
   }
 
-  /** As `systemctl stop` does on all of them. */
+  /** Stops all services, like `systemctl stop` on every machine. */
   async stopAll(): Promise<void> {
     const all = [...this.#running.keys()].map((name) => name.split(' ') as [string, App]);
     const isNats = ([, app]: readonly [string, App]): boolean => app === 'nats';
@@ -102,7 +102,7 @@ export class Machines {
     await Promise.all(all.filter(isNats).map((each) => this.stop(...each)));
   }
 
-  /** Of one machine, or of all. */
+  /** Kills the processes of one machine, or of all machines if `address` is omitted. */
   async kill(address?: string): Promise<void> {
     const names = [...this.#running.keys()].map((name) => name.split(' ') as [string, App]);
     const chosen = names.filter(([of]) => address === undefined || of === address);
@@ -128,7 +128,7 @@ export class Machines {
         KVSTORE_HTTP_PORT: String(this.#ports.http),
         KVSTORE_GRPC_PORT: '0',
         KVSTORE_METRICS_PORT: '0',
-        // Of this machine alone; others ask for it.
+        // Any free link port will do, because the other nodes ask for it.
         ...(app === 'node' && { KVSTORE_LINK_PORT: '0' }),
       },
       stdio: ['ignore', log, log],
@@ -137,7 +137,7 @@ export class Machines {
   }
 }
 
-/** What systemd would run, with the folders of this machine in place of its own. */
+/** The command that systemd would run, with this machine's folders instead of the unit's. */
 function commandOf(unit: string, instance: string): readonly string[] {
   const text = readFileSync(join(root, 'deploy/systemd', unit), 'utf8');
   const line = /^ExecStart=(.*)$/m.exec(text)?.[1] as string;

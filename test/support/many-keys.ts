@@ -1,16 +1,16 @@
-/** Many small keys in a store, by batches of as many as one may have. */
+/** Writes many small keys to a store, in batches of the maximum size. */
 import { setTimeout as sleep } from 'node:timers/promises';
 
 const BATCH = 1_000;
 const AT_ONCE = 4;
 const TRIES = 100;
 
-/** In the order of their numbers. */
+/** Zero-padded, so that keys sort in numeric order. */
 export function manyKey(prefix: string, i: number): string {
   return `${prefix}${String(i).padStart(7, '0')}`;
 }
 
-/** Resolves when all of them are acknowledged. */
+/** Resolves when all writes are acknowledged. */
 export async function putMany(
   gateway: string,
   prefix: string,
@@ -31,7 +31,10 @@ export async function putMany(
   await Promise.all(Array.from({ length: AT_ONCE }, work));
 }
 
-/** A busy machine may refuse some of it, or answer too late: the same again does no harm. */
+/**
+ * Retries, because a busy machine may refuse part of a batch or answer too late. Repeating a batch
+ * is harmless.
+ */
 async function putBatch(gateway: string, body: string): Promise<void> {
   const headers = { 'content-type': 'application/json' };
   let why = '';

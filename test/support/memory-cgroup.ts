@@ -1,6 +1,7 @@
 /**
- * A memory cgroup for one test, below the one that the test runs in, or beside it where version 2 allows no other
- * place. Linux, as root; without swap, so that a process that needs more than the limit is killed.
+ * A memory cgroup for one test, below the one that the test runs in, or next to it if cgroup v2
+ * requires that. Needs root on Linux. Swap is off, so that a process that needs more than the limit
+ * is killed.
  */
 import { randomUUID } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
@@ -15,7 +16,7 @@ export class MemoryCgroup {
     this.#path = path;
   }
 
-  /** Undefined: this machine, or this user, cannot make one. */
+  /** Returns undefined if this machine or user cannot create a cgroup. */
   static create(limitBytes: number): MemoryCgroup | undefined {
     for (const parent of parents()) {
       const path = join(parent, `kvstore-test-${process.pid}-${randomUUID()}`);
@@ -34,7 +35,7 @@ export class MemoryCgroup {
     return undefined;
   }
 
-  /** Puts itself into the group and becomes the command that follows. */
+  /** A command prefix that joins the cgroup, and then executes the command that follows. */
   get launcher(): readonly [string, ...string[]] {
     return ['sh', '-c', `echo $$ > '${this.#path}/cgroup.procs' && exec "$@"`, 'sh'];
   }
@@ -48,7 +49,7 @@ export class MemoryCgroup {
     return readFileSync(join(this.#path, 'cgroup.procs'), 'utf8').split('\n').includes(String(pid));
   }
 
-  /** Resolves when every process in it has ended, and it is gone. */
+  /** Resolves when every process in the cgroup has exited and the cgroup is removed. */
   async remove(): Promise<void> {
     while (existsSync(this.#path)) {
       if (readFileSync(join(this.#path, 'cgroup.procs'), 'utf8') === '') rmdirSync(this.#path);

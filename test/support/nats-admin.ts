@@ -1,6 +1,6 @@
 /**
- * A NATS user with every right in the account of a running cluster: somebody who can publish on all
- * subjects and delete streams. Its server is started again with that user in its configuration.
+ * Adds a NATS user with full permissions to a running cluster, so that a test can publish on all
+ * subjects and delete streams. The nats-server is restarted with that user in its configuration.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -18,7 +18,7 @@ export async function becomeAdmin(cluster: ClusterProcess, dataDir: string): Pro
   await cluster.kill('nats-1');
   await cluster.startAgain('nats-1');
   const servers = cluster.file.nats.map(({ url }) => url);
-  // Why this inbox: the services may answer a gateway and nobody else.
+  // Uses a gateway's inbox prefix, because the services may reply only to gateways.
   const inboxPrefix = 'kv.dev.inbox.gateway.raw';
   const bus = await NatsBus.connect({ servers, name: 'admin', inboxPrefix, ...ADMIN });
   await cluster.untilReady();

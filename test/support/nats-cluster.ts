@@ -1,7 +1,8 @@
 /**
- * A cluster in one process over a real nats-server: sequencers, replicas and clients as the processes
- * have them, each with two connections of its own, on stores in memory that survive a kill as a disk
- * would. For faults that have to be forced at an exact place; whole processes: `ClusterProcess`.
+ * A cluster in one process over a real nats-server: sequencers, replicas and clients as the
+ * processes have them, each with two connections of its own, on stores in memory that survive a
+ * kill as a disk would. Use it to force a fault at an exact point. For real processes, use
+ * `ClusterProcess`.
  */
 import { NatsBus } from '@kvstore/bus';
 import { ClusterClient } from '@kvstore/cluster-client';
@@ -30,11 +31,11 @@ import { FaultyBus } from './faulty-bus.ts';
 
 export interface NatsClusterOptions {
   readonly jetstream?: boolean;
-  /** Where a lane of a process connects; default: to the server. */
+  /** The URL that a lane of a process connects to. Default: the nats-server's. */
   readonly urlOf?: (role: SenderRole, name: string, lane: keyof Lanes) => string | undefined;
-  /** Of the sequencers. */
+  /** Overrides for the configuration of the sequencers. */
   readonly config?: Partial<SequencerConfig>;
-  /** What a sequencer uses in place of its log. */
+  /** Wraps or replaces the log that a sequencer uses. */
   readonly logOf?: (log: MemoryLogStore) => LogStore;
   readonly archiveOf?: (node: NodeId, lanes: FaultyLanes) => EntryArchive;
 }
@@ -42,7 +43,7 @@ export interface NatsClusterOptions {
 export interface FaultyLanes extends Lanes {
   readonly data: FaultyBus;
   readonly control: FaultyBus;
-  /** The connection below `data`. */
+  /** The NATS connection that `data` wraps. */
   readonly dataBus: NatsBus;
 }
 
@@ -82,7 +83,7 @@ export class NatsCluster {
     this.#options = options;
   }
 
-  /** A server and, so far, nobody at it. */
+  /** Starts the nats-server, without any members yet. */
   static async create(options: NatsClusterOptions = {}): Promise<NatsCluster> {
     const server = await NatsServer.start({ jetstream: options.jetstream ?? false });
     return new NatsCluster(server, options);
@@ -116,7 +117,7 @@ export class NatsCluster {
       board.answer(request, sequencer.status()),
     );
     await sequencer.start(CLUSTER_ID);
-    // Why: it is subscribed once the server has answered.
+    // The flush guarantees that the server has registered the subscriptions.
     await lanes.dataBus.connection.flush();
   }
 
@@ -138,7 +139,7 @@ export class NatsCluster {
     replica.start();
   }
 
-  /** From this, gateways find out which feature level every process knows. */
+  /** Answers status requests, from which gateways learn the feature level that each process supports. */
   #answerStatus(
     role: SenderRole,
     node: NodeId,
@@ -161,7 +162,10 @@ export class NatsCluster {
     return [...this.#storages.values()];
   }
 
-  /** As by SIGKILL: nothing more leaves or arrives, and its disk holds what was durable by now. */
+  /**
+   * Simulates SIGKILL: the consensus sends and receives nothing more, and its disk keeps only what
+   * is durable now.
+   */
   killConsensus(node: NodeId): void {
     const { sequencer, lanes, log, hardStates } = this.consensus(node);
     this.#consensus.delete(node);
@@ -178,7 +182,7 @@ export class NatsCluster {
     this.#ending.push(replica.stop());
   }
 
-  /** Killed, and its disk with it. */
+  /** Kills a storage and discards its disk. */
   loseStorage(node: NodeId): void {
     this.killStorage(node);
     this.#stores.delete(node);
@@ -190,7 +194,7 @@ export class NatsCluster {
     )?.[0];
   }
 
-  /** That has committed an entry of its own term: elections are over. */
+  /** Waits for a leader that has committed an entry of its own term, which means that elections are over. */
   async untilLed(): Promise<NodeId> {
     const leads = (): NodeId | undefined => {
       const { leader } = this;
@@ -216,7 +220,10 @@ export class NatsCluster {
     return client;
   }
 
-  /** All storages have applied what the leader has committed, to one chain. */
+  /**
+   * Waits until all storages have applied everything that the leader has committed, and have the
+   * same chain.
+   */
   async untilEqual(): Promise<void> {
     await eventually('all storages equal', () => {
       const { leader } = this;

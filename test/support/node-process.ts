@@ -10,13 +10,13 @@ import { OFFLINE_AWS } from './offline-aws.ts';
 
 export const root = join(import.meta.dirname, '..', '..');
 const MAIN = join(root, 'dist/standalone/main.js');
-/** A line that a busy machine alone causes. */
+/** A log line that is caused only by a busy machine. */
 const STALLED = /^.*"msg":"this process was stalled.*\n/gm;
 const SLOW_START_MS = 55_000;
 
 const running = new Set<ChildProcess>();
 
-/** Ends what a failed test left running: call it in `afterEach`. */
+/** Kills the nodes that a failed test left running: call it in `afterEach`. */
 export function killLeftovers(): void {
   for (const child of running) child.kill('SIGKILL');
 }
@@ -25,7 +25,7 @@ export interface NodeOptions {
   readonly dataDir: string;
   readonly env?: Readonly<Record<string, string>>;
   readonly args?: readonly string[];
-  /** What is started in place of the built files. */
+  /** A command to run instead of the built files. */
   readonly program?: readonly [string, ...string[]];
 }
 
@@ -74,7 +74,7 @@ export class NodeProcess {
     return this.#output.text;
   }
 
-  /** The URL of its etcd port, if it was started with one. */
+  /** The URL of the node's etcd port, if it was started with one. */
   get etcd(): string {
     return address(this.#output.text, /^ +etcd +(https?:\/\/\S+)/m);
   }
@@ -92,7 +92,7 @@ export class NodeProcess {
     await this.#end('SIGKILL');
   }
 
-  /** The exit code of a graceful stop. */
+  /** Stops the node gracefully, and returns its exit code. */
   async stop(): Promise<number | null> {
     return this.#end('SIGTERM');
   }
@@ -142,7 +142,7 @@ function launch({ dataDir, env, args, program = [process.execPath, MAIN] }: Node
   return { child, output };
 }
 
-/** The timeout of a test does not say where a start hangs, and its cleanup then kills the node. */
+/** Reports where a slow start hangs. A test timeout would not show that, and its cleanup kills the node. */
 function reportSlowStart({ pid }: ChildProcess, output: string): void {
   const threads = spawnSync('ps', ['-Lo', 'comm,stat,time,wchan:32', '-p', String(pid)]).stdout;
   process.stderr.write(

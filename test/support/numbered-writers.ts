@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { KvClient, type KvClientOptions } from '@kvstore/client';
 import type { ClusterProcess } from './cluster-process.ts';
 
-/** Between two writes of one program: the processes that start meanwhile need the machine, too. */
+/** The pause between two writes of one writer, which leaves CPU for processes that are starting. */
 const PAUSE_MS = 5;
 
 export class NumberedWriters {
@@ -27,11 +27,11 @@ export class NumberedWriters {
       () => new KvClient(cluster.http, { timeout: '30s', ...options }),
     );
     this.#running = this.#programs.map((kv, program) => this.#run(kv, program, pauseMs));
-    // Why: a failure is told by `stop`.
+    // A failure is ignored here, because `stop` reports it.
     for (const each of this.#running) each.catch(() => undefined);
   }
 
-  /** Resolves when all that was acknowledged has been read back; rejects when a program met anything wrong. */
+  /** Resolves when all that was acknowledged has been read back; rejects if any writer saw an error. */
   async stop(): Promise<{ readonly writes: number }> {
     this.#isOver = true;
     await Promise.all(this.#running);

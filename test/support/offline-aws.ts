@@ -1,6 +1,7 @@
 /**
- * Environment of every process of a test. Without it the AWS SDK asks the metadata address for
- * credentials, and sends to Amazon what has no endpoint. Nothing listens on this one.
+ * Environment variables for every test process. Without them, the AWS SDK would ask the metadata
+ * address for credentials, and send requests without an endpoint to Amazon. Nothing listens at the
+ * endpoint set here.
  */
 export const OFFLINE_AWS = {
   AWS_EC2_METADATA_DISABLED: 'true',

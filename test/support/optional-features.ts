@@ -23,7 +23,10 @@ export async function optionalFeatures(folder: string): Promise<Record<string, s
   };
 }
 
-/** The metrics of requests, indexes, quotas and sinks begin with the first of each. */
+/**
+ * Uses each feature once, because the metrics of requests, indexes, quotas and sinks appear only
+ * after first use.
+ */
 export async function useOptionalFeatures(url: string): Promise<void> {
   const put = (path: string, body: string) =>
     fetch(`${url}/api/v1/${path}`, { method: 'PUT', body });

@@ -46,7 +46,7 @@ interface ReceivedRequest {
   readonly body: Buffer;
 }
 
-/** In PEM. A receiver with TLS requires a client certificate of `ca`. */
+/** The values are PEM text. A receiver with TLS requires a client certificate of `ca`. */
 type ReceiverTls = Readonly<Record<'ca' | 'cert' | 'key', string>>;
 
 /** A request in JSON is recorded, but not decoded into `spans`. It gets `jsonAnswer`. */

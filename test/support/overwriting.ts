@@ -1,13 +1,13 @@
-/** One key, overwritten with 300 kB again and again while the log of it is archived. */
+/** Repeatedly overwrites one key with 300 kB values while the log is archived. */
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
 import type { ClusterProcess } from './cluster-process.ts';
 
 const VALUE_BYTES = 300_000;
-/** 3 MB: less than is kept of the log for an archive that lags. */
+/** 3 MB in total, which is less than the log that is kept for a lagging archive. */
 const VALUES_AT_ONCE = 10;
-/** Of a test in all: beyond it no epoch will change. */
+/** The most that one test writes. If the epoch has not changed by then, it never will. */
 const BYTES_MAX = 300_000_000;
 const TRIES_MAX = 3;
 
@@ -72,7 +72,7 @@ export class Overwriting {
     return (await Promise.all(each)).reduce((sum, losses) => sum + losses);
   }
 
-  /** The last value is there, under its version, on every storage. */
+  /** Asserts that every storage has the last value, with the right version. */
   async expectWhole(): Promise<void> {
     await this.#cluster.untilEqual(60_000);
     const response = await fetch(this.#url);
@@ -80,10 +80,10 @@ export class Overwriting {
     expect(new Uint8Array(await response.arrayBuffer())).toEqual(valueOf(this.#version));
   }
 
-  /** What JetStream has on disk. */
+  /** The size of JetStream's files on disk. */
   archiveBytes(): number {
     const store = join(this.#cluster.dataDir, 'nats-1');
-    // Why zero: the nats-server may just be deleting it.
+    // A missing file counts as 0, because the nats-server may be deleting it.
     const sizeOf = (file: string): number =>
       statSync(join(store, file), { throwIfNoEntry: false })?.size ?? 0;
     const files = readdirSync(store, { recursive: true, encoding: 'utf8' });

@@ -1,4 +1,7 @@
-/** Machines on the network 10.0.0.0/16, which has no way out. Each has its own namespaces for the network and for mounts. */
+/**
+ * Machines on the network 10.0.0.0/16, which has no external route. Each has its own namespaces for
+ * the network and for mounts.
+ */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { needsRootOnLinux } from '@kvstore/testing';

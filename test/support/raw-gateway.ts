@@ -1,4 +1,4 @@
-/** A gateway without any cleverness: proposes exactly the batches that a test says. */
+/** A minimal gateway that proposes exactly the batches that a test gives it. */
 import {
   appendCommand,
   beginBatch,
@@ -27,7 +27,7 @@ const ANSWER_MS = 30_000;
 type Outcomes = ReturnType<typeof decodeOutcomesFrame>;
 type Encodable = Parameters<typeof encodeCommand>[1];
 
-/** Where it proposes and asks. `LocalCluster` is one. */
+/** The cluster that the gateway talks to, such as a `LocalCluster`. */
 export interface RawTarget {
   readonly bus: Bus;
   readonly identity: {
@@ -35,14 +35,14 @@ export interface RawTarget {
     readonly group: string;
     readonly secret: Uint8Array;
   };
-  /** The first one is proposed to and is the home; a test changes both below. */
+  /** The first node is the initial `leader` and `home`. A test can change both. */
   readonly nodes: readonly NodeId[];
 }
 
 export class RawGateway {
-  /** Who is proposed to. */
+  /** The node that receives the proposals. */
   leader: NodeId;
-  /** Who is asked for outcomes. */
+  /** The node that is asked for outcomes. */
   home: NodeId;
   readonly #bus: Bus;
   readonly #name: string;
@@ -65,7 +65,8 @@ export class RawGateway {
   async register(): Promise<number> {
     const command = { kind: 'register-session', ttlMs: 60_000 } as const;
     let outcome = await this.#registered(command);
-    // The form that every build knows is refused once the cluster has a higher level.
+    // The form of registration that every build knows is refused once the cluster has a higher
+    // level.
     if (outcome.kind === 'rejected' && outcome.code === RejectCode.featureLevel) {
       outcome = await this.#registered({ ...command, knows: FEATURE_LEVEL });
     }
@@ -87,7 +88,7 @@ export class RawGateway {
     return outcome!;
   }
 
-  /** The index at which the batch was committed. */
+  /** Returns the index at which the batch was committed. */
   async propose(session: number, batchNo: number, commands: readonly Encodable[]): Promise<number> {
     const writer = new ByteWriter(64);
     beginBatch(writer, { session, batchNo, doneBelow: 1, commands: commands.length });
@@ -104,7 +105,7 @@ export class RawGateway {
     return reply.index;
   }
 
-  /** Proposes a batch of one command and asks the home what it did. */
+  /** Proposes a batch of one command and asks the home for its outcome. */
   async decide(session: number, batchNo: number, command: Encodable): Promise<Outcome> {
     const index = await this.propose(session, batchNo, [command]);
     const body = encodeOutcomesQuery({ session, minIndex: logIndex(index), batches: [batchNo] });

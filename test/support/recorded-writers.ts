@@ -1,4 +1,4 @@
-/** Writers at full speed, and the record of what they were told. Each overwrites keys of its own. */
+/** Writers at full speed, and the record of their acknowledged writes. Each overwrites keys of its own. */
 import { randomBytes, randomUUID } from 'node:crypto';
 import { eventually } from '@kvstore/testing';
 
@@ -24,7 +24,7 @@ export class RecordedWriters {
     this.#running = Promise.all(Array.from({ length: WRITERS }, (_, n) => this.#run(n)));
   }
 
-  /** Resolves when so many more are acknowledged, and all that are under way now. */
+  /** Resolves when `count` more writes, and all that are now in flight, are acknowledged. */
   async more(count: number): Promise<void> {
     const from = this.acknowledged.length;
     await eventually(`${count} more writes`, () => {
@@ -34,7 +34,7 @@ export class RecordedWriters {
     });
   }
 
-  /** Writes that are under way stay out of the record. */
+  /** Writes that are still in flight are not recorded. */
   async stop(): Promise<void> {
     this.#stop.abort();
     await this.#running;
@@ -52,7 +52,7 @@ export class RecordedWriters {
     }
   }
 
-  /** Repeats it until it is acknowledged. */
+  /** Retries the write until it is acknowledged. */
   async #write(key: string, value: string): Promise<void> {
     const request = { method: 'PUT', body: value, headers: { 'idempotency-key': randomUUID() } };
     while (!this.#stop.signal.aborted) {

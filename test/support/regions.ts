@@ -1,6 +1,6 @@
 /**
- * Two stores as real processes, each with `mirror.peer`. Each reaches the other through a `TcpProxy`,
- * which delays, holds and cuts. Clients reach both directly.
+ * Two stores as real processes, each with `mirror.peer`. Each reaches the other through a
+ * `TcpProxy`, which can delay, hold and cut traffic. Clients reach both directly.
  */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -15,15 +15,15 @@ export interface RegionOptions {
   readonly env?: Variables;
   /** The program of a single node, if it is not this version. */
   readonly main?: string;
-  /** Of `npm run cluster`. Without them the region is a single node. */
+  /** Flags for `npm run cluster`. Without them the region is a single node. */
   readonly cluster?: readonly string[];
 }
 
 export class Region {
-  /** The way of its peer to it. */
+  /** The proxy through which the peer reaches this region. */
   readonly proxy: TcpProxy;
   readonly dataDir: string;
-  /** Of each call. */
+  /** Headers sent with every call. */
   headers: Variables = {};
   readonly #options: RegionOptions;
   #process: NodeProcess | ClusterProcess | undefined;
@@ -39,18 +39,18 @@ export class Region {
     return this.#process;
   }
 
-  /** Of its first gateway. It changes with each start. */
+  /** The URL of the region's first gateway. It changes with each start. */
   get url(): string {
     return this.urls[0] as string;
   }
 
-  /** Of all its gateways. */
+  /** The URLs of all the region's gateways. */
   get urls(): readonly string[] {
     const { process } = this;
     return process instanceof NodeProcess ? [process.rest] : process.http;
   }
 
-  /** Also after `kill`, with the same data. `more` holds for this start only. */
+  /** Starts the region, or restarts it with the same data after `kill`. `more` applies to this start only. */
   async start(more: Variables = {}): Promise<void> {
     const { dataDir } = this;
     const { cluster: args, main } = this.#options;
@@ -62,20 +62,23 @@ export class Region {
     this.proxy.redirect(Number(new URL(this.url).port));
   }
 
-  /** A cluster is stopped: kill its processes through `process`. */
+  /** Kills a single node, but stops a cluster gracefully. To kill a cluster's processes, use `process`. */
   async kill(): Promise<void> {
     const process = this.#process;
     await (process instanceof NodeProcess ? process.kill() : process?.stop());
   }
 
-  /** To the single node, or to all nodes of a cluster of the layout `nodes`. */
+  /** Sends a signal to the single node, or to all nodes of a cluster of the layout `nodes`. */
   signal(signal: NodeJS.Signals): void {
     const own = this.process;
     if (own instanceof NodeProcess) process.kill(own.pid, signal);
     else for (const name of own.names('node')) own.signal(name, signal);
   }
 
-  /** The JSON of the answer, which is a problem if it fails. `path` is below `/api/v1/`. */
+  /**
+   * Returns the JSON response, which is a problem document if the request fails. `path` is relative
+   * to `/api/v1/`.
+   */
   async call(
     method: string,
     path: string,
@@ -98,7 +101,7 @@ export class Region {
     return this.call('POST', `admin/mirror/${verb}${query}`, request);
   }
 
-  /** Resolves when it has all that its source has now. */
+  /** Resolves when this region has caught up with the current state of its source. */
   async catchUp(): Promise<void> {
     const sinceMs = Date.now();
     let shown: Fields = {};
@@ -114,7 +117,7 @@ export class Region {
   }
 }
 
-/** Both are primaries until one follows. End them with `kill`, and `TcpProxy.closeAll`. */
+/** Both regions are primaries until one follows. End them with `kill`, and `TcpProxy.closeAll`. */
 export async function startRegions(
   folder: string,
   [east, west]: readonly [RegionOptions, RegionOptions] = [{}, {}],

@@ -1,4 +1,4 @@
-/** A plain get, put and delete, and what a test wants different about them. */
+/** Builds plain get, put and delete requests, with overrides for individual tests. */
 import type { DeleteRequest, GetRequest, PutRequest } from '@kvstore/cluster-client';
 import { encodeUtf8 } from '@kvstore/std';
 

@@ -4,9 +4,9 @@ import { connect, type ConnectionOptions } from 'node:tls';
 export class ResumingClient {
   readonly #options: ConnectionOptions;
   #session: Buffer | undefined;
-  /** Connections on which it had a session to offer. */
+  /** The number of connections on which the client offered a session. */
   offered = 0;
-  /** Those on which the server took it. */
+  /** The number of connections on which the server resumed the session. */
   resumed = 0;
 
   constructor(options: ConnectionOptions) {
@@ -23,7 +23,7 @@ export class ResumingClient {
       if (socket.isSessionReused()) this.resumed++;
     });
     socket.on('session', (next: Buffer) => (this.#session = next));
-    // Why not at once: a server that closes early may not have sent a session yet.
+    // Waits for the session first, because a server that closes early may not have sent one yet.
     if (request !== '') socket.once('session', () => setImmediate(() => socket.write(request)));
     socket.on('data', (bytes: Buffer) => (answer += bytes.toString('latin1')));
     // A server that refuses may reset the connection.

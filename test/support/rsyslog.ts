@@ -12,8 +12,9 @@ import { Authority } from './certificates.ts';
 export const hasRsyslog = spawnSync('rsyslogd', ['-v']).error === undefined;
 
 /**
- * It writes what each transport has received to a file of its own in `folder`. TLS needs its module for OpenSSL.
- * With `clientName`, TLS requires a client certificate of that name from `authority`, and plain TCP is off.
+ * rsyslog writes what each transport has received to a file of its own in `folder`. TLS needs its
+ * module for OpenSSL. With `clientName`, TLS requires a client certificate of that name from
+ * `authority`, and plain TCP is off.
  */
 export async function startRsyslog(folder: string, clientName?: string) {
   const authority = new Authority(folder, 'syslog-ca');

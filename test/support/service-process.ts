@@ -1,7 +1,6 @@
 /**
- * One service process beside a running cluster, with whatever is wrong about it: for processes that
- * must not start, or must do no harm when they do. Its environment is that of a member; a test changes
- * what it needs.
+ * Starts one misconfigured service process next to a running cluster, to test that it refuses to
+ * start or does no harm. The process gets a member's environment, with the test's changes.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -15,7 +14,7 @@ export type ServiceApp = 'consensus' | 'storage' | 'gateway' | 'node';
 
 const running = new Set<ChildProcess>();
 
-/** Ends what a test left running: call it in `afterEach`. */
+/** Kills the services that a test left running: call it in `afterEach`. */
 export async function killLeftoverServices(): Promise<void> {
   await Promise.all(
     [...running].map(async (child) => {
@@ -65,7 +64,7 @@ export class ServiceProcess {
     await exit;
   }
 
-  /** Everything it wrote, once it has ended by itself with exit code 1. */
+  /** Waits for the process to exit with code 1, and returns its output. */
   async refusal(): Promise<string> {
     const [code] = (await once(this.#child, 'close')) as [number | null];
     expect({ code, output: this.#output }).toEqual({ code: 1, output: this.#output });
@@ -81,7 +80,7 @@ export class ServiceProcess {
   }
 }
 
-/** What `npm run cluster` gives a process of this role and name. */
+/** The environment that `npm run cluster` gives a process of this role and name. */
 export function serviceEnvironment(
   cluster: ClusterProcess,
   dataDir: string,

@@ -1,6 +1,6 @@
 /**
  * Three nodes whose `initial_cluster` is node-1, started without a supervisor: as `kvstore node`
- * with `peers`, or as services on one nats-server. Each node has a gateway of its number.
+ * with `peers`, or as services on one nats-server. Each node has a gateway with the same number.
  */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -65,7 +65,7 @@ export class SingleFounderCluster {
     rmSync(join(this.#folder, String(number)), { recursive: true });
   }
 
-  /** Of its last start. */
+  /** The output of the node since its last start. */
   log(number: number): string {
     return (this.#processes.get(number) ?? []).map(({ output }) => output).join('');
   }

@@ -1,4 +1,4 @@
-/** Where a sink of a test delivers. */
+/** Receivers that the sinks of tests deliver to. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
@@ -8,17 +8,20 @@ import { Authority } from '@kvstore/tls/authority';
 import { freePort } from './free-port.ts';
 
 export interface Receiver {
-  /** Its entry of `sinks.destinations`, without the name. */
+  /** The receiver's entry in `sinks.destinations`, without the name. */
   readonly destination: Readonly<Record<string, unknown>>;
-  /** It keeps what it has acknowledged. */
+  /** Kills the receiver, which keeps the events that it has acknowledged. */
   kill(): Promise<void>;
   restart(): Promise<void>;
-  /** The envelopes in JSON, also duplicates. Those of a key are in the order of their arrival. */
+  /** The envelopes as JSON, including duplicates. The events of each key are in order of arrival. */
   received(): Promise<readonly string[]>;
   close(): Promise<void>;
 }
 
-/** It writes a line for each batch. The line feed comes first, because a kill may cut a line. */
+/**
+ * A webhook server that writes a line for each batch. The line feed comes first, because a kill may
+ * cut a line.
+ */
 const WEBHOOK = String.raw`
 const { appendFileSync, readFileSync } = require('node:fs');
 const [port, file, cert, key] = process.argv.slice(1);

@@ -16,7 +16,7 @@ interface CloudEvent {
   readonly data: { type: string; key: string; mod_revision: number; value?: string };
 }
 
-/** Of each key, in order. */
+/** The changes of each key, in order. */
 type Changes = Map<string, string[]>;
 
 const KILLS = Number(process.env['SINK_KILLS'] ?? 3);
@@ -24,7 +24,7 @@ const WRITERS = 16;
 const ANN = { username: 'ann', password: 'correct horse battery' };
 const WAIT_MS = 120_000;
 
-/** `layout`: the flags of one. It closes the receiver. */
+/** `layout` holds the flags of a cluster layout. The receiver is closed at the end. */
 export async function expectEveryChangeDespiteKills(
   folder: string,
   layout: readonly string[],
@@ -115,7 +115,7 @@ async function killInTurn(
       return victim !== undefined;
     });
     await cluster.kill(victim!);
-    // While it is dead: so another one has taken over.
+    // Checked while the victim is dead, which proves that another process has taken over.
     await untilPresent();
     expect(await cluster.commandAs(ANN, 'start', victim!)).toMatchObject({ code: 0 });
     await cluster.untilReady(WAIT_MS);
@@ -135,14 +135,14 @@ async function untilDelivered(kv: KvClient, revision: number): Promise<void> {
 function firstDeliveries(envelopes: readonly string[]): Changes {
   const events = envelopes.map((json) => JSON.parse(json) as CloudEvent);
   const changes: Changes = new Map();
-  // A map keeps the place of the first one.
+  // Removes duplicates. A Map keeps each id at the position of its first occurrence.
   for (const { data } of new Map(events.map((event) => [event.id, event])).values()) {
     add(changes, data.key, data.mod_revision, data.value ?? data.type);
   }
   return changes;
 }
 
-/** By a watch, which shares no code with the feed in the gateway. */
+/** Reads the history through a watch, which shares no code with the feed in the gateway. */
 async function historyOf(kv: KvClient, last: number): Promise<Changes> {
   const changes: Changes = new Map();
   for await (const event of kv.watch('', { fromRevision: 0 })) {

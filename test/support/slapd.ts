@@ -1,6 +1,6 @@
 /**
- * OpenLDAP's server, for tests: one process on a port of 127.0.0.1. `KV_SLAPD` names the binary if it is not in `PATH`.
- * Tests that need it skip themselves without.
+ * OpenLDAP's server, for tests: one process on a port of 127.0.0.1. `KV_SLAPD` names the binary if
+ * it is not in `PATH`. Tests that need it are skipped if it is missing.
  */
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -22,13 +22,13 @@ export const GROUPS = 'ou=groups,dc=kv,dc=test';
 interface Group {
   readonly name: string;
   readonly kind: 'groupOfNames' | 'groupOfUniqueNames' | 'posixGroup';
-  /** Their uids. */
+  /** The uids of the members. */
   readonly members: readonly string[];
 }
 
 export interface Slapd {
   readonly port: number;
-  /** With `identity` only. */
+  /** The TLS port, which is open only if `identity` was given. */
   readonly securePort: number;
   /**
    * Opens a further port, at which binds may have logon names as in Active Directory: slapd takes
@@ -38,7 +38,7 @@ export interface Slapd {
   stop(): Promise<void>;
 }
 
-/** `users`: the password of each, by its uid as it is written in a DN. */
+/** `users` maps each uid, as it is written in a DN, to its password. */
 export async function startSlapd(
   users: Readonly<Record<string, string>>,
   identity?: Issued,

@@ -10,25 +10,28 @@ import { temporaryDirectory } from './temporary-directory.ts';
 export type StoreKind = 'npm start' | Layout;
 type Variables = Readonly<Record<string, string>>;
 
-/** Its addresses stay the same as long as it is there. */
+/** The addresses of a store do not change during its lifetime. */
 export interface Store {
-  /** Of all its gateways, by REST. */
+  /** The REST URLs of all gateways. */
   readonly endpoints: readonly string[];
-  /** Of the first one. */
+  /** The REST URL of the first gateway. */
   readonly rest: string;
   readonly grpc: string;
   readonly metrics: string;
   url(key: string): string;
-  /** Kills all processes that serve or store, and resolves when they do so again. */
+  /** Kills all processes that serve or store, and resolves when they are back. */
   restart(): Promise<void>;
 }
 
 interface Running extends Omit<Store, 'url' | 'rest'> {
-  /** The exit code of an orderly stop. */
+  /** Stops the store gracefully, and returns its exit code. */
   stop(): Promise<number | null>;
 }
 
-/** Called in a `describe` block or a file: the store is there for its tests, and has to stop in good order behind them. */
+/**
+ * Call this in a `describe` block or at the top of a file. The store runs for those tests, and must
+ * stop cleanly after them.
+ */
 export function storeForTests(kind: StoreKind, env: Variables = {}): Store {
   let directory: ReturnType<typeof temporaryDirectory>;
   let running: Running | undefined;
@@ -98,7 +101,7 @@ async function startCluster(dataDir: string, layout: Layout, env: Variables): Pr
     grpc,
     metrics: String(cluster.member(first).metrics),
     restart: async () => {
-      // The supervisor starts them again.
+      // The supervisor restarts the killed processes.
       await cluster.kill(...cluster.processesOf('consensus', 'storage', 'gateway'));
       await cluster.untilReady();
     },

@@ -1,4 +1,7 @@
-/** What a storage has on its disk: for comparing those of a cluster, of whatever build, record by record. */
+/**
+ * Reads a storage's data from disk, so that the storages of a cluster can be compared record by
+ * record, whatever their builds.
+ */
 import { createHash } from 'node:crypto';
 import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { keptPairs, StateMachine } from '@kvstore/state-machine';
@@ -8,7 +11,10 @@ export interface StoredState {
   readonly appliedIndex: number;
   readonly featureLevel: number;
   readonly keys: number;
-  /** Over every key and value that every replica stores, those of the state machine itself among them. */
+  /**
+   * A checksum over every key and value that all replicas store, including the state machine's own
+   * records.
+   */
   readonly sum: string;
 }
 

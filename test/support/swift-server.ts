@@ -1,6 +1,6 @@
 /**
  * OpenStack Swift, a real server with the API of S3. `KV_PEERS` names the folder that
- * `.ci/install-peers` has unpacked it to; tests that need it skip themselves without.
+ * `.ci/install-peers` has unpacked it to; tests that need it are skipped if it is missing.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -15,16 +15,16 @@ const PACKAGES = join(peers, 'usr/lib/python3/dist-packages');
 export const hasSwift = peers !== '' && existsSync(join(PACKAGES, 'swift'));
 
 export const SWIFT_ADMIN = { accessKeyId: 'test:test', secretAccessKey: 'test' };
-/** May do nothing. */
+/** An account without permissions. */
 export const SWIFT_GUEST = { accessKeyId: 'test:guest', secretAccessKey: 'guest' };
 
 export interface Swift {
   readonly port: number;
-  /** By SIGKILL. */
+  /** Stops the server with SIGKILL. */
   stop(): Promise<void>;
 }
 
-/** With a folder of its own, which ends with it. */
+/** Starts Swift in a temporary folder, which is removed when it stops. */
 export async function startSwift(): Promise<Swift> {
   const folder = temporaryDirectory();
   const swift = await startSwiftIn(folder.path).catch((error: unknown) => {
@@ -34,9 +34,9 @@ export async function startSwift(): Promise<Swift> {
   return { ...swift, stop: () => swift.stop().then(() => folder.remove()) };
 }
 
-/** It has the objects that an earlier one has left in `folder`. */
+/** Starts Swift with the objects that an earlier server has left in `folder`. */
 export async function startSwiftIn(folder: string): Promise<Swift> {
-  // Why that Python: Debian's packages are for Debian's own.
+  // Uses the system Python, because Debian's packages are built for it.
   const child = spawn('/usr/bin/python3', [join(import.meta.dirname, 'swift-server.py'), folder], {
     env: {
       PATH: process.env['PATH'],

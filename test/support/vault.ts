@@ -1,4 +1,7 @@
-/** A real Vault on a free port, with its data in files, so that it can be sealed and restarted. `PATH` names the program. */
+/**
+ * A real Vault on a free port, with its data in files, so that it can be sealed and restarted. The
+ * binary must be on `PATH`.
+ */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
@@ -30,7 +33,10 @@ export class Vault {
     this.#address = address;
   }
 
-  /** Unsealed, with the Transit key `kvstore`, and a token for it in `vault-token` of the folder. */
+  /**
+   * Starts an unsealed Vault with the Transit key `kvstore`, and writes a token for that key to
+   * `vault-token` in the folder.
+   */
   static async start(folder: string): Promise<Vault> {
     const [port, clusterPort] = [await freePort(), await freePort()];
     const tcp = { address: `127.0.0.1:${port}`, cluster_address: `127.0.0.1:${clusterPort}` };
@@ -48,7 +54,7 @@ export class Vault {
     return vault;
   }
 
-  /** Of a store that uses the token. */
+  /** The environment variables for a store that uses the token. */
   get variables(): Readonly<Record<string, string>> {
     return {
       KVSTORE_ENCRYPTION_VAULT_ADDRESS: this.#address,
@@ -73,7 +79,7 @@ export class Vault {
     };
   }
 
-  /** With the root token. */
+  /** Sends a POST with the root token. */
   post(path: string, body: object = {}): Promise<Answer> {
     return this.#request('POST', path, body);
   }
@@ -97,7 +103,7 @@ export class Vault {
     await eventually('Vault is active', async () => (await this.#health()) === 200, 60_000);
   }
 
-  /** It is sealed afterwards. */
+  /** Starts the Vault process, which comes up sealed. */
   async launch(): Promise<void> {
     this.#child = spawn('vault', ['server', `-config=${join(this.#folder, 'vault.json')}`], {
       env: { PATH: process.env['PATH'], HOME: this.#folder, CHECKPOINT_DISABLE: '1' },

@@ -1,6 +1,7 @@
 /**
- * Clients that watch all the time, whatever happens to the cluster: when a stream ends, each goes on behind the last
- * revision that came, at the next gateway. What all were told is compared with what the history has.
+ * Clients that watch all the time, whatever happens to the cluster: when a stream ends, the client
+ * resumes after its last revision, at the next gateway. The received events are compared with the
+ * history.
  */
 import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -19,7 +20,10 @@ interface Told {
   readonly events: readonly { readonly key: string }[];
 }
 
-/** Reads one stream from its start to its end. `after`: undefined for a watch from now on. */
+/**
+ * Reads one stream from its start to its end. If `after` is undefined, the watch starts at the
+ * current revision.
+ */
 type Stream = (
   prefix: string,
   after: number | undefined,
@@ -32,7 +36,7 @@ export type WatcherProtocol = 'grpc' | 'sse' | 'websocket' | 'graphql';
 
 const open = new Set<Watchers>();
 
-/** Ends what a failed test left running: call it in `afterEach`. */
+/** Closes the watchers that a failed test left running: call it in `afterEach`. */
 export function closeLeftoverWatchers(): void {
   for (const watchers of open) watchers.close();
 }
@@ -50,7 +54,7 @@ export class Watchers {
     open.add(this);
   }
 
-  /** Resolves when each is open. */
+  /** Resolves when every watch is open. */
   async add(protocol: WatcherProtocol, prefixes: readonly string[]): Promise<void> {
     const stream = this.#streams[protocol];
     const added = prefixes.map(
@@ -64,7 +68,10 @@ export class Watchers {
     return this.#all.reduce((sum, { connects }) => sum + connects - 1, 0);
   }
 
-  /** Checks what each got up to `revision`. A write whose client gave up may still commit after that. */
+  /**
+   * Checks what each watcher received up to `revision`. A write whose client gave up may still
+   * commit after that.
+   */
   async stop(revision: number): Promise<void> {
     const history: Told[] = [];
     const keep = (told: Told): void => void history.push(told);
@@ -220,7 +227,7 @@ class Watcher {
     this.#run(stream, over, hear).catch(crash);
   }
 
-  /** What it has to be told of a history. */
+  /** The part of `history` that this watcher must receive. */
   shareOf(history: readonly Told[]): readonly Told[] {
     return history.flatMap(({ revision, events: all }) => {
       const events = all.filter(({ key }) => key.startsWith(this.prefix));
@@ -240,7 +247,10 @@ class Watcher {
     }
   }
 
-  /** Out of order, or twice, is written down as it came: it is in no history. */
+  /**
+   * Events are recorded as they arrive, so reordered or duplicated ones fail the comparison with
+   * the history.
+   */
   #tell({ revision, events }: Told): void {
     if (this.last === undefined) this.began = revision;
     if (events.length > 0) this.told.push(lineOf({ revision, events }));

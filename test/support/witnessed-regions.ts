@@ -1,4 +1,7 @@
-/** Two regions with a witness, as real processes. Each of the four ways between them has a `TcpProxy` that delays. */
+/**
+ * Two regions with a witness, as real processes. Each of the four routes between them has a
+ * `TcpProxy` that adds latency.
+ */
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually, TcpProxy } from '@kvstore/testing';
@@ -65,7 +68,7 @@ export class WitnessedRegions {
     return this.regions[1 - this.regions.indexOf(region)] as Region;
   }
 
-  /** What is sent meanwhile arrives after `heal`. */
+  /** Cuts the regions off from each other. Data sent meanwhile arrives after `heal`. */
   cutRegions(): void {
     for (const { proxy } of this.regions) proxy.blackHole();
   }
@@ -107,7 +110,7 @@ export class WitnessedRegions {
   }
 }
 
-/** Retries a timeout: the read has only a fraction of the promise, which is short in tests. */
+/** Retries a timeout: the read has only a fraction of the failover lease, which is short in tests. */
 export async function failoverOf(region: Region): Promise<Record<string, unknown>> {
   let status: Record<string, unknown> = {};
   await eventually('the failover status is read in time', async () => {

@@ -1,4 +1,4 @@
-/** A real node with four gateway threads: its ports, its start and its end. */
+/** A real node with four gateway threads: its ports, its startup and its shutdown. */
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readdirSync, readFileSync } from 'node:fs';

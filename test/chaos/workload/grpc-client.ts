@@ -13,12 +13,12 @@ import {
   undecided,
 } from './store-client.ts';
 
-/** A gateway that is back is found again quickly; the library waits for seconds. */
+/** Reconnect quickly to a restarted gateway. By default the library backs off for seconds. */
 const CHANNEL_OPTIONS = {
   'grpc.initial_reconnect_backoff_ms': 50,
   'grpc.min_reconnect_backoff_ms': 50,
   'grpc.max_reconnect_backoff_ms': 200,
-  // Why: a connection of its own, as another machine would have.
+  // Gives each client its own connection, as if it ran on another machine.
   'grpc.use_local_subchannel_pool': 1,
 };
 
@@ -108,7 +108,7 @@ function conditionsOf(condition: WriteCondition | undefined): object {
   return { conditions: { mod_revision_in: [condition.modRevision] } };
 }
 
-/** What the service itself says; undefined for a status that the library made up. */
+/** The error details from the service. Undefined for a status that the gRPC library generated itself. */
 function detailsOf(error: ServiceError): ErrorDetails | undefined {
   const [bytes] = error.metadata?.get('grpc-status-details-bin') ?? [];
   return bytes === undefined ? undefined : errorDetails(error);
@@ -124,7 +124,7 @@ function refused(thrown: unknown) {
   return undecided(details.reason);
 }
 
-/** A call that no connection was there for was not sent; any other may have been. */
+/** A call that had no connection was certainly not sent. Any other call may have been. */
 function withoutDetails({ code, details }: ServiceError): { readonly code: string } {
   const neverSent = code === status.UNAVAILABLE && details.startsWith('No connection established');
   return { code: neverSent ? REFUSED : `${status[code]}: ${details}` };

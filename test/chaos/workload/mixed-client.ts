@@ -1,5 +1,5 @@
 /**
- * A client that reads, puts and deletes shared keys, part of it under conditions, one request at a
+ * A client that reads, puts and deletes shared keys, sometimes conditionally, one request at a
  * time. Every value is put once; nothing is sent twice.
  */
 import type { SeededRandom } from '@kvstore/std';
@@ -27,7 +27,7 @@ export class MixedClient {
     this.#options = options;
   }
 
-  /** One operation, recorded. */
+  /** Performs and records one operation. */
   async step(): Promise<Operation> {
     const { keys, random, store } = this.#options;
     const key = keys[random.below(keys.length)] as string;

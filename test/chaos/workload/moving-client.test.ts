@@ -5,7 +5,7 @@ import { REFUSED, type StoreClient } from './store-client.ts';
 const FOUND: GetOperation['result'] = { kind: 'not-found', revision: 1 };
 const none = (code: string): GetOperation['result'] => ({ kind: 'not-applied', code });
 
-/** Gateways that answer so, and which of them were asked. */
+/** Creates fake gateways that give `answers`, and records which of them were asked. */
 function clientOf(...answers: readonly GetOperation['result'][]) {
   const asked: number[] = [];
   const stores = answers.map((answer, at) => {

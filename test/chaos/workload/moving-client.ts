@@ -1,6 +1,7 @@
 /**
- * A client that knows several gateways, as programs do. After a request that came to nothing it asks the next one from then on.
- * Where no gateway is, nothing was sent, so the same request goes to the next one at once.
+ * A client that knows several gateways, as real programs do. After a failed request it switches to
+ * the next gateway. If the connection was refused, nothing was sent, so it retries the same request
+ * there at once.
  */
 import type { DeleteOperation, GetOperation, PutOperation, WriteCondition } from '@kvstore/testing';
 import { type PutCall, REFUSED, type StoreClient } from './store-client.ts';
@@ -11,7 +12,7 @@ export class MovingClient implements StoreClient {
   readonly #stores: readonly StoreClient[];
   #at: number;
 
-  /** `first`: the one to begin with. */
+  /** `first` is the index of the gateway to start with. */
   constructor(stores: readonly StoreClient[], first: number) {
     this.#stores = stores;
     this.#at = first % stores.length;

@@ -1,10 +1,10 @@
 /**
- * What all clients of a workload saw, on one monotonic clock: the history for the checker, and of
- * the writes when they were acknowledged and how long each took.
+ * Records what all clients of a workload saw, on one monotonic clock: the history for the checker,
+ * and each write's acknowledgement time and duration.
  */
 import type { Operation } from '@kvstore/testing';
 
-/** What a client has done is given to it before it waits for anything else. */
+/** A client must record each operation here before it awaits anything else. */
 export class Recorder {
   readonly history: Operation[] = [];
   /** When each client was last answered with a success. */
@@ -19,7 +19,7 @@ export class Recorder {
     if (isAnswered(operation)) this.#served.set(operation.client, operation.return);
   }
 
-  /** When the client that waits longest was last answered; nothing yet: -Infinity. */
+  /** The time of the last success of the least recently served client, or -Infinity if it has had none. */
   servedSince(clients: readonly number[]): number {
     return Math.min(...clients.map((each) => this.#served.get(each) ?? Number.NEGATIVE_INFINITY));
   }
@@ -32,9 +32,9 @@ function isAnswered({ result }: Operation): boolean {
 export interface FaultFigures {
   /** The longest time between two acknowledged writes, one of them after the fault. */
   readonly writeGapMs: number;
-  /** When that time began, on the clock of the history. */
+  /** When that gap began, on the clock of the history. */
   readonly writeGapFrom: number;
-  /** The longest single write that returned after the fault, whatever became of it. */
+  /** The longest single write that returned after the fault, whatever its outcome. */
   readonly writeStallMs: number;
   readonly readStallMs: number;
   readonly unknown: number;
@@ -42,7 +42,7 @@ export interface FaultFigures {
   readonly failed: number;
 }
 
-/** Of everything that returned at or after `faultAt`. */
+/** Computes the figures for all operations that returned at or after `faultAt`. */
 export function figuresSince(faultAt: number, history: readonly Operation[]): FaultFigures {
   const after = history.filter((operation) => operation.return >= faultAt);
   const writes = after.filter(({ kind }) => kind !== 'get');

@@ -1,4 +1,4 @@
-/** The REST API as programs have it: through the client library, which tries once here, so that each answer is judged. */
+/** Calls the REST API through the client library, with retries disabled so that every answer is checked. */
 import { KvClient, KvError } from '@kvstore/client';
 import type { DeleteOperation, GetOperation, PutOperation, WriteCondition } from '@kvstore/testing';
 import {
@@ -63,11 +63,11 @@ export class RestClient implements StoreClient {
   }
 
   close(): void {
-    // Idle connections keep nothing running.
+    // Nothing to close, because idle connections do not keep the process alive.
   }
 }
 
-/** 0: the key does not exist. */
+/** Revision 0 means that the key must not exist. */
 function revisionOf(condition: WriteCondition): number {
   return condition.kind === 'absent' ? 0 : condition.modRevision;
 }
@@ -79,7 +79,7 @@ function refused(thrown: unknown) {
   return undecided(thrown.code);
 }
 
-/** No gateway was there. The library has no code of its own for it. */
+/** Whether the connection was refused. The library has no separate error code for that. */
 function isUnsent({ message }: KvError): boolean {
   return message.endsWith(`(${REFUSED})`);
 }

@@ -5,7 +5,7 @@ import type { PutCall, StoreClient } from './store-client.ts';
 
 type PutResult = PutOperation['result'];
 
-/** A store of one key that applies every put, except what `fate` says of the nth call. */
+/** A store of one key that applies every put, unless `fate` overrides the nth call. */
 class OneKey implements StoreClient {
   readonly protocol = 'rest';
   readonly calls: PutCall[] = [];

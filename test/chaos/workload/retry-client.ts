@@ -1,7 +1,7 @@
 /**
- * A client that writes 1, 2, 3… to a key of its own, each under an idempotency key and again until it
- * is acknowledged. The key's version counts the writes that were applied: one that is lost or applied
- * twice shows at the next answer.
+ * A client that writes 1, 2, 3… to a key of its own, each under an idempotency key and retried
+ * until it is acknowledged. The key's version counts the writes that were applied: one that is lost
+ * or applied twice shows at the next answer.
  */
 import type { Operation } from '@kvstore/testing';
 import type { Recorder } from './recorder.ts';
@@ -25,7 +25,7 @@ export class RetryClient {
     this.#options = options;
   }
 
-  /** One write, however often it has to be sent. */
+  /** Performs one write, retrying as often as needed. */
   async step(pause: () => Promise<void>): Promise<Operation> {
     const { client, store, key, recorder } = this.#options;
     const number = this.#acknowledged + 1;
@@ -47,7 +47,7 @@ export class RetryClient {
     }
   }
 
-  /** The key holds the last acknowledged write, and as many versions as were acknowledged. */
+  /** Checks that the key holds the last acknowledged write, and as many versions as were acknowledged. */
   async verify(): Promise<void> {
     const { key, store } = this.#options;
     const found = await store.get(key);

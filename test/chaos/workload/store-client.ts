@@ -1,9 +1,10 @@
 /**
- * One protocol's way to the store, with every answer in the terms of a history.
+ * A store client for one protocol, which converts every answer to a result of the history.
  *
- * What a client may believe
+ * What a client may conclude
  *   1. 'not-applied': the service said so by a code that promises it, or no byte was sent
- *   2. 'unknown': everything else without an answer, such as a lost connection or an own time-out
+ *   2. 'unknown': everything else without an answer, such as a lost connection or a client-side
+ *      timeout
  *   3. any other refusal is a fault of the workload or of the service, and throws
  */
 import type { DeleteOperation, GetOperation, PutOperation, WriteCondition } from '@kvstore/testing';
@@ -19,16 +20,16 @@ export interface StoreClient {
   readonly protocol: 'rest' | 'grpc';
   put(call: PutCall): Promise<PutOperation['result']>;
   delete(key: string, condition?: WriteCondition): Promise<DeleteOperation['result']>;
-  /** Linearizable. */
+  /** A linearizable read. */
   get(key: string): Promise<GetOperation['result']>;
   close(): void;
 }
 
-/** The service waits for so long; a client for somewhat longer. */
+/** The server-side timeout. Clients wait somewhat longer. */
 export const REQUEST_TIMEOUT_MS = 5_000;
 export const CLIENT_TIMEOUT_MS = 8_000;
 
-/** As libs/contract promises: nothing was written. */
+/** The codes for which libs/contract guarantees that nothing was written. */
 const NOT_APPLIED: ReadonlySet<string> = new Set([
   'NO_LEADER',
   'UNAVAILABLE',
@@ -42,20 +43,20 @@ export const REFUSED = 'ECONNREFUSED';
 
 type Undecided = Extract<PutOperation['result'], { readonly code: string }>;
 
-/** Of a write that the service did not do, by the code that it told. Throws for a refusal. */
+/** Classifies a failed write by its error code. Throws for any other refusal. */
 export function undecided(code: string): Undecided {
   if (NOT_APPLIED.has(code)) return { kind: 'not-applied', code };
   if (code === 'COMMIT_UNKNOWN') return { kind: 'unknown', code };
   throw new Error(`the service refused a request of the workload: ${code}`);
 }
 
-/** Of a write whose answer never came. */
+/** Classifies a write that got no answer. */
 export function unanswered(error: unknown): Undecided {
   const code = (error as NodeJS.ErrnoException).code ?? String(error);
   return code === REFUSED ? { kind: 'not-applied', code } : { kind: 'unknown', code };
 }
 
-/** The members of a refusal that a failed condition tells. */
+/** Builds the result of a failed condition from the fields of its error. */
 export function conditionFailed(
   told: (name: string) => unknown,
 ): Extract<PutOperation['result'], { kind: 'condition-failed' }> {

@@ -16,9 +16,9 @@ import { RetryClient } from './retry-client.ts';
 import type { StoreClient } from './store-client.ts';
 
 export interface WorkloadOptions {
-  /** Each client begins with another one. */
+  /** Each client starts at a different gateway. */
   readonly gateways: readonly { readonly http: string; readonly grpc: string }[];
-  /** Begins every key; of this trial alone. */
+  /** The prefix of every key, unique to this trial. */
   readonly prefix: string;
   readonly seed: number;
 }
@@ -26,9 +26,12 @@ export interface WorkloadOptions {
 const MIXED_CLIENTS = 8;
 const RETRY_CLIENTS = 4;
 const SHARED_KEYS = 8;
-/** Between two requests of one client: enough load for a gap to show, little enough to leave CPU. */
+/**
+ * The longest pause between two requests of one client: enough load for a gap to show, little
+ * enough to leave CPU.
+ */
 const THINK_MS_MAX = 16;
-/** After a request that came to nothing. */
+/** The pause after a failed request. */
 const RETRY_MS = 20;
 
 export class Workload {
@@ -58,7 +61,7 @@ export class Workload {
     return new Workload(options);
   }
 
-  /** What the retrying clients saw go wrong, and refusals that should not have been. */
+  /** Violations that the retrying clients saw, and unexpected refusals. */
   get violations(): readonly string[] {
     return [...this.#errors, ...this.#retrying.flatMap(({ violations }) => violations)];
   }
@@ -112,7 +115,7 @@ export class Workload {
     }
   }
 
-  /** The last word on a key: an acknowledged write that is lost contradicts it. */
+  /** The final read of a key, which exposes a lost acknowledged write. */
   async #readLast(key: string, at: number): Promise<void> {
     const client = at % this.#stores.length;
     const store = this.#stores[client] as StoreClient;

@@ -1,6 +1,6 @@
 /**
- * The TypeScript client beside a plain `Map`: random calls of every kind and size, awaited or not, over a connection that loses
- * requests and answers. `SEED=…` repeats the calls of a run.
+ * Compares the TypeScript client with a plain `Map`: random calls of every kind and size, awaited
+ * or not, over a connection that loses requests and answers. `SEED=…` repeats the calls of a run.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { KvClient, type KvError } from '@kvstore/client';

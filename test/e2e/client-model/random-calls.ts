@@ -50,7 +50,7 @@ export class RandomCalls {
     return { ...call, name: `${call.name}, key ${key}` };
   }
 
-  /** All keys, when no call is under way. */
+  /** Lists all keys. No call may be in flight. */
   listing(): Call {
     const list = async () => {
       const entries: Record<string, Stored | undefined> = {};
@@ -70,7 +70,7 @@ export class RandomCalls {
     return { name: `put ${shown(value)} ${JSON.stringify(options)}`, result, expected };
   };
 
-  /** Writes whose value is not there yet when they are made. */
+  /** Writes whose value is not yet available when the call is made. */
   readonly #putLater = (key: string): Call => {
     const value = this.#bytes(this.#pick([10, 400_000]));
     async function* parts(): AsyncGenerator<Uint8Array> {
@@ -176,7 +176,7 @@ export class RandomCalls {
     return { name: '600 puts', result, expected: keys.map((each, i) => this.#store(each, i)) };
   }
 
-  /** Each is rejected by itself, and changes nothing. */
+  /** Each invalid call is rejected individually, and changes nothing. */
   readonly #bad = (key: string): Call => {
     const kv = this.#kv;
     const lossy = this.#pick(LOSSY);
@@ -195,7 +195,7 @@ export class RandomCalls {
     return { name, result: call(), expected: INVALID };
   };
 
-  /** The new version. */
+  /** Updates the model, and returns the key's new version. */
   #store(key: string, value: unknown, { ttl, lease, tags = {} }: PutOptions = {}): number {
     const before = this.#map.get(key);
     const version = (before?.version ?? 0) + 1;
@@ -210,7 +210,7 @@ export class RandomCalls {
     return stored && { ...stored, value: shown(stored.value) };
   }
 
-  /** Of each size at which the client sends a value in another way. */
+  /** A random value, covering each size class that the client sends differently. */
   #value(): unknown {
     const n = this.#count++;
     if (this.#random.below(5) > 0) return this.#pick([n, String(n), `text ${n}`, { n }, null]);
@@ -261,7 +261,7 @@ function seen(entry: Entry | undefined): Stored | undefined {
   return { value: shown(value), version, tags, expiry };
 }
 
-/** Short, and different for different values. */
+/** A short text that differs for different values. */
 function shown(value: unknown): string {
   if (ArrayBuffer.isView(value)) return `${value.byteLength} bytes ${crc32(value as Uint8Array)}`;
   const text = JSON.stringify(value) ?? 'undefined';

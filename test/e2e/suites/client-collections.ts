@@ -1,4 +1,4 @@
-/** Collections with schemas of Zod, beside other programs that write the same keys. */
+/** Collections with Zod schemas, while other programs write the same keys. */
 import { randomUUID } from 'node:crypto';
 import { KvClient, type Page, type PageOptions } from '@kvstore/client';
 import { z } from 'zod';

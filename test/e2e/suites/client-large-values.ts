@@ -1,4 +1,4 @@
-/** Values of up to 16 MiB in the client for programs: from every answer that leaves them out. */
+/** Tests values of up to 16 MiB in the client library, for every response that omits them. */
 import { connect, createServer, type AddressInfo } from 'node:net';
 import { once } from 'node:events';
 import { Readable } from 'node:stream';
@@ -13,7 +13,7 @@ import { createStorage } from 'unstorage';
 import { largeValue, MIB } from '../../support/large-value.ts';
 import type { Store } from '../../support/store.ts';
 
-/** Why not by `toEqual`: it compares byte by byte. */
+/** `toEqual` is too slow, because it compares byte by byte. */
 const isSame = (entry: Entry | undefined, value: Buffer): boolean =>
   entry !== undefined && value.equals(entry.value as Uint8Array);
 
@@ -72,7 +72,7 @@ export function testLargeValues(store: Store): void {
       'small',
     ]);
     expect(() => a?.value).toThrow('has 3145729 bytes, and was left out');
-    // The entry stays what it was.
+    // The entry keeps its old value after the key is overwritten.
     await kv.put('b', 'new');
     expect((await buffer(b!.stream())).equals(value)).toBe(true);
     expect((await buffer((await kv.getStream('a'))!)).equals(value)).toBe(true);

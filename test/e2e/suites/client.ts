@@ -1,4 +1,4 @@
-/** The client for programs: over lost answers, restarts and history that is gone. */
+/** Tests the client library through lost answers, restarts and compacted history. */
 import { createServer, connect, type Socket } from 'node:net';
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';

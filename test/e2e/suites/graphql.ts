@@ -1,4 +1,4 @@
-/** GraphQL, as its manual has it. */
+/** Tests GraphQL with the examples of its manual. */
 import { execFileSync, spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -20,7 +20,7 @@ import type { Store } from '../../support/store.ts';
 const MANUAL = 'docs/reference/graphql.md';
 
 export function testGraphql(store: Store): void {
-  /** The manual has the port of a gateway that is told none. */
+  /** Replaces the default gateway address in the manual's code with this store's. */
   function onThisStore(code: string): string {
     const address = '127.0.0.1:8080';
     expect(code).toContain(address);

@@ -1,4 +1,4 @@
-/** gRPC from Python, as its manual has it: a client that shares no code with the server. */
+/** gRPC from Python, with the examples of the manual: a client that shares no code with the server. */
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -34,7 +34,7 @@ export function testGrpc(store: Store): void {
   const directory = temporaryDirectory();
   afterAll(() => directory.remove());
 
-  /** What the code prints; it asks this store in place of the one with the ports that the manual has. */
+  /** Runs the code against this store instead of the manual's ports, and returns its output. */
   function run(python: string | undefined, code: string): string {
     const file = join(directory.path, 'example.py');
     expect(code).toContain('127.0.0.1:9090');

@@ -1,4 +1,4 @@
-/** What clients can do, whatever they talk to. */
+/** The client interface suites, which run against every kind of store. */
 import { KvClient } from '@kvstore/client';
 import { type Store, type StoreKind, storeForTests } from '../../support/store.ts';
 import { testAnalytics } from './analytics.ts';

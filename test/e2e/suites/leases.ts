@@ -1,4 +1,4 @@
-/** Leases and locks, as their manual has them. */
+/** Tests leases and locks with the examples of their manual. */
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { request } from 'node:http';
@@ -36,8 +36,9 @@ export function testLeases(store: Store): void {
   }
 
   /**
-   * Waits for a lock that stays held, and expects to be told so. The timeout also covers the first
-   * attempt to take the lock, which can use all of it on a busy machine: then it tries a longer one.
+   * Waits for a lock that stays held, and expects that answer. The timeout also covers the first
+   * attempt to take the lock, which can use all of it on a busy machine: in that case a longer
+   * timeout is tried.
    */
   async function waitInVain(name: string, lease: unknown): Promise<void> {
     let answer;
@@ -105,7 +106,7 @@ export function testLeases(store: Store): void {
     const wanted = { lease: other['lease'], wait: true };
     const taken = await call('POST', '/locks/paused?timeout=60s', wanted);
     expect(taken).toMatchObject({ status: 200 });
-    // Why not 1,000: the store has another clock.
+    // The bound is below 1,000 ms, because the store uses a different clock.
     expect(performance.now() - askedMs).toBeGreaterThan(900);
     const [late, present] = [await write(held['revision']), await write(taken['revision'])];
     expect([before, late, present]).toMatchObject([
@@ -152,7 +153,7 @@ export function testLeases(store: Store): void {
         ? postOnNewConnection('/api/v1/locks/left?timeout=60s', { lease, wait: true }, signal)
         : postOnNewConnection('/graphql?timeout=60s', { query: mutation(lease) }, signal),
     );
-    // What was asked for before is waiting when this one has waited in vain.
+    // Once this request has timed out, the earlier requests are certainly waiting.
     await waitInVain('left', vain);
     gone.abort();
     const ends = await Promise.allSettled(left);

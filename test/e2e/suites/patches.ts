@@ -7,7 +7,7 @@ export function testPatches(store: Store): void {
     '100 patches of %s, each sent twice, apply once',
     async (key) => {
       const options = { namespace: 'patches', timeout: '60s' } as const;
-      // Why a client for each: one client sends the writes of a key in turn.
+      // Each patch uses its own client, because one client serializes the writes to a key.
       const client = (n: number) =>
         new KvClient(store.endpoints[n % store.endpoints.length] as string, options);
       const kv = client(0);

@@ -1,4 +1,7 @@
-/** What the programs of the client's manual print. `test/package/examples.ts` compiles them against the installed package. */
+/**
+ * Checks what the programs of the client's manual print. `test/package/examples.ts` compiles them
+ * against the installed package.
+ */
 import { execFile, spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -21,7 +24,7 @@ export function testRecipes(store: Store): void {
   });
   afterAll(() => files.remove());
 
-  /** `more`: what a user would write below it. */
+  /** `more` is code that a user would add below the example. */
   function wordsFor(heading: string, more = ''): readonly string[] {
     const source = codeOf('docs/build/client.md', heading, 'ts')
       .replaceAll('http://127.0.0.1:8080', store.rest)

@@ -1,4 +1,4 @@
-/** REST, as its manual has it. */
+/** Tests REST with the examples of its manual. */
 import { execFileSync, spawn } from 'node:child_process';
 import { eventually } from '@kvstore/testing';
 import { codeOf } from '../../support/quick-start.ts';
@@ -7,14 +7,14 @@ import type { Store } from '../../support/store.ts';
 const MANUAL = 'docs/reference/rest.md';
 
 export function testRest(store: Store): void {
-  /** The manual has the port of a gateway that is told none. */
+  /** Replaces the default gateway address in the manual's code with this store's. */
   function onThisStore(code: string): string {
     const address = '127.0.0.1:8080';
     expect(code).toContain(address);
     return code.replaceAll(address, new URL(store.rest).host);
   }
 
-  /** As a shell does it that a user copies the block into. */
+  /** Runs the block as if a user had pasted it into a shell. */
   function run(heading: string, page = MANUAL): string {
     const commands = onThisStore(codeOf(page, heading, 'sh'));
     return execFileSync('sh', ['-euc', commands], { encoding: 'utf8' });
@@ -59,7 +59,7 @@ export function testRest(store: Store): void {
     ['EventSource', 'Watching', 'light/hall'],
     ['WebSocket', 'By WebSocket', 'users/3'],
   ])("the manual's %s reports changes", async (_what, heading, key) => {
-    // Node has its own EventSource behind an option, in place of the package that users install.
+    // Uses Node's own EventSource, which needs a flag, instead of the package that users install.
     const program = onThisStore(codeOf(MANUAL, heading, 'js')).replace(/^import .*/, '');
     const words = ['--experimental-eventsource', '--input-type=module', '--eval', program];
     const watcher = spawn(process.execPath, words);

@@ -1,4 +1,4 @@
-/** The store for sessions, below the middleware of Express on a server of Node.js. */
+/** Tests the session store with the Express session middleware on a Node.js server. */
 import { EventEmitter, once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -15,9 +15,9 @@ interface Cart extends SessionData {
 export function testSessions(store: Store): void {
   let kv: KvClient;
   let server: Server;
-  /** A request to `/slow` tells `waits` when it has its session, and ends after `goes on`. */
+  /** A request to `/slow` emits `waits` once it has its session, and finishes after the `goes on` event. */
   const slowRequest = new EventEmitter();
-  /** What the store was asked for. */
+  /** The requests that the store has received. */
   const asked: string[] = [];
 
   beforeAll(async () => {
@@ -98,7 +98,7 @@ export function testSessions(store: Store): void {
   test('a session that was extended beyond the time in its stored cookie survives a save', async () => {
     const { cookie } = await ask('/add');
     const { key = '', value } = (await stored()) ?? {};
-    // As `touch` leaves it, after more than `maxAge` without a change.
+    // The session as `touch` leaves it, after more than `maxAge` without a change.
     const aged = { ...(value as Cart), cookie: { originalMaxAge: 600_000, expires: new Date(1) } };
     await kv.put(key, aged, { ttl: 'keep' });
     expect(Number((await ask('/save', cookie)).text)).toBeGreaterThan(0);

@@ -27,7 +27,7 @@ async function run(dice: Dice): Promise<void> {
   const [etcd, store] = await Promise.all([Side.etcd(folder), Side.store(folder)]);
   const write = async (count: number): Promise<void> => {
     for (let n = 0; n < count; n++) {
-      // etcd refuses some of them, as it does all while it is down.
+      // etcd refuses some of these requests, and all of them while it is down.
       await etcd.client.call(...requestOf(dice));
       await sleep(dice.below(10));
     }

@@ -10,7 +10,7 @@ import { directoryForEachTest } from '../../support/test-directory.ts';
 import { Program, startCluster, stopPrograms, testWith } from './programs.ts';
 
 const RUN_MS = Number(process.env['KUBE_MINUTES'] ?? 0) * 60_000;
-/** With `nodes`, a gateway dies too. A write under way there fails, and the script does not repeat it. */
+/** With `nodes`, a gateway dies too. A write in flight there fails, and the script does not repeat it. */
 const KILLED_LAYOUT = (process.env['KUBE_LAYOUT'] ?? 'services') as Layout;
 const KILL_MS = 20_000;
 const ALL_HELD = '69 held, 0 failed\n';
@@ -60,7 +60,7 @@ testWith('kube-apiserver', 'kube-controller-manager', 'kubectl')(
     const untilPods = (count: number) =>
       eventually(`${count} pods`, async () => (await pods()).items.length === count, 120_000);
     try {
-      // It exits if it cannot renew its lease.
+      // The controller manager exits if it cannot renew its lease.
       await plane.start(cluster.etcd.join(), { controllers: '*', 'leader-elect': 'true' });
       const endMs = performance.now() + RUN_MS;
       for (let isLast = false; !isLast; await passed(RUN_MS / 30)) {

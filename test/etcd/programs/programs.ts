@@ -38,14 +38,14 @@ export class Program {
     });
   }
 
-  /** Its output, once it has ended with status 0. */
+  /** Resolves with the program's output once it has exited with status 0. */
   async result(input = ''): Promise<string> {
     this.#child.stdin?.on('error', () => undefined).end(input);
     if ((await this.exited) !== 0) throw new Error(this.output);
     return this.output;
   }
 
-  /** A condition that throws does not hold yet. */
+  /** A condition that throws counts as not yet true. */
   until(what: string, condition: () => Promise<boolean> | boolean): Promise<void> {
     const holds = () =>
       Promise.resolve()

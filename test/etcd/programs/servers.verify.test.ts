@@ -39,7 +39,7 @@ const untilStatus = (program: Program, address: string, status: number): Promise
     async () => (await fetch(`http://${address}`)).status === status,
   );
 
-/** So every client loses its connection, whichever node it uses. */
+/** Kills each node in turn, so that every client loses its connection, whichever node it uses. */
 async function killEachNode(): Promise<void> {
   for (const node of cluster.names('node')) {
     await cluster.kill(node);

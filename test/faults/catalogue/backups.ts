@@ -1,4 +1,4 @@
-/** Places of backups that are lost, and a history that forks. */
+/** Backup destinations that are lost, and a history that forks. */
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -27,7 +27,7 @@ function folderOf(variable: string, name: string): Need<string> {
   };
 }
 
-/** Stands for two days without a backup: to Prometheus, the first backup is that old. */
+/** Simulates two days without a backup: to Prometheus, the first backup is that old. */
 const clocksTwoDaysBehind: Need = ({ folder }) => shiftClocks(folder, -2 * DAY_MS);
 
 export const backups: readonly Fault[] = [

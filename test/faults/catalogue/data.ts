@@ -21,7 +21,7 @@ import { send } from '../inject/requests.ts';
 import { atVictims, compared, equals, grows, memberIsSilent, TERMINAL } from '../symptoms.ts';
 import { follower, followerNode, node, nodeOf, storage } from '../victims.ts';
 
-/** A byte of the first record, behind the header of a segment. */
+/** A byte of the first record, after the header of a segment. */
 const FIRST_RECORD_BYTE = 4096 + 60;
 
 const storageBeside = (consensus: string): string => consensus.replace('consensus', 'storage');
@@ -136,7 +136,7 @@ export const data: readonly Fault[] = [
       const putBack = copyData(target);
       const before = starts();
       await start();
-      // The others have heard of a start when the member takes part.
+      // Once the member takes part, the others have recorded its start.
       await eventually(`${consensus} takes part`, () => starts() > before);
       await putBack();
     },

@@ -7,7 +7,7 @@ import { aimedAt, node } from '../victims.ts';
 
 const diskOfNode = freezableDisk('node-3');
 const diskOfStorage = freezableDisk('node-2/storage');
-/** The same needs for all, so that the faults share a cluster. */
+/** All these faults have the same needs, so that they share a cluster. */
 const needs = [diskOfNode, diskOfStorage];
 
 function ledBy(leader: string, inject: Injector): Injector {

@@ -14,11 +14,11 @@ import {
 } from '../symptoms.ts';
 import { every, follower, followerNode, leader, oneOf, storage } from '../victims.ts';
 
-/** Longer than a process may stand still unnoticed. */
+/** Long enough for a stall to be reported. */
 const STALL_MS = 3_000;
 const VERIFIED_MS_MAX = 1_000;
 
-/** A scenario in which a part is frozen for so long. */
+/** A scenario in which a part is frozen for `forMs`. */
 function frozen(part: string, forMs: number, run: ChaosRun): ChaosRun {
   const verifiedIn = forMs <= VERIFIED_MS_MAX ? (['services'] as const) : [];
   return { name: `stop-${part}-${forMs}ms`, lasts: forMs, verifiedIn, ...run };
@@ -124,7 +124,8 @@ export const hangs: readonly Fault[] = [
       frozen('gateway', forMs, { trials: 3, bounds: { gapMsMax: forMs + 1_000 } }),
     ),
   },
-  // The gateway and the storage beside the leader stand still, while Raft goes on in a thread of its own.
+  // The gateway and the storage on the leader's node stall, while Raft keeps running in its own
+  // thread.
   ...[50, 200, 500].map((forMs): Fault => ({
     name: `busy-leader-${forMs}ms`,
     needs: [stallableThreads],

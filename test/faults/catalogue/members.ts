@@ -113,7 +113,8 @@ export const members: readonly Fault[] = [
         lasts: 'until-served',
         trials: 4,
         bounds: { gapMsMax: 1_000, failedMax: 0 },
-        // In each trial, the gateway of the killed node has requests of a third of the twelve clients under way.
+        // In each trial, a third of the twelve clients have requests in flight at the killed node's
+        // gateway.
         boundsOfNodes: { gapMsMax: 1_000, failedMax: 16 },
         verifiedIn: ['services', 'nodes'],
       },

@@ -1,4 +1,4 @@
-/** A node hears the others, but what it sends to them is lost. */
+/** A node receives from the others, but everything that it sends to them is lost. */
 import { FAILOVER_MS_MAX, UNNOTICED } from '../bounds.ts';
 import type { ChaosRun, Fault } from '../fault.ts';
 import { relayedNetwork, silence } from '../inject/network.ts';

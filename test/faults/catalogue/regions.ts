@@ -94,7 +94,7 @@ function untilAccepted(method: 'PUT' | 'POST', url: string): Promise<void> {
   );
 }
 
-/** A standby pulls, so the primary misses it when the way back fails. */
+/** A standby pulls, so the primary reports it missing when the standby's route to the primary fails. */
 function silentStandby(kind: string, fail: (back: TcpProxy) => void): Fault {
   return {
     name: `standby-${kind}`,

@@ -9,12 +9,12 @@ export const DAY_MS = 24 * HOUR_MS;
 
 export const settableClocks: Need = ({ preload }) => preload('clock');
 
-/** Moves the clocks of all processes, for good. `folder` is that of the site. */
+/** Moves the clocks of all processes, permanently. `folder` is the site's folder. */
 export function shiftClocks(folder: string, byMs: number): void {
   writeSetting(folder, 'clock', (readSetting(folder, 'clock') ?? 0) + byMs);
 }
 
-/** Sets the clock of the victim's node off from the others. */
+/** Skews the clock of the victim's node relative to the others. */
 export function skewClock(aheadMs: number): Injector {
   return async (target) => {
     const setting = `clock-${nodeOf(target)}` as const;

@@ -1,4 +1,4 @@
-/** Makes a file or a server that the store depends on hang, go missing, or be another one. */
+/** Makes a file or a server that the store depends on hang, go missing, or be replaced. */
 import { execFileSync } from 'node:child_process';
 import {
   closeSync,
@@ -17,7 +17,7 @@ import { everyProcess } from '../victims.ts';
 import { DAY_MS } from './clocks.ts';
 import { wrongClock } from './faketime.ts';
 
-/** Replaces a file at once. */
+/** Replaces a file atomically. */
 export function replaceFile(path: string, content: string | Buffer): Repair {
   const before = readFileSync(path);
   put(path, content);

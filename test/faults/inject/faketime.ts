@@ -9,7 +9,7 @@ export const libfaketime: Need = ({ folder, setVariables, preload }) => {
   preload('faketime');
 };
 
-/** Sets the clock of each victim off, until the repair or its restart. Needs `libfaketime`. */
+/** Skews the clock of each victim, until the repair or its restart. Needs `libfaketime`. */
 export function wrongClock(aheadMs: number): Injector {
   return async ({ site, cluster, victims }) => {
     const files = victims.map((name) => join(site.folder, `faketime-${cluster.member(name).pid}`));

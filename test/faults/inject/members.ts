@@ -15,7 +15,7 @@ import { aimedAt, nodeOf } from '../victims.ts';
 import { kill, leaderAfter } from './processes.ts';
 import { ask } from './supervisor.ts';
 
-/** Between two leaders that are killed while members change. */
+/** The pause between two leader kills while members change. */
 const KILL_PAUSE_MS = 1_500;
 
 /** Makes the victim the leader. */
@@ -83,7 +83,7 @@ export async function changeMembersUnderKills(target: Target): Promise<void> {
   await Promise.all([change, kills]);
 }
 
-/** Valid for one command only: the gateways may be gone at the next one. */
+/** The result is valid for one command only: the gateways may be gone at the next one. */
 function memberCommands(cluster: ClusterProcess): MemberCommands {
   return {
     admin: new AdminClient(cluster.file.gateways),

@@ -18,7 +18,7 @@ export const relayedNetwork: Need<Network> = async ({ folder, addFlags, preload,
   return network;
 };
 
-/** Nothing that the victim's node sends arrives, while it still hears the others. */
+/** Nothing that the victim's node sends arrives, while it still receives from the others. */
 export function silence(on: Silence['on']): Injector {
   return async (target) => {
     const network = target.site.provided(relayedNetwork);

@@ -14,7 +14,7 @@ const STORM_PAUSE_MS_MAX = 1_500;
 const STORM_DEAD_MS_MAX = 500;
 const STORM_FROZEN_MS_MAX = 1_500;
 
-/** SIGKILL. The repair resolves when the victims are spawned again. */
+/** Sends SIGKILL. The repair resolves when the victims are spawned again. */
 export async function kill(target: Target): Promise<Repair> {
   const { site, cluster, victims, note } = target;
   note('SIGKILL', victims);
@@ -44,7 +44,7 @@ async function start({ cluster, victims, note }: Target): Promise<void> {
   note('started', victims);
 }
 
-/** SIGSTOP. The repair is SIGCONT. */
+/** Sends SIGSTOP. The repair sends SIGCONT. */
 export async function freeze({ cluster, victims, note }: Target): Promise<Repair> {
   const pids = victims.map((name) => cluster.member(name).pid);
   const send = (signal: NodeJS.Signals): void => {
@@ -66,7 +66,10 @@ export function killLeaders(times: number): Injector {
   };
 }
 
-/** Why by term: for an election timeout the others still name the leader that was killed. */
+/**
+ * Finds the new leader by its term, because for an election timeout the others still name the
+ * leader that was killed.
+ */
 export async function leaderAfter(
   { cluster }: Target,
   term: number,
@@ -109,7 +112,10 @@ export function storm(forMs: number): Injector {
 
 export const stallableThreads: Need = ({ preload }) => preload('stalls');
 
-/** Blocks the main thread of the victim every two seconds, and resolves after so many stalls. Needs `stallableThreads`. */
+/**
+ * Blocks the main thread of the victim every two seconds, and resolves after `times` stalls. Needs
+ * `stallableThreads`.
+ */
 export function stallMainThread(forMs: number, times: number): Injector {
   return async (target) => {
     const { site, note } = target;

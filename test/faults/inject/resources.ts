@@ -22,7 +22,7 @@ export function smallDisk(path: string, megabytes: number): Need<string> {
   };
 }
 
-/** Another program's file takes the disk, except for this share of it. The repair removes the file. */
+/** Fills the disk with an unrelated file, leaving `freeShare` of it free. The repair removes the file. */
 export function fill(disk: string, freeShare = 0): Repair {
   const ballast = join(disk, 'ballast');
   const { blocks, bfree, bsize } = statfsSync(disk);

@@ -1,7 +1,7 @@
 /**
- * What is between the nodes of a cluster under test: relays that let nothing through of what a node sends, while it goes on
- * to hear the others. Lost bytes are not gone for good: as after a partition, they arrive late, unless their connection has
- * ended.
+ * The network between the nodes of a cluster under test: relays that can block everything a node
+ * sends, while it still receives from the others. Lost bytes are not gone for good: as after a
+ * partition, they arrive late, unless their connection has ended.
  */
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
@@ -16,9 +16,9 @@ const LOOPBACK = '127.0.0.1';
 const LINK_HOST = '127.0.0.2';
 
 export class Network {
-  /** For `npm run cluster`. */
+  /** Arguments for `npm run cluster`. */
   readonly args: readonly string[];
-  /** The environment variables that lead each node to the relays, by its name. */
+  /** The environment variables that route each node through the relays, by node name. */
   readonly variables: ReadonlyMap<string, Readonly<Record<string, string>>>;
   readonly #relays: ChildProcess;
 
@@ -37,7 +37,7 @@ export class Network {
     );
   }
 
-  /** Before the cluster, which has three nodes. */
+  /** Call this before starting the cluster, which must have three nodes. */
   static async start(): Promise<Network> {
     needsLinux();
     const bases = { httpPort: 0, grpcPort: 0, metricsPort: 0, natsPort: 0, host: LOOPBACK };
@@ -53,7 +53,7 @@ export class Network {
     return new Network(relays, plan, await answerOf(relays));
   }
 
-  /** Resolves when it is so. */
+  /** Resolves when the relays have applied the order. */
   async set(order: RelayOrder): Promise<void> {
     const answer = answerOf(this.#relays);
     this.#relays.send(order);

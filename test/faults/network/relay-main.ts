@@ -1,6 +1,6 @@
 /**
- * The relays between the nodes of a cluster under test, in a process of their own: what delays its tests and their clients delays
- * no message of the cluster. `Network` starts it.
+ * The relays between the nodes of a cluster under test, in a process of their own, so that a busy
+ * test process does not delay the cluster's messages. `Network` starts this process.
  *
  * Each node reaches the nats-server through a relay of its own. The others reach its direct links through another one.
  */
@@ -15,24 +15,27 @@ export interface RelayPlan {
   readonly natsPort: number;
   readonly nodes: readonly {
     readonly name: string;
-    /** The node takes links there, and so does its relay, at `linkHost`. */
+    /** The port on which the node accepts links. Its relay uses the same port at `linkHost`. */
     readonly linkPort: number;
   }[];
   readonly linkHost: string;
 }
 
-/** What arrives nowhere of all that a node sends. */
+/** Which of a node's outgoing traffic is blocked. */
 export interface Silence {
   readonly node: string;
   readonly on: 'links' | 'links and NATS';
 }
 
-/** Without a silence everything arrives. */
+/** An instruction for the relays. Without `silence`, all traffic passes. */
 export interface RelayOrder {
   readonly silence?: Silence | undefined;
 }
 
-/** Where each node finds the nats-server: at the start, and again when an order is in force. */
+/**
+ * The port at which each node reaches the nats-server. Sent at startup, and again after each order
+ * is applied.
+ */
 export type RelayAnswer = Readonly<Record<string, number>>;
 
 interface Relays {
@@ -52,7 +55,7 @@ for (const { name, linkPort } of plan.nodes) {
 function hold({ node: from, on }: Silence): void {
   const isFrom = (greeting: Uint8Array): boolean => dialledBy(greeting) === from;
   for (const [node, { nats, links }] of relays) {
-    // What it sends on links of its own, and its receipts on those of others.
+    // Block what the node sends on its own links, and its acknowledgements on the links of others.
     if (node === from) links.blackHole('to-client');
     else links.blackHole('to-server', isFrom);
     if (node === from && on === 'links and NATS') nats.blackHole('to-server');
@@ -74,6 +77,6 @@ process.on('message', ({ silence }: RelayOrder) => {
   if (silence !== undefined) hold(silence);
   answer();
 });
-// It never outlives what has started it.
+// Exit with the parent process.
 process.on('disconnect', () => process.exit(0));
 answer();

@@ -1,4 +1,4 @@
-/** Sets the wall clock of this process off by the settings `clock` and `clock-NODE`. */
+/** Shifts the wall clock of this process by the settings `clock` and `clock-NODE`. */
 import { readSetting } from './settings.ts';
 
 const REFRESH_MS = 100;

@@ -2,7 +2,7 @@
  * Every two seconds, blocks the main thread of this node for as long as the setting `stall-NODE` says. Each stall appends
  * one byte to the file `stalled-NODE`.
  *
- * Why it waits and does not compute: the other threads of the process would have less CPU time, too.
+ * The thread sleeps instead of spinning, so that it takes no CPU time from the other threads.
  */
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';

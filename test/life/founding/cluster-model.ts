@@ -1,5 +1,5 @@
 /**
- * Three real nodes beside a model of their disks.
+ * Compares three real nodes with a model of their disks.
  *
  * Invariants
  *   1. At most one store acknowledges writes. The one exception: without `wait_for_init`, the first
@@ -13,27 +13,27 @@ import type { Way } from './ways.ts';
 
 export interface Place {
   readonly machine: Machine;
-  /** `second`: it holds keys of a second store. */
+  /** `second` means that the disk holds keys of a second store. */
   disk: 'member' | 'empty' | 'second';
-  /** The member whose disk it has, or has lost. */
+  /** The member whose disk this machine has, or has lost. */
   name: string;
   isRemoved: boolean;
   /** The exception of invariant 1 applies. */
   mayFound: boolean;
-  /** Its present start joins the cluster as soon as a majority runs. */
+  /** The machine's current process joins the cluster as soon as a majority runs. */
   isJoining: boolean;
 }
 
 /** A cluster under load of other tests may take this long to grow. */
 export const SETTLE_MS = 180_000;
-/** For writes that are expected to fail. */
+/** The timeout for writes that are expected to fail. */
 const PROBE_TIMEOUT = '500ms';
 
 export class ClusterModel {
   readonly way: Way;
   readonly places: readonly Place[];
   #storeId: string | undefined;
-  /** Of the first store: the revision of each key. */
+  /** The revision of each key in the first store. */
   readonly #written = new Map<string, number>();
   #secondKeys: string[] = [];
   #keys = 0;
@@ -101,7 +101,7 @@ export class ClusterModel {
     for (const place of running) if (place.disk === 'second') await this.#checkSecond(place);
   }
 
-  /** Every member reads every write. Call it when all of them run. */
+  /** Checks that every member can read every write. Call it when all of them run. */
   async checkWrites(): Promise<void> {
     expect(new Set(this.#written.values()).size).toBe(this.#written.size);
     for (const { machine } of this.runningMembers) {

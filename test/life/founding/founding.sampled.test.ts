@@ -1,5 +1,6 @@
 /**
- * Lost disks under every way of starting a cluster, beside the model of `cluster-model.ts`.
+ * Lost disks under every way of starting a cluster, checked against the model of
+ * `cluster-model.ts`.
  *
  * `SEED=N` chooses other lives. A failure prints its steps in the form of the fixed lives below.
  */
@@ -19,7 +20,10 @@ type Chooser = (model: ClusterModel, done: number) => Move | undefined;
 const SEED = Number(process.env['SEED'] ?? 1);
 const LIFE_MS = 600_000;
 const RANDOM_STEPS = 16;
-/** Each name as often as it is to be drawn: a start shows what the steps before it have done. */
+/**
+ * The steps to draw from, repeated by weight. Starts are frequent, because they reveal the effects
+ * of earlier steps.
+ */
 const DECK: readonly StepName[] = [
   ...(Object.keys(STEPS) as StepName[]),
   ...Array.from({ length: 3 }, () => 'start' as const),

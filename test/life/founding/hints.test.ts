@@ -1,4 +1,4 @@
-/** What a node tells its operator when it waits, or cannot do what an option asks. */
+/** Tests the hints that a node gives its operator when it waits, or cannot do what an option asks. */
 import { eventually, NatsServer } from '@kvstore/testing';
 import { killLeftoverServices, ServiceProcess } from '../../support/service-process.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';

@@ -11,7 +11,7 @@ export interface Command {
 }
 
 export interface Answer {
-  /** 0: there was none. */
+  /** 0 if there was no answer. */
   readonly status: number;
   readonly text: string;
 }
@@ -45,7 +45,7 @@ export class Machine {
     return this.#process?.isRunning === true;
   }
 
-  /** Of its last start. */
+  /** The output of the machine's latest process. */
   get output(): string {
     return this.#process?.output ?? '';
   }
@@ -79,7 +79,7 @@ export class Machine {
     renameSync(this.#lostDir, this.dataDir);
   }
 
-  /** `path`: below `/api/v1/`. */
+  /** `path` is relative to `/api/v1/`. */
   ask(method: string, path: string, body?: object): Promise<Answer> {
     return request(`${this.url}/api/v1/${path}`, method, body);
   }
@@ -88,7 +88,7 @@ export class Machine {
     return (await request(`${this.url}/${probe}`)).status === 200;
   }
 
-  /** Waits until it names its store. The status has no id if no member has answered in time. */
+  /** Waits until the node names its store. The status has no id if no member has answered in time. */
   async storeId(): Promise<string> {
     let id = '';
     await eventually(`machine ${this.number} names its store`, async () => {

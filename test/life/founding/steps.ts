@@ -1,4 +1,7 @@
-/** What happens to one machine. A step says when it can happen, and waits until the node has decided what it is. */
+/**
+ * The steps that can happen to one machine. A step says when it can happen, and waits until the
+ * node has decided what it is.
+ */
 import { eventually } from '@kvstore/testing';
 import { type ClusterModel, type Place, SETTLE_MS } from './cluster-model.ts';
 import type { Command } from './machine.ts';

@@ -3,7 +3,7 @@ import type { Command, Machine } from './machine.ts';
 
 export interface Way {
   readonly command: (machine: Machine, all: readonly Machine[]) => Command;
-  /** Otherwise the first machine founds a store by itself. */
+  /** If false, the first machine founds a store by itself. */
   readonly waitsForInit: boolean;
 }
 

@@ -12,7 +12,7 @@ import { clusterIdOf, type MemberHello } from '@kvstore/contract';
 import { decideFounding } from '@kvstore/sequencer';
 import { type NodeId, nodeId, SeededRandom } from '@kvstore/std';
 
-/** What a member knows to be committed. */
+/** The membership that a member knows to be committed. */
 type Membership = Required<Pick<MemberHello, 'admitted' | 'removed'>>;
 
 interface Cluster {
@@ -29,7 +29,7 @@ interface ModelNode {
   isRunning: boolean;
   cluster: Cluster | undefined;
   known: Membership;
-  /** Of the round of questions that is under way. */
+  /** The answers received in the current round of hello requests. */
   answers: Map<NodeId, MemberHello>;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Watches a whole simulated cluster and checks its invariants: the witness of its processes, the tap of
- * its network, and a look at a consensus after each of its events.
+ * Checks the invariants of a whole simulated cluster. It observes the processes as their witness,
+ * taps the network, and inspects each consensus after every one of its events.
  */
 import { FrameKind } from '@kvstore/contract';
 import type { LsmStore } from '@kvstore/lsm';
@@ -33,7 +33,7 @@ export interface Teller {
   (who: string, what: string, detail: string): void;
 }
 
-/** In which a process stops after a failed sync. */
+/** The time within which a process must stop after a failed sync. */
 const STOPPED_WITHIN_US = 1_000;
 
 export class ClusterChecker implements ClusterWitness, NetworkTap {
@@ -55,9 +55,9 @@ export class ClusterChecker implements ClusterWitness, NetworkTap {
   readonly #leases: LeaseInvariants;
   readonly #priorities: PriorityInvariants;
   #cluster: SimCluster | undefined;
-  /** Nodes whose disk is full, and whether one stopped for that. */
+  /** Nodes whose disk is full, and whether each has stopped because of it. */
   readonly #full = new Map<NodeId, boolean>();
-  /** Told when a process is dead. */
+  /** Called when a process dies. */
   onDied: (process: SimProcess) => void = () => undefined;
 
   constructor(
@@ -182,7 +182,7 @@ export class ClusterChecker implements ClusterWitness, NetworkTap {
     this.onDied(process);
   }
 
-  /** Leads, and has said that it will be silent for a while that is not over. */
+  /** Whether the node leads and is within a rest period that it has announced. */
   isAtRest(node: NodeId): boolean {
     return this.#commits.isAtRest(node, this.#scheduler.nowMs);
   }
@@ -206,13 +206,13 @@ export class ClusterChecker implements ClusterWitness, NetworkTap {
     this.#ledger.expect('I30', !hasStopped, () => `${node} stopped because its disk was full`);
   }
 
-  /** What was injected may stop a process; anything else that does is a bug. */
+  /** Only an injected fault may stop a process. Any other stop is a bug. */
   stopped(process: SimProcess, error: unknown): void {
     const text = error instanceof Error ? `${error.name}: ${error.message}` : String(error);
     this.#tell(process.address, 'stopped', text);
     const node = this.#cluster?.nodes.find(({ id }) => id === process.machine);
     if (error instanceof DiskError && error.code === 'DISK_FULL') {
-      // Who has never taken part has nothing to serve, and may say so and stop.
+      // A node that has never taken part has nothing to serve, and may say so and stop.
       if (node?.established === true) this.#full.set(node.id, true);
       return;
     }
@@ -253,7 +253,7 @@ export class ClusterChecker implements ClusterWitness, NetworkTap {
       }
       return;
     }
-    // Why: what this event has committed so far is served within it.
+    // Inspect the sender now, because an event may serve the entries that it has just committed.
     this.#look(from, false);
     this.#services.sent(from, frame, exchange, this.#commitIndexOf(from));
   }

@@ -1,6 +1,6 @@
 /**
- * What a replica calls committed, looked at after every event of its process (I1, I3, I6, I7, I8, I10,
- * I11, I12, I24). The entries that leaders commit are the ghost's committed log.
+ * Checks what a replica reports as committed, after every event of its process (I1, I3, I6, I7, I8,
+ * I10, I11, I12, I24). The entries that leaders commit are the ghost's committed log.
  */
 import type { ConsensusStatus } from '@kvstore/contract';
 import type { Configuration, Entry } from '@kvstore/raft';
@@ -13,12 +13,12 @@ import type { LogInvariants } from './log-invariants.ts';
 import type { MembershipInvariants } from './membership-invariants.ts';
 import { isQuorum } from './quorums.ts';
 
-/** Two election timeouts of 300 ms on a clock that is 10 % slow, and what a turn may take. */
+/** Two election timeouts of 300 ms on a clock that is 10 % slow, plus the time of one turn. */
 const CONTACT_MS_MAX = 900;
-/** Of the slowest clock. */
+/** The factor by which the slowest clock is slow. */
 const SLOWNESS_MAX = 1.1;
 
-/** Whom a look at a consensus asks or tells. */
+/** The other checkers that an inspection of a consensus queries or notifies. */
 export interface CheckedBefore {
   readonly logs: LogInvariants;
   readonly elections: ElectionInvariants;
@@ -30,9 +30,9 @@ interface Seen {
   readonly matches: Map<string, number>;
   readonly contactMs: Map<string, number>;
   configuration: Configuration | undefined;
-  /** When that came into force. */
+  /** When `configuration` came into force. */
   configuredMs: number;
-  /** It has said that it is silent until then. */
+  /** The end of the rest period that the leader has announced. */
   restsUntilMs: number;
   /** When the disk of the leader was last seen to make progress, or had nothing to do. */
   diskMs: number;
@@ -67,7 +67,7 @@ export class CommitInvariants {
     this.#seen.get(node)?.contactMs.set(from, nowMs);
   }
 
-  /** A leader says that it will be silent for so long. */
+  /** Records that a leader has announced a rest of `restMs`. */
   rests(node: NodeId, restMs: number, nowMs: number): void {
     const seen = this.#seen.get(node);
     if (seen !== undefined) seen.restsUntilMs = nowMs + restMs * SLOWNESS_MAX;
@@ -78,7 +78,7 @@ export class CommitInvariants {
     return seen?.status.role === 'leader' && seen.restsUntilMs > nowMs;
   }
 
-  /** Returns whether something changed. `settled`: the event is over, nothing is half done. */
+  /** Returns whether something changed. `settled` means that the event is over and nothing is half done. */
   look(process: SimProcess, status: ConsensusStatus, nowMs: number, settled: boolean): boolean {
     const node = process.machine as NodeId;
     const seen = this.#seen.get(node);
@@ -98,7 +98,8 @@ export class CommitInvariants {
     if (role) this.#checkMatches(node, current, status);
     if (role) this.#checkContact(process, current, status, nowMs);
     if (role) this.#checkDisk(process, current, before, nowMs);
-    // Why the second: a leader that is dismissed commits that, and is none any more.
+    // The previous role also counts, because a leader that commits its own removal is no longer
+    // leader afterwards.
     const hasLed = before?.role === 'leader' && before.term === status.term;
     if (role || hasLed) this.#committed(node, status);
     else if (settled) this.#followed(node, status);
@@ -138,7 +139,7 @@ export class CommitInvariants {
     });
   }
 
-  /** `followed`: what it had been told to be committed. */
+  /** `followed` is the commit index that the node had learned as a follower. */
   #elected(node: NodeId, { term }: ConsensusStatus, followed: number): void {
     this.#checkCommitted(node, this.#checkedCommit.get(node) ?? 0, followed);
     this.#elections.leads(node, asTerm(term));
@@ -174,7 +175,8 @@ export class CommitInvariants {
     if (status.progress.length < 2) return;
     const { contactMs } = seen;
     const { configuration } = this.#ghost.logOf(process.machine as NodeId);
-    // Why: whom it has to hear is another question since then.
+    // A new configuration changes the quorum that the leader needs contact with, so the timer
+    // restarts.
     if (seen.configuration !== configuration) seen.configuredMs = nowMs;
     seen.configuration = configuration;
     const sinceMs = Math.max(seen.configuredMs, seen.restsUntilMs, process.pausedUntilUs / 1000);
@@ -216,7 +218,7 @@ export class CommitInvariants {
     const { durableIndex, lastIndex, term } = seen.status;
     const isIdle = durableIndex === lastIndex || before?.lastIndex === before?.durableIndex;
     if (isIdle || durableIndex !== before?.durableIndex) seen.diskMs = nowMs;
-    // A single voter has nobody to leave the lead to.
+    // A single voter has no one to hand leadership to.
     const { voters } = this.#ghost.logOf(process.machine as NodeId).configuration;
     if (voters.length < 2) seen.diskMs = nowMs;
     const sinceMs = Math.max(seen.diskMs, process.pausedUntilUs / 1000);

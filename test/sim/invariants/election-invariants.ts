@@ -1,6 +1,6 @@
 /**
- * What a message between replicas promises (I1, I2, I9, I12, I23), checked when it leaves against what
- * is then durable at its sender.
+ * Checks the claims of each message between replicas (I1, I2, I9, I12, I23) against what is durable
+ * at its sender when it is sent.
  */
 import type { Message } from '@kvstore/raft';
 import { type NodeId, type Term, term as asTerm } from '@kvstore/std';
@@ -18,15 +18,15 @@ export class ElectionInvariants {
   readonly #ghost: Ghost;
   readonly #ledger: Ledger;
   readonly #members: MembershipInvariants;
-  /** Who got the vote of a node in a term. */
+  /** The candidate that each node voted for in each term. */
   readonly #votes = new Map<string, NodeId>();
-  /** What a candidate said of its log when it asked this voter. */
+  /** The log position that a candidate claimed in its request to each voter. */
   readonly #asked = new Map<string, Position>();
   /** Pre-votes that arrived, by candidate and term. */
   readonly #preVotes = new Map<string, Set<NodeId>>();
   /** Votes that arrived, by candidate and term. */
   readonly #granted = new Map<string, Set<NodeId>>();
-  /** Who was asked by the leader of a term to take over. */
+  /** The nodes that the leader of a term has asked to take over. */
   readonly #successors = new Set<string>();
   /** The highest acknowledged index of a follower in a term. */
   readonly #acknowledged = new Map<string, number>();
@@ -37,14 +37,14 @@ export class ElectionInvariants {
     this.#ledger = ledger;
   }
 
-  /** A consensus started anew: what it was granted before is forgotten. */
+  /** Forgets the votes that a consensus was granted before its restart. */
   restarted(node: NodeId): void {
     for (const known of [this.#preVotes, this.#granted, this.#successors]) {
       for (const id of known.keys()) if (id.startsWith(`${node} `)) known.delete(id);
     }
   }
 
-  /** Its own vote is one. */
+  /** Includes the candidate's own vote. */
   votersFor(candidate: NodeId, term: Term): ReadonlySet<NodeId> {
     return new Set([candidate, ...(this.#granted.get(`${candidate} ${term}`) ?? [])]);
   }

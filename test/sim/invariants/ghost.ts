@@ -1,6 +1,6 @@
 /**
- * What the checkers know of the whole cluster, which no part of it knows: the log of every node with
- * what is durable of it, and the entries that some leader has committed. Survives every crash.
+ * Ghost state: the checkers' global view, which no process has. It holds the log of every node with
+ * its durable part, and the entries that some leader has committed. It survives every crash.
  */
 import {
   type Configuration,
@@ -15,37 +15,46 @@ import { configurationIn, isQuorum } from './quorums.ts';
 
 interface HeldEntry {
   readonly entry: Entry;
-  /** Number of the append that wrote it: an earlier write of the same entry proves nothing. */
+  /**
+   * The number of the append that wrote this entry. An earlier write of the same entry does not
+   * prove that it is durable.
+   */
   readonly write: number;
 }
 
-/** The log of one node, as its store was told. What was cut off its beginning is committed, and stays here. */
+/**
+ * The log of one node, as written to its store. Entries that were cut off its beginning are
+ * committed, and are kept here.
+ */
 export class NodeLog {
   readonly node: NodeId;
   #entries: HeldEntry[] = [];
   #durable = 0;
-  /** By an older copy that was put back, or by damage to the last group. */
+  /** Entries that were lost by a rollback to an older copy, or by damage to the last group. */
   #lost: readonly HeldEntry[] = [];
   #writes = 0;
   #finished = 0;
   readonly #founding: Configuration;
   #configurations: ConfigurationAt[];
   readonly #writeEnds: (readonly Entry[])[] = [];
-  /** For each of those appends: what was durable when it began, and so is in an earlier group. */
+  /** For each pending append: what was durable when it began, and so is in an earlier group. */
   readonly #durableBefore: number[] = [];
   #beforeLastGroup = 0;
   /** Chains that were ever written here, by index. */
   readonly #everWritten = new Map<LogIndex, Set<number>>();
-  /** Its log begins after it. */
+  /** The node's log begins after this index. */
   baseIndex = 0;
-  /** Bits of its files were flipped. */
+  /** Whether bits in the node's files were flipped. */
   isRotten = false;
-  /** How far its last torn tail may have reached, as it has recorded. */
+  /** How far the last torn tail may have reached, as the node has recorded. */
   tornTail: LogEnd | undefined;
   hardState: HardState;
   durableHardState: HardState;
 
-  /** `founding`: in force before any entry; empty for who has to be admitted. */
+  /**
+   * `founding` is the configuration in force before any entry. It is empty for a node that has yet
+   * to be admitted.
+   */
   constructor(node: NodeId, initial: HardState, founding: Configuration) {
     this.node = node;
     this.#founding = founding;
@@ -55,8 +64,8 @@ export class NodeLog {
   }
 
   /**
-   * Is what its store was told what its core acts by? The store lags behind while a term or vote waits for
-   * the disk, or a base does. `baseIndex`: the core's.
+   * Whether the store has caught up with the state that the Raft core acts on. The store lags while
+   * a term, vote or base waits for the disk. `baseIndex` is the core's base index.
    */
   isLevel(baseIndex: number): boolean {
     return this.hardState === this.durableHardState && this.baseIndex === baseIndex;
@@ -70,7 +79,7 @@ export class NodeLog {
     return this.#durable;
   }
 
-  /** Up to here the log is certainly not in the last group that was synced. */
+  /** Entries up to this index are certainly not in the last synced group. */
   get beforeLastGroup(): number {
     return this.#beforeLastGroup;
   }
@@ -79,12 +88,12 @@ export class NodeLog {
     return this.#entries.at(-1)?.entry;
   }
 
-  /** Oldest first: the founding one, and those of its entries. */
+  /** The founding configuration and those in the log's entries, oldest first. */
   get configurations(): readonly ConfigurationAt[] {
     return this.#configurations;
   }
 
-  /** In force here: the newest, committed or not. */
+  /** The configuration in force at this node: the newest, committed or not. */
   get configuration(): Configuration {
     return (this.#configurations.at(-1) as ConfigurationAt).configuration;
   }
@@ -120,7 +129,7 @@ export class NodeLog {
     }
   }
 
-  /** The oldest append that was not finished is durable. */
+  /** Marks the oldest pending append as durable. */
   finishWrite(entries: readonly Entry[]): void {
     const write = ++this.#finished;
     assert(this.#writeEnds.shift() === entries, 'appends become durable in their order');
@@ -132,11 +141,11 @@ export class NodeLog {
   }
 
   /**
-   * `entries`: all of them, those below the base of a log that was cut included; `founding`: what that base
-   * rests on, if there is one.
+   * `entries` is the whole log, including entries below the base if the log was cut. `founding` is
+   * the configuration that such a base builds on.
    */
   restart(entries: readonly Entry[], state: HardState, founding = this.#founding): void {
-    // Why also without a base: a crash may have undone the installation of one.
+    // Reset even without a base, because a crash may have undone the installation of one.
     this.#configurations = [{ index: logIndex(0), configuration: founding }];
     this.#writes = 0;
     this.#finished = 0;
@@ -150,27 +159,30 @@ export class NodeLog {
   }
 
   /**
-   * A base takes the place of the log: `below`, which is committed. A crash finds the one or the other, so
-   * that what is in both of them is durable all the time.
+   * A base replaces the log with the committed entries in `below`. A crash leaves either the old
+   * log or the base, so only entries that are in both stay durable throughout.
    */
   installing(below: readonly Entry[], founding: Configuration): void {
     while (this.#durable > 0) {
       if (this.at(this.#durable)?.chain === below[this.#durable - 1]?.chain) break;
       this.#durable -= 1;
     }
-    // Who was to be admitted learns by it what the others have begun with.
+    // A node that is being admitted learns the founding configuration from the base.
     this.#configurations = [{ index: logIndex(0), configuration: founding }];
     this.#hold(below);
   }
 
-  /** Nothing is durable that was, nor the term and vote. Its leader may count on it all the same until it is deposed. */
+  /**
+   * After a rollback, no entry, term or vote counts as durable any more. The node's leader may
+   * still rely on them until it is deposed.
+   */
   rewound(): void {
     this.#lost = this.#entries.slice(0, this.#durable);
     this.#durable = 0;
     this.durableHardState = { term: term(0), vote: undefined };
   }
 
-  /** Durable entries were cut off as a torn tail. Its leader may count on them until it is deposed. */
+  /** Durable entries were cut off as a torn tail. The node's leader may rely on them until it is deposed. */
   lostTail(): void {
     this.#lost = [...this.#entries.slice(0, this.#durable), ...this.#lost.slice(this.#durable)];
   }
@@ -189,7 +201,7 @@ export class NodeLog {
     this.#configure(1, entries);
   }
 
-  /** Configurations come and go with their entries. */
+  /** Configurations are added and removed with their entries. */
   #configure(from: number, entries: readonly Entry[]): void {
     this.#configurations = this.#configurations.filter(({ index }) => index < from);
     for (const entry of entries) {
@@ -208,20 +220,20 @@ export function reaches(end: LogEnd | undefined, other: LogEnd | undefined): boo
 }
 
 export class Ghost {
-  /** With which the cluster begins. */
+  /** The configuration with which the cluster begins. */
   founding: Configuration = NO_CONFIGURATION;
   readonly logs = new Map<NodeId, NodeLog>();
-  /** By index − 1. */
+  /** The committed entries. Entry n is at position n − 1. */
   readonly committed: Entry[] = [];
-  /** Term of the leader that committed each of them first. */
+  /** For each committed entry, the term of the leader that first committed it. */
   readonly committedIn: number[] = [];
-  /** Of every term in which somebody acted as leader. */
+  /** The leader of every term that has had one. */
   readonly leaders = new Map<Term, NodeId>();
   /** Terms in which some node has stood for election. */
   readonly termsBegun = new Set<Term>();
-  /** Up to there logs may be cut, as some leader has told. */
+  /** The index up to which some leader has allowed logs to be cut. */
   cutPoint = 0;
-  /** Index of the newest entry that anybody outside was told to be committed. */
+  /** The newest index that any outside party was told is committed. */
   acknowledgedIndex = 0;
 
   logOf(node: NodeId): NodeLog {
@@ -242,7 +254,7 @@ export class Ghost {
     return this.committed[at];
   }
 
-  /** Is this entry durable on what `node`, by its log, has to take for a quorum? */
+  /** Whether the entry is durable on a quorum of the configuration in the log of `node`. */
   isDurableFor(node: NodeId, entry: Entry): boolean {
     return isQuorum(this.logOf(node).configuration, (voter) => {
       return this.logOf(voter).holdsDurably(entry.index, entry.chain);

@@ -1,6 +1,6 @@
 /**
- * What clients were told, against each other (I18) and against the entries that were committed, applied
- * once more from the beginning by a store that never crashed (I14 to I17, S3).
+ * Checks the clients' results against each other (I18), and against a replay of all committed
+ * entries by a store that never crashed (I14 to I17, S3).
  */
 import { decodeBatch, decodeEntryBody } from '@kvstore/contract';
 import { APPLY_FEATURES } from '@kvstore/features/apply';
@@ -38,7 +38,10 @@ import type { Ledger } from './ledger.ts';
 import { hashOf } from './state-hash.ts';
 
 const CONFIGURATIONS_MAX = 200_000;
-/** Log time is bent towards what it is off by less than a minute; clocks jump by as much, and may do so twice between two looks. */
+/**
+ * Log time corrects an error of up to a minute only gradually. Clocks also jump by up to a minute,
+ * possibly twice between two checks.
+ */
 const STAMP_OFF_MS_MAX = 180_000;
 
 export class HistoryInvariants {
@@ -50,7 +53,7 @@ export class HistoryInvariants {
   readonly #effects = new Map<string, Set<number>>();
   #gaveUp = false;
 
-  /** `leases` is told of every entry. */
+  /** `leases` is notified of every entry. */
   static async replay(
     ledger: Ledger,
     committed: readonly Entry[],
@@ -84,7 +87,7 @@ export class HistoryInvariants {
     return hashOf(this.#store);
   }
 
-  /** The search for an order was too long: I18 or S7 was not checked. */
+  /** Whether the search for an order took too long, so that I18 or S7 was not checked. */
   get gaveUp(): boolean {
     return this.#gaveUp;
   }
@@ -119,7 +122,10 @@ export class HistoryInvariants {
     this.#checkOrder(history);
   }
 
-  /** What is written for an hour lives for an hour, whatever clocks did before. */
+  /**
+   * Checks the timestamps of writes: a key with a one-hour TTL must live for an hour, whatever the
+   * clocks did before.
+   */
   checkStamps(writes: readonly StampedWrite[]): void {
     for (const { stampMs, earliestMs, latestMs } of writes) {
       const isOfNow =
@@ -148,7 +154,7 @@ export class HistoryInvariants {
     }
   }
 
-  /** All that there was, in its order. */
+  /** Every change ever made, in order. */
   changes(): readonly Change[] {
     const all: Change[] = [];
     const from = changeKey(revision(0), 0);
@@ -211,13 +217,13 @@ export class HistoryInvariants {
     return { value: decodeUtf8(record.value), version: record.version };
   }
 
-  /** Also below the watermark: this store has dropped nothing. */
+  /** Works below the watermark too, because this store has dropped nothing. */
   #recordAt(versionKey: Uint8Array, at: Revision): Uint8Array | undefined {
     setRevision(versionKey, at);
     return this.#store.newest(versionKey, versionPrefixLength(versionKey));
   }
 
-  /** Of several keys at once. */
+  /** Checks that the history of multi-key operations is serializable. */
   checkSerial(history: readonly AnyOperation[]): void {
     if (history.length === 0) return;
     const check = checkSerializability(history, { configurationsMax: CONFIGURATIONS_MAX });

@@ -1,6 +1,7 @@
 /**
- * Leases of leaders, as gateways in their processes read them. While one is valid no other member leads (I20), and it lets read all
- * that was acknowledged, to whomever (S15). Asked after every event of a leader, while anything leaves it, and at every read.
+ * Checks leader leases as the gateways in the same process read them. While a lease is valid, no
+ * other member leads (I20), and reads under it see every acknowledged write (S15). Checked after
+ * every event of a leader, whenever it sends a message, and at every read.
  */
 import type { LeaseBoard } from '@kvstore/contract';
 import type { NodeId } from '@kvstore/std';
@@ -10,7 +11,7 @@ import type { Ledger } from './ledger.ts';
 export class LeaseInvariants {
   readonly #ghost: Ghost;
   readonly #ledger: Ledger;
-  /** The clocks of all nodes differ by no more than a lease allows: by a tenth. */
+  /** Whether the clock rates of all nodes differ by at most 10 %, as leases require. */
   readonly #clocksAgree: boolean;
   boardOf: (node: NodeId) => LeaseBoard | undefined = () => undefined;
 
@@ -28,7 +29,7 @@ export class LeaseInvariants {
     });
   }
 
-  /** A message leaves that says or shows that the log is committed up to `index`. */
+  /** Called when a node sends a message that reveals that the log is committed up to `index`. */
   tells(node: NodeId, index: number): void {
     const readable = this.#readableAt(node);
     if (readable === undefined) return;
@@ -37,7 +38,7 @@ export class LeaseInvariants {
     });
   }
 
-  /** A message leaves that asks another node to lead. */
+  /** Called when a node sends a message that asks another node to lead. */
   handsOver(node: NodeId): void {
     const readable = this.#readableAt(node);
     this.#ledger.expect('I20', readable === undefined, () => {
@@ -45,7 +46,7 @@ export class LeaseInvariants {
     });
   }
 
-  /** A gateway reads by the lease of its node. */
+  /** Called when a gateway reads under its node's lease. */
   read(node: NodeId, index: number): void {
     if (!this.#clocksAgree) return;
     const { acknowledgedIndex } = this.#ghost;

@@ -1,6 +1,7 @@
 /**
- * When leases end, worked out from the log by the rules that users are told (S10, and for leases S11): a lease lives for its time
- * to live from when it was granted or kept alive last, and for up to 5 s from when a leader began. The state machine must agree.
+ * Computes from the log when leases expire, by the documented rules (S10, and for leases S11): a
+ * lease lives for its time to live from when it was granted or kept alive last, and for up to 5 s
+ * from when a leader began. The state machine must agree.
  */
 import {
   type Batch,
@@ -16,7 +17,7 @@ import { NAMESPACE } from '../world/client-requests.ts';
 import type { Ledger } from './ledger.ts';
 
 const NEW_LEADER_MS_MAX = 5_000;
-/** One entry ends a bounded number of leases. */
+/** An expiry may be a few entries late, because one entry expires only a bounded number of leases. */
 const LATE_ENTRIES_MAX = 3;
 
 interface AppliedBatches {
@@ -34,7 +35,7 @@ interface LivingLease {
 export interface EndedLease {
   readonly cause: 'time' | 'revoked';
   readonly atMs: LogTimeMs;
-  /** Of the store after the entry that ended it. */
+  /** The store's revision after the entry that ended the lease. */
   readonly revision: Revision;
 }
 
@@ -42,7 +43,7 @@ export class LeaseLife {
   readonly #ledger: Ledger;
   readonly #living = new Map<number, LivingLease>();
   readonly #seenBatches = new Set<string>();
-  /** By the name of the request. */
+  /** Granted leases by request name. */
   readonly #granted = new Map<string, number>();
   #openedAt = 0;
   readonly ended = new Map<number, EndedLease>();
@@ -114,7 +115,7 @@ export class LeaseLife {
     const endsAt = now + ttlMs;
     const living = this.#living.get(id);
     if (living !== undefined && command.kind === 'lease-keep-alive') living.endsAt = endsAt;
-    // Why not known: a grant with an idempotency key may be answered again.
+    // Only a new lease is added, because a grant with an idempotency key may be answered again.
     else if (!this.ended.has(id) && living === undefined) {
       this.#living.set(id, { ttlMs, endsAt, lateEntries: 0 });
     }

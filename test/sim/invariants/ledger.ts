@@ -1,6 +1,6 @@
 /**
- * The invariants that the simulator checks, and how often each was looked at. An
- * invariant that nothing ever checked protects nothing: a long run in which one has no hits fails.
+ * The invariants that the simulator checks, and how often each was checked. An invariant that
+ * nothing ever checked protects nothing: a long run in which one has no hits fails.
  */
 export const INVARIANTS = {
   I1: 'at most one leader per term, over all incarnations',
@@ -95,7 +95,7 @@ export class Ledger {
     this.#counts.set(id, (this.#counts.get(id) ?? 0) + 1);
     if (holds) return;
     const violation = new InvariantViolation(id, detail());
-    // Why both: the code under simulation may catch what is thrown into it.
+    // Both report and throw, because the simulated code may catch the error.
     this.#onViolation(violation);
     throw violation;
   }

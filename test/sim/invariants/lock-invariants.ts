@@ -1,5 +1,6 @@
 /**
- * Locks, what they guard and what is under leases, by all changes of the keys and by what clients were told (S8 to S11).
+ * Checks locks, the keys that they guard, and leased keys against all changes and against the
+ * clients' results (S8 to S11).
  */
 import type { Change, TombstoneRecord, ValueRecord } from '@kvstore/state-machine';
 import { decodeUtf8 } from '@kvstore/std';
@@ -49,7 +50,7 @@ export class LockInvariants {
     this.#checkOrder(locks);
   }
 
-  /** `next`: what came after this version of the key. */
+  /** `next` is the version of the key that followed this one. */
   #checkEnd(key: string, { lease, modRevision }: ValueRecord, next: Version | undefined): void {
     if (lease === undefined) return;
     const ended = this.#leases.ended.get(lease);
@@ -85,7 +86,7 @@ export class LockInvariants {
     }
   }
 
-  /** What was told to have so much time has had it. */
+  /** A lease must have lived until the expiry time that its client was given. */
   #checkLease({ lease, expiresAt }: LeaseTold): void {
     const ended = this.#leases.ended.get(lease);
     const isKept = ended === undefined || ended.cause === 'revoked' || ended.atMs >= expiresAt;
@@ -101,7 +102,10 @@ export class LockInvariants {
     });
   }
 
-  /** Who takes a lock after another one was told to hold it has a higher fencing revision. */
+  /**
+   * A client that takes a lock after another client's acquisition was acknowledged must get a
+   * higher fencing revision.
+   */
   #checkOrder(locks: readonly LockTold[]): void {
     for (const earlier of locks) {
       for (const later of locks) {

@@ -1,6 +1,6 @@
 /**
- * What the logs of the nodes promise each other and the disk (I3 to I8, I27, I28): checked at every
- * append, at everything that becomes durable, and at every recovery.
+ * Invariants between the logs of the nodes, and between each log and its disk (I3 to I8, I27, I28):
+ * checked at every append, at everything that becomes durable, and at every recovery.
  */
 import type { Entry, HardState, LogBase } from '@kvstore/raft';
 import { LOG_START, type LogPosition, type NodeId, term as asTerm } from '@kvstore/std';
@@ -47,7 +47,7 @@ export class LogInvariants {
         log.tornTail = end;
       },
       repaired: (term, isNew) => {
-        // No node stands for election in it, and others enter it all the same.
+        // No node stands for election in a repair term, but other nodes may still enter it.
         this.#ghost.termsBegun.add(term);
         log.repaired();
         if (isNew) this.#atlas.count(FaultClass.rewoundRepaired);
@@ -103,7 +103,7 @@ export class LogInvariants {
     log.restart(entries, state, base && this.#ghost.founding);
   }
 
-  /** What stands for the entries up to a base: it is committed, so that they are known. */
+  /** The entries that a base replaces. They are committed, and therefore known. */
   #below(node: NodeId, { index, chain }: LogPosition): readonly Entry[] {
     const { committed } = this.#ghost;
     this.#ledger.expect('I27', index === 0 || committed[index - 1]?.chain === chain, () => {
@@ -151,7 +151,10 @@ export class LogInvariants {
     this.#checkBytes(log);
   }
 
-  /** Of appends that may be written in parts: looking through files costs more than an append. */
+  /**
+   * Checks only appends that may be written in parts, because searching the files costs more than
+   * an append.
+   */
   #checkDisk(node: NodeId, entries: readonly Entry[], isOnDisk: (entry: Entry) => boolean): void {
     const last = entries.at(-1) as Entry;
     if (entries.length === 1) return;
@@ -185,7 +188,7 @@ export class LogInvariants {
     this.#ledger.expect('I3', state.term >= log.hardState.term, () => {
       return `${log.node} saves ${show(state)} after ${show(log.hardState)}`;
     });
-    // A term begins with somebody who stands for election in it: a pre-vote alone begins none.
+    // A term begins when a node stands for election in it. A pre-vote alone does not begin one.
     if (state.vote === log.node) this.#ghost.termsBegun.add(state.term);
     this.#ledger.expect('I23', this.#ghost.termsBegun.has(state.term), () => {
       return `${log.node} saves ${show(state)}, a term in which nobody stands for election`;

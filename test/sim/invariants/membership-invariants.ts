@@ -1,6 +1,7 @@
 /**
- * Who takes part (I21, I22, S4, S5), by the configurations in the logs of the nodes: how one follows
- * another, who may stand for election and lead by them, and what the storages of voters hold.
+ * Checks membership (I21, I22, S4, S5) against the configurations in the logs of the nodes: how one
+ * follows another, who may stand for election and lead by them, and what the storages of voters
+ * hold.
  */
 import type { Configuration, Entry } from '@kvstore/raft';
 import type { NodeId } from '@kvstore/std';
@@ -8,22 +9,22 @@ import type { Ghost } from './ghost.ts';
 import type { Ledger } from './ledger.ts';
 import { configurationIn, isQuorum, isSameSet, replicasOf, votesIn } from './quorums.ts';
 
-/** What else a cluster knows of a node at this moment. */
+/** The current state of each node, apart from its log. */
 export interface NodeView {
   follows(node: NodeId): boolean;
   commitIndexOf(node: NodeId): number;
-  /** After which its log begins. */
+  /** The index after which the node's log begins. */
   baseIndexOf(node: NodeId): number;
-  /** The index that its storage would start from after a crash. */
+  /** The index that the node's storage would start from after a crash. */
   storedBy(node: NodeId): number;
 }
 
 export class MembershipInvariants {
   readonly #ghost: Ghost;
   readonly #ledger: Ledger;
-  /** The highest cut point that a node has told as leader. */
+  /** The highest cut point that a node has announced as leader. */
   readonly #cutPoints = new Map<NodeId, number>();
-  /** The highest that the leader of a term has told. */
+  /** The highest cut point that the leader of each term has announced. */
   readonly #toldIn = new Map<number, number>();
   view: NodeView = {
     follows: () => false,
@@ -41,7 +42,7 @@ export class MembershipInvariants {
     this.#cutPoints.delete(node);
   }
 
-  /** A node appends this entry to its log; what stands before it is there already. */
+  /** Called when a node appends this entry. All earlier entries are already in its log. */
   appending(node: NodeId, entry: Entry): void {
     const next = configurationIn(entry);
     const log = this.#ghost.logOf(node);
@@ -61,7 +62,10 @@ export class MembershipInvariants {
     if (!isSameSet(next.voters, configuration.voters)) this.#checkHolders(node, entry.term, next);
   }
 
-  /** Whoever stands for election votes by its log, as far as that is not known to be committed. */
+  /**
+   * A candidate must be a voter according to its log. Every configuration since the last one known
+   * to be committed counts.
+   */
   standsForElection(node: NodeId): void {
     const log = this.#ghost.logOf(node);
     if (!log.isLevel(this.view.baseIndexOf(node))) return;
@@ -84,7 +88,7 @@ export class MembershipInvariants {
     );
   }
 
-  /** A leader sends its log to these nodes. */
+  /** Called when a leader sends its log to these nodes. */
   sendsTo(node: NodeId, nodes: readonly string[]): void {
     const { configuration } = this.#ghost.logOf(node);
     this.#ledger.expect('I22', isSameSet(nodes, replicasOf(configuration)), () => {
@@ -92,7 +96,7 @@ export class MembershipInvariants {
     });
   }
 
-  /** The configuration that its core acts by. */
+  /** Checks the configuration that the node's Raft core acts on. */
   actsBy(node: NodeId, inForce: Configuration, baseIndex: number): void {
     const log = this.#ghost.logOf(node);
     if (!log.isLevel(baseIndex)) return;
@@ -118,8 +122,9 @@ export class MembershipInvariants {
   }
 
   /**
-   * Whatever leaders up to this term have let logs be cut at: somebody may have cut there, or will. What
-   * later ones let be cut does not matter: nothing of a deposed leader's term is committed any more.
+   * Considers every cut point that leaders up to this term have announced, because some node may
+   * have cut there, or will. Cut points of later leaders do not matter, because a deposed leader
+   * can commit nothing more.
    */
   #checkHolders(leader: NodeId, term: number, next: Configuration): void {
     const told = [...this.#toldIn].map(([of, cutPoint]) => (of <= term ? cutPoint : 0));

@@ -1,6 +1,7 @@
 /**
- * Priorities move leadership only to a voter that is preferred, and not before who leads has done so for the
- * whole hold time (I25): so it cannot bounce, whatever the preferred one is like. A leader with a full disk waits for nothing.
+ * Priorities move leadership only to a voter that is preferred, and only after the current leader
+ * has led for the whole hold time (I25). So leadership cannot flap, however the preferred voter
+ * behaves. A leader with a full disk does not wait.
  */
 import { priorityOf } from '@kvstore/raft';
 import type { Sequencer } from '@kvstore/sequencer';
@@ -10,10 +11,10 @@ import type { SimProcess } from '../world/sim-process.ts';
 import type { Ledger } from './ledger.ts';
 
 const TICK_MS = 100;
-/** Of the fastest clock. */
+/** The rate of the fastest clock. */
 const RATE_MAX = 1.1;
 
-/** For so long a request that leadership shall move is carried out, and its process may be paused meanwhile. */
+/** How long a transfer request may stay in effect, allowing for pauses of its process. */
 const ASKED_MS = 10_000;
 
 export class PriorityInvariants {
@@ -34,14 +35,15 @@ export class PriorityInvariants {
     this.#led.set(term, { sinceMs: this.#scheduler.nowMs, resignations });
   }
 
-  /** The leader of a term asks somebody to take over. */
+  /** Called when the leader of a term asks another node to take over. */
   handsOver(process: SimProcess, sequencer: Sequencer, to: NodeId, term: Term): void {
     const from = process.machine as NodeId;
     const led = this.#led.get(term);
     if (led === undefined) return;
     const { configuration, counters } = sequencer;
     const isAsked = process.clock.monotonicMs() - process.membersAskedMs <= ASKED_MS;
-    // Who is dismissed, or resigns because nothing moves, hands over to whoever is best.
+    // A leader that is removed, or that resigns for lack of progress, may hand over to the best
+    // candidate.
     const hasResigned = counters.resignations > led.resignations;
     if (isAsked || hasResigned || !configuration.voters.includes(from)) return;
     const { progress } = sequencer.status();

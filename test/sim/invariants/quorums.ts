@@ -1,6 +1,6 @@
 /**
- * Configurations as the thesis defines them (4.1, 4.3), written once more and as plainly as can be: what is
- * checked is the core's own code for the same.
+ * Configurations as the thesis defines them (4.1, 4.3), reimplemented as simply as possible, in
+ * order to check the Raft core's own implementation.
  */
 import { type Configuration, type Entry, EntryKind } from '@kvstore/raft';
 import { assert, type NodeId } from '@kvstore/std';

@@ -1,7 +1,7 @@
 /**
- * What can be read of the past (S13): every storage must give the same version of each key at every
- * revision from its watermark on, and the same changes, whatever was merged, lost or replaced.
- * What they are is noted when the first storage applies them.
+ * Checks reads of past revisions (S13): every storage must give the same version of each key at
+ * every revision from its watermark on, and the same changes, whatever was merged, lost or
+ * replaced. The expected versions are recorded when the first storage applies them.
  */
 import type { OrderedStore } from '@kvstore/state-machine';
 import type { NodeId, Revision } from '@kvstore/std';
@@ -22,14 +22,14 @@ import type { Ledger } from './ledger.ts';
 
 interface Version {
   readonly revision: Revision;
-  /** Undefined: the key was removed. */
+  /** Undefined if the key was removed. */
   readonly record: Uint8Array | undefined;
 }
 
 export class ReadableHistory {
   readonly #ledger: Ledger;
   readonly #atlas: FaultAtlas;
-  /** By identity, oldest first. */
+  /** The versions of each key by its identity, oldest first. */
   readonly #versions = new Map<string, Version[]>();
   readonly #changes: Revision[] = [];
   #appliedIndex = 0;
@@ -56,7 +56,7 @@ export class ReadableHistory {
     }
   }
 
-  /** The store is between two entries. */
+  /** Must be called while the store is between two entries. */
   check(node: NodeId, store: OrderedStore): void {
     const { watermark, revision: present } = SystemState.load(store);
     for (const [identity, versions] of this.#versions) {

@@ -1,6 +1,6 @@
 /**
- * What consensus tells others (I19, S1, S2): entries that it serves, marks, answers to proposals and
- * granted read indexes.
+ * Checks what consensus sends to other processes (I19, S1, S2): entries that it serves, marks,
+ * answers to proposals and granted read indexes.
  */
 import {
   decodeCommitNotice,
@@ -28,7 +28,7 @@ export class ServiceInvariants {
   readonly #members: MembershipInvariants;
   readonly #leases: LeaseInvariants;
   readonly #atlas: FaultAtlas;
-  /** What was acknowledged when a read index was asked for. */
+  /** The acknowledged index at the time of each read index request. */
   readonly #askedAt = new Map<string, number>();
 
   constructor(
@@ -44,7 +44,7 @@ export class ServiceInvariants {
     this.#ledger = ledger;
   }
 
-  /** `commitIndex`: the sender's own. */
+  /** `commitIndex` is the sender's own commit index. */
   sent(
     from: SimProcess,
     { kind, body }: PeekedFrame,

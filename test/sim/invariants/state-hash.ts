@@ -1,4 +1,4 @@
-/** What every replica stores at the same index, in its order, as one number. */
+/** Hashes the ordered data that every replica must store identically at the same index. */
 import { keptPairs, type OrderedStore } from '@kvstore/state-machine';
 import { xxh32 } from '@kvstore/std';
 

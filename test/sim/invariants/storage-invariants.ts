@@ -1,4 +1,4 @@
-/** What storages apply (I7, I13, I14): looked at after every entry. */
+/** Checks the state of storages after every applied entry (I7, I13, I14). */
 import type { LsmStore } from '@kvstore/lsm';
 import type { LogPosition, NodeId } from '@kvstore/std';
 import type { Ghost } from './ghost.ts';
@@ -14,7 +14,7 @@ export class StorageInvariants {
   readonly #applied = new Map<NodeId, number>();
   readonly #hashes = new Map<number, { readonly hash: string; readonly node: NodeId }>();
 
-  /** Where storages drop history. */
+  /** Set only in seeds in which storages drop history. */
   readonly past: ReadableHistory | undefined;
 
   constructor(ghost: Ghost, ledger: Ledger, past: ReadableHistory | undefined) {
@@ -51,12 +51,12 @@ export class StorageInvariants {
     this.past?.check(node, store);
   }
 
-  /** What a store that applied all that is committed, and never crashed, holds. */
+  /** Compares with the state of a store that applied all committed entries and never crashed. */
   checkReplayed(index: number, hash: string): void {
     this.#checkHash('replay' as NodeId, index, hash);
   }
 
-  /** What a storage found when it compared slices of its data with the others. */
+  /** Checks what a storage found when it compared slices of its data with the others. */
   compared(node: NodeId, found: { readonly slices: number; readonly differences: number }): void {
     if (found.slices === 0) return;
     this.#ledger.expect('S12', found.differences === 0, () => {

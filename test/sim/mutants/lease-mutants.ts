@@ -1,4 +1,4 @@
-/** Seeded bugs of reads by the lease of a leader. M16 is of the core's own lease. */
+/** Seeded bugs in reads under a leader's lease. M16 covers the Raft core's own lease. */
 import type { Mutant } from './mutant.ts';
 
 export const LEASE_MUTANTS: readonly Mutant[] = [

@@ -1,4 +1,4 @@
-/** Seeded bugs of who takes part. */
+/** Seeded bugs in membership changes. */
 import type { Edit, Mutant } from './mutant.ts';
 
 const inRaft = (file: string, find: string, replace: string): Edit => ({
@@ -51,7 +51,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
         "if (!this.hasCommitted) return { kind: 'refused', reason: 'not-ready' };",
         '',
       ),
-      // Either of the two is enough to prevent it.
+      // Both checks are removed, because either one alone prevents the bug.
       {
         file: 'libs/sequencer/src/members/member-requests.ts',
         find: 'if (!(await this.#of.confirm(deadlineMs - clock.monotonicMs()))) return this.#notLeader;',

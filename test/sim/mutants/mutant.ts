@@ -1,18 +1,19 @@
 /**
- * A seeded bug: a change of the source as it is loaded into a simulation, never a switch in it. `find`
- * must stand in the file exactly once; when the code has moved on, the mutant is stale and says so.
+ * A seeded bug: an edit that is applied to the source as the simulation loads it, never a switch in
+ * the product. `find` must occur in the file exactly once. If the code has changed, the mutant is
+ * reported as stale.
  */
 export interface Mutant {
-  /** M1 to M40: of the specification; B…: of the same kind, for what this code base can get wrong. */
+  /** M1 to M40 are the original list of bugs. B… ids are further bugs, specific to this code base. */
   readonly id: string;
   readonly title: string;
   readonly edits: readonly Edit[];
-  /** Of the simulation that is to catch it. */
+  /** Options for the simulation that should catch the bug. */
   readonly options?: readonly string[];
 }
 
 export interface Edit {
-  /** From the root of the repository. */
+  /** Relative to the root of the repository. */
   readonly file: string;
   readonly find: string;
   readonly replace: string;

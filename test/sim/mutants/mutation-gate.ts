@@ -1,6 +1,7 @@
 /**
- * Runs seeded bugs, each in a process of its own, until an invariant catches it: within so many seeds
- * or minutes, or it survives, and the gate fails. Controls, which break nothing, must survive.
+ * Runs seeded bugs, each in a process of its own, until an invariant catches it. A bug that
+ * survives the limit of seeds or minutes fails the gate. Controls, which break nothing, must
+ * survive.
  */
 import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -19,9 +20,9 @@ const CAUGHT_AT = new URL('caught-at.json', import.meta.url);
 
 export interface GateOptions {
   readonly firstSeed: number;
-  /** Notes which seed caught each of them, for `rotation.ts`. */
+  /** Records which seed caught each bug, for `rotation.ts`. */
   readonly record: boolean;
-  /** One of them instead of all, without the controls. */
+  /** Runs only this bug, without the controls. */
   readonly only: string | undefined;
 }
 
@@ -60,7 +61,7 @@ export function runGate(
   { firstSeed, record, only }: GateOptions,
   write: (line: string) => void,
 ): boolean {
-  // The table of docs/internals/simulation.md.
+  // Prints a row of the table in docs/internals/simulation.md.
   const tell = ({ id, title, options = [] }: Mutant, verdict: string, seeds: number): void => {
     const needs = options.length === 0 ? '' : ` (with \`${options.join(' ')}\`)`;
     write(`| ${id.padEnd(3)} | ${title}${needs} | ${verdict} | ${seeds} |`);
@@ -94,7 +95,7 @@ export function runGate(
   return caught === mutants.length && accused === 0;
 }
 
-/** The seed that caught each of them when the gate last took note: a good place to begin a search. */
+/** The seed that caught each bug in the last recorded run, which is a good place to start a search. */
 export function caughtAt(): Readonly<Record<string, number>> {
   return JSON.parse(readFileSync(CAUGHT_AT, 'utf8')) as Record<string, number>;
 }

@@ -8,9 +8,10 @@ const inRaft = (file: string, find: string, replace: string): Edit => ({
 });
 
 /**
- * A leader first asks where the logs agree by an append without entries (as CCF's does). That is right by
- * itself: the gate runs it as a control. It takes away what hides M9 and M12 in this core, where every
- * append that a new leader sends ends at an entry of its own term or cuts a stale suffix off.
+ * A leader first asks where the logs agree by an append without entries (as CCF's does). This
+ * change alone is correct, so the gate runs it as a control. It removes what masks M9 and M12 in
+ * this core, where every append that a new leader sends ends at an entry of its own term or cuts a
+ * stale suffix off.
  */
 const EMPTY_PROBES = inRaft(
   'tracker/replication',
@@ -18,7 +19,7 @@ const EMPTY_PROBES = inRaft(
   "const wantsEntries = next <= log.last.index && progress.hasRoom && progress.inspect()[0] === 'replicate';",
 );
 
-/** Changes that break nothing: whoever catches one of them is wrong. */
+/** Changes that break nothing. A checker that catches one of them is wrong. */
 export const CONTROLS: readonly Mutant[] = [
   { id: 'C1', title: 'probes carry no entries', edits: [EMPTY_PROBES] },
 ];

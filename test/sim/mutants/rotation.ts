@@ -1,11 +1,13 @@
 /**
- * The seeded bugs of one test run: ten in a row, chosen by the seed of the run. CI always has the same ten, and
- * each nightly run takes the next ten. Each is searched from the seed that last caught it, which
- * catches it again as long as nothing moves what happens when; after that the search is a matter of chance.
+ * The seeded bugs of one test run: ten in a row, chosen by the seed of the run. CI always has the
+ * same ten, and each nightly run takes the next ten. Each is searched from the seed that last
+ * caught it, which catches it again as long as the order of events is unchanged; after that the
+ * search is a matter of chance.
  *
- * So that chance fails no run: whoever was first caught at seed n by a search from 1 is missed by W further
- * seeds with probability n(n+1) / ((n+W)(n+W+1)), all rates taken for equally likely before. With W = 30 n that
- * is about 1 in 1,000. Where W would take minutes, the bug is the gate's alone (`mutation-gate.ts`).
+ * The search must not fail by chance. A bug that was first caught at seed n by a search from 1 is
+ * missed by W further seeds with probability n(n+1) / ((n+W)(n+W+1)), assuming a uniform prior on
+ * the catch rate. With W = 30 n that is about 1 in 1,000. Where W would take minutes, only the gate
+ * runs the bug (`mutation-gate.ts`).
  */
 import { MUTANTS } from './catalogue.ts';
 import type { Mutant } from './mutant.ts';

@@ -1,4 +1,7 @@
-/** Loads one mutant's files changed. Must be registered before anything of `libs` is imported. */
+/**
+ * Module hooks that apply one mutant's edits as its files are loaded. Must be registered before
+ * anything of `libs` is imported.
+ */
 import { readFileSync } from 'node:fs';
 import { registerHooks } from 'node:module';
 import { fileURLToPath, pathToFileURL } from 'node:url';

@@ -1,4 +1,4 @@
-/** Rot: some bytes of one durable file are not what was written. */
+/** Simulates bit rot by corrupting some bytes of one durable file. */
 import type { MemoryDisk } from '@kvstore/testing';
 import type { Dice } from './dice.ts';
 
@@ -6,10 +6,10 @@ const DIRECTORY = 'consensus/g0';
 const HEAD_SHARE = 0.3;
 const HEAD_BYTES = 4096;
 const LOG_SHARE = 0.6;
-/** Reaches into the header of a small record. */
+/** Far enough from the end to reach the header of a small record. */
 const LAST_BYTES = 128;
 
-/** The file that was damaged; undefined when there is none with contents. */
+/** Returns the damaged file, or undefined if no file has any content. */
 export function flipBits(disk: MemoryDisk, dice: Dice): string | undefined {
   const files = disk
     .files()
@@ -18,7 +18,7 @@ export function flipBits(disk: MemoryDisk, dice: Dice): string | undefined {
   const logs = files.filter((path) => path.endsWith('.log'));
   const path = dice.pick(dice.chance(LOG_SHARE) && logs.length > 0 ? logs : files);
   const bytes = disk.peek(path);
-  // Why not all of it: the rest of a segment is zeros that nobody has written yet.
+  // Only the written part is damaged, because the rest of a segment is preallocated zeros.
   const written = writtenBytes(bytes);
   const reach = dice.chance(HEAD_SHARE) ? Math.min(written, HEAD_BYTES) : written;
   for (let flips = dice.between(1, 3); flips > 0; flips--) {
@@ -29,7 +29,7 @@ export function flipBits(disk: MemoryDisk, dice: Dice): string | undefined {
   return path;
 }
 
-/** One bit near the end of the newest segment that has records. Returns that file, if there is one. */
+/** Flips one bit near the end of the newest segment that has records. Returns that file, if there is one. */
 export function flipLastRecord(disk: MemoryDisk, dice: Dice): string | undefined {
   const path = disk
     .files()

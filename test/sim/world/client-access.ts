@@ -5,7 +5,7 @@ import type { SimCluster, SimGateway } from './sim-cluster.ts';
 import type { SimProcess } from './sim-process.ts';
 
 const NO_GATEWAY_PAUSE_MS = 20;
-/** Clients from this number on use the gateways beside the nodes, in turn. */
+/** Clients from this number on use the gateways on the nodes, in turn. */
 export const AT_NODES = 1_000;
 
 export interface LiveGateway {
@@ -27,7 +27,7 @@ export class ClientAccess {
     return this.#scheduler.nowMs;
   }
 
-  /** What was asked of this gateway is not answered any more. */
+  /** Abandons the requests that are pending at this gateway. */
   gatewayDied(process: SimProcess): void {
     for (const abandon of this.#pending.get(process) ?? []) abandon();
     this.#pending.delete(process);

@@ -1,4 +1,4 @@
-/** What a simulated client asks for, and how an answer of the cluster client reads in a history. */
+/** Builds the requests of simulated clients, and converts the cluster client's answers to history results. */
 import type { GetRequest, GetResult, WriteResult } from '@kvstore/cluster-client';
 import type { Failure } from '@kvstore/contract';
 import { RejectCode } from '@kvstore/state-machine';
@@ -77,7 +77,7 @@ export function writtenResult(result: WriteResult): WriteResultInHistory {
   throw new Error(`a write ended as ${outcome.kind}: ${JSON.stringify(outcome)}`);
 }
 
-/** Undefined: the gateway died first. */
+/** `failed` is undefined if the gateway died before it answered. */
 export function failedWrite(failed: Failure | undefined): NotApplied | Unknown {
   if (failed === undefined) return { kind: 'unknown', code: 'GATEWAY_DIED' };
   const { code } = failed;

@@ -35,9 +35,9 @@ export interface ConsensusOptions extends MemberStartOptions {
   readonly seed: number;
   readonly segmentBytes: number;
   readonly config: Partial<SequencerConfig>;
-  /** This node has held entries and votes before. */
+  /** Whether this node has held entries and votes before. */
   readonly mustExist: boolean;
-  /** Before it takes part, as in production. */
+  /** Whether the node announces its start before it takes part, as in production. */
   readonly tellsStarts: boolean;
   readonly onStarts: (starts: StartStore) => void;
   readonly leaseBoard: LeaseBoard;
@@ -69,7 +69,8 @@ export async function startConsensus(options: ConsensusOptions): Promise<Sequenc
     serveHello(options, state);
     const configuration = lastConfigurationOf(log.recovered, voters);
     const isRepaired = await tellStart(options, state, hardStates, configuration);
-    // Why also later: the process may have been killed between the two.
+    // Also reported at later starts, because the process may have been killed between the repair
+    // and its report.
     if (hardStates.repairTerm > 0) witness.repaired(hardStates.repairTerm, isRepaired);
   }
   witness.recovered(log.recovered.base, await everyEntry(log), hardStates.recovered);
@@ -108,7 +109,7 @@ async function openState(
   return { starts, term: () => 0 };
 }
 
-/** What Nest serves in production: how it stands, and which nodes take part. */
+/** Answers the status and membership requests that Nest serves in production. */
 function serveControl(options: ConsensusOptions, sequencer: Sequencer): void {
   const { process, lanes } = options;
   const sender = senderOf(options);

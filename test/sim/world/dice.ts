@@ -1,4 +1,7 @@
-/** What a simulation draws from its seed. One stream per part, so that a change in one part does not shift all others. */
+/**
+ * The seeded random numbers of a simulation. One stream per part, so that a change in one part does
+ * not shift all others.
+ */
 import { SeededRandom } from '@kvstore/std';
 
 const FRACTION_STEPS = 0x1_0000_0000;
@@ -22,7 +25,7 @@ export class Dice {
     return low + this.random.below(high - low + 1);
   }
 
-  /** In [0, 1). */
+  /** A number in [0, 1). */
   fraction(): number {
     return this.random.below(FRACTION_STEPS) / FRACTION_STEPS;
   }

@@ -1,8 +1,11 @@
 /**
- * What is still to happen in a simulation, by time and then by the order in which it was asked for:
- * two events of one microsecond always run in the same order. A binary heap.
+ * A binary heap of pending events, ordered by time and then by scheduling order. So two events in
+ * the same microsecond always run in the same order.
  */
-/** Whose event it is when it is due: a process, or whichever lives at an address by then. */
+/**
+ * The owner of an event, resolved when the event is due: a fixed process, or whichever process has
+ * an address by then.
+ */
 export interface EventOwner {
   readonly current: EventProcess | undefined;
 }
@@ -23,7 +26,7 @@ export interface SimEvent {
   /** Microseconds since the simulation began. */
   atUs: number;
   sequence: number;
-  /** It waits while its process is paused and is dropped when that is dead. */
+  /** The event waits while its owner is paused, and is dropped if its owner is dead. */
   readonly owner: EventOwner | undefined;
   readonly run: () => void;
   cancelled: boolean;

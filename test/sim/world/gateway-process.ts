@@ -11,9 +11,9 @@ export interface GatewayOptions {
   readonly home: NodeId;
   readonly lanes: Lanes;
   readonly seed: number;
-  /** Every read makes it busy. */
+  /** If true, any read makes the gateway report itself as busy. */
   readonly isBusy: boolean;
-  /** Of the node beside it. */
+  /** Reads the lease of the node that the gateway runs on. */
   readonly lease: (() => LogIndex | undefined) | undefined;
   readonly onFatal: (error: unknown) => void;
 }

@@ -1,6 +1,7 @@
 /**
- * A simulated client that asks for the past: it sets how much history is kept, drops some by hand, and reads keys as they
- * were. Often it first makes the store skip revisions, as a restore does, if nothing has been written yet. What it was told is held against what was committed (S14).
+ * A simulated client that reads past revisions: it sets how much history is kept, drops some by
+ * hand, and reads keys as they were. Often it first makes the store skip revisions, as a restore
+ * does, if nothing has been written yet. Its results are checked against what was committed (S14).
  */
 import type { Revision } from '@kvstore/std';
 import { HISTORY_AGE_MS_MIN, type WriteRequest } from '@kvstore/state-machine';
@@ -16,9 +17,9 @@ const WRITE = { namespace: NAMESPACE, principal: 'sim', idempotencyKey: undefine
 export interface PastRead {
   readonly key: string;
   readonly at: Revision;
-  /** The value. Undefined: there was none. */
+  /** Undefined if the key did not exist. */
   readonly value: Uint8Array | undefined;
-  /** Why it could not be read: this is the oldest revision. */
+  /** The oldest readable revision, if the read failed because its revision was compacted. */
   readonly oldest: number | undefined;
 }
 
@@ -33,7 +34,7 @@ export class HistoryClient {
   #isRuleSet = false;
   #stopping = false;
 
-  /** `onAdvanced`: the store has skipped revisions. */
+  /** `onAdvanced` is called when the store has skipped revisions. */
   constructor(access: ClientAccess, { seed, workload }: SimOptions, onAdvanced: () => void) {
     const { timeoutMs, keys } = workload;
     this.#onAdvanced = onAdvanced;
@@ -79,11 +80,11 @@ export class HistoryClient {
     return answered?.kind === 'decided' && answered.outcome.kind === 'retained';
   }
 
-  /** Mostly of late: what is older can rarely be read. */
+  /** Reads mostly recent revisions, because older ones are usually compacted. */
   async #read(client: number): Promise<void> {
     const key = `k${this.#dice.below(this.#keys)}`;
     const at = Math.max(0, this.#seen - Math.floor(this.#dice.exponential(20))) as Revision;
-    // 0 asks for the present.
+    // Revision 0 means the current revision.
     const isPast = at > 0;
     const gateway = await this.#access.gateway(client);
     const request = { ...getRequest(key, { kind: 'linearizable' }), atRevision: at };

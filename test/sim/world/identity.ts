@@ -1,4 +1,4 @@
-/** Of the one cluster that is simulated. */
+/** The identity of the simulated cluster. */
 import type { NodeId } from '@kvstore/std';
 
 export const CLUSTER_ID = '51b51b00-0000-4000-8000-000000000000';

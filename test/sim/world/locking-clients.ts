@@ -1,9 +1,11 @@
 /**
- * Simulated clients that hold locks: each has a lease that it keeps alive, puts keys under it, takes a lock and writes with the
- * lock's fencing revision. At times a client stands still for longer than its lease lives, and goes on without knowing.
+ * Simulated clients that hold locks: each has a lease that it keeps alive, puts keys under it,
+ * takes a lock and writes with the lock's fencing revision. At times a client pauses until its
+ * lease has expired, and continues without noticing.
  *
- * A request without an answer is repeated at another gateway, and may be carried out late. So whoever has repeated a request about
- * a lock gives the lock up by ending the lease, as `docs/build/leases-and-locks.md` says.
+ * A request without an answer is repeated at another gateway, and may be carried out late. So a
+ * client that has repeated a request about a lock gives the lock up by ending the lease, as
+ * `docs/build/leases-and-locks.md` says.
  */
 import type { Failure } from '@kvstore/contract';
 import { encodeUtf8 } from '@kvstore/std';
@@ -13,11 +15,11 @@ import type { ClientAccess } from './client-access.ts';
 import { NAMESPACE } from './client-requests.ts';
 import { Dice } from './dice.ts';
 
-/** Of locks; what a lock guards is the key with `GUARDED` instead. */
+/** The key prefix of locks. The key that a lock guards has the prefix `GUARDED` instead. */
 export const LOCK = 'x';
 export const GUARDED = 'y';
 const LOCKS = 2;
-/** Keys that end with their client. */
+/** The prefix of keys that expire with their client's lease. */
 const LEASED = 'z';
 const RETRY_PAUSE_MS = 30;
 const ATTEMPTS_MAX = 8;
@@ -40,11 +42,11 @@ export interface LockTold {
 export interface FencedWrite {
   readonly lock: string;
   readonly value: string;
-  /** 0: the fencing revision was an old one, and nothing was written. */
+  /** 0 if the fencing revision was stale, and nothing was written. */
   readonly revision: number;
 }
 
-/** What all of them were told. */
+/** The results that all locking clients have received. */
 export class LockHistory {
   readonly leases: LeaseTold[] = [];
   readonly locks: LockTold[] = [];
@@ -55,7 +57,7 @@ interface HeldLease {
   readonly id: number;
   readonly ttlMs: number;
   isOver: boolean;
-  /** A request about a lock of this lease may be carried out later. */
+  /** Whether an unanswered lock request under this lease may still be applied later. */
   hasLateRequest: boolean;
 }
 
@@ -65,7 +67,7 @@ export class LockingClient {
   readonly #dice: Dice;
   readonly #timeoutMs: number;
   readonly #client: number;
-  /** The gateway that it asks. */
+  /** The gateway that this client currently uses. */
   #at: number;
   #names = 0;
   #standsUntilMs = 0;
@@ -84,7 +86,7 @@ export class LockingClient {
     this.#at = client;
   }
 
-  /** It begins nothing more, and leaves its lease to its end. */
+  /** The client starts nothing new, and lets its lease expire. */
   stop(): void {
     this.#stopping = true;
   }
@@ -127,7 +129,7 @@ export class LockingClient {
     return { id: granted.lease, ttlMs, isOver: false, hasLateRequest: false };
   }
 
-  /** Beside all else that the client does. */
+  /** Runs concurrently with the client's other work. */
   async #keepAlive(lease: HeldLease): Promise<void> {
     const request = {
       ...WITHOUT_KEY,
@@ -156,7 +158,7 @@ export class LockingClient {
     await this.#ask((kv) => kv.write(request, this.#timeoutMs), true);
   }
 
-  /** Some are written again without the lease, and stay when it ends. */
+  /** Some keys are rewritten without the lease, and so survive its expiry. */
   async #putLeased({ id }: HeldLease): Promise<void> {
     const request = {
       ...WITHOUT_KEY,
@@ -243,7 +245,7 @@ export class LockingClient {
     this.#history.writes.push({ lock, value, revision: done.succeeded ? done.revision : 0 });
   }
 
-  /** Undefined: it is not known. `lease`: whose lock it is about. */
+  /** Returns undefined if the outcome is unknown. `lease` is the lease whose lock the request concerns. */
   async #ask<Result extends { readonly kind: string } | LockStep>(
     request: (kv: KvApi) => Promise<Result | Failure>,
     repeats: boolean,
@@ -288,7 +290,7 @@ export class LockingClient {
   }
 }
 
-/** As `LockAcquire` answers; undefined: another lease holds the lock. */
+/** The fencing revision as `LockAcquire` returns it, or undefined if another lease holds the lock. */
 function fenceOf({ isDone, revision, holder }: LockStep, { id }: HeldLease): number | undefined {
   if (isDone) return revision;
   return holder?.lease === id ? holder.createRevision : undefined;

@@ -1,4 +1,7 @@
-/** What a consensus answers to hello; and, in seeds in which old copies of disks are put back, what it does before it takes part. */
+/**
+ * Answers hello requests for a consensus. In seeds with disk rollbacks, also runs the steps that
+ * come before it takes part.
+ */
 import {
   ControlOperation,
   decodeDiskStart,
@@ -20,16 +23,16 @@ import type { SimProcess } from './sim-process.ts';
 export interface MemberStartOptions {
   readonly process: SimProcess;
   readonly node: NodeId;
-  /** Empty for one that is to be admitted. */
+  /** Empty for a node that is to be admitted. */
   readonly voters: readonly NodeId[];
   readonly lanes: Lanes;
-  /** `node` remembers this start, durably. */
+  /** Called when `node` has durably recorded this start. */
   readonly onRemembered: (node: NodeId, token: string) => void;
 }
 
 export interface StartState {
   readonly starts: StartStore;
-  /** The highest that it has entered. */
+  /** The highest term that the node has entered. */
   term: () => number;
 }
 
@@ -40,7 +43,8 @@ export function senderOf({ node, process }: MemberStartOptions): Sender {
 export function serveHello(options: MemberStartOptions, state?: StartState): void {
   const { process, node, voters, lanes } = options;
   const sender = senderOf(options);
-  // A founder's disk is known to belong to the cluster; another one's is empty before it is admitted.
+  // A founder's disk is known to belong to the cluster; any other node's disk is empty until it is
+  // admitted.
   const clusterId = voters.length > 0 ? CLUSTER_ID : undefined;
   const member = { clusterId, disk: `disk-${node}`, founders: undefined };
   const { role } = sender;
@@ -56,7 +60,10 @@ export function serveHello(options: MemberStartOptions, state?: StartState): voi
   });
 }
 
-/** Resolves when the replica may begin: with whether it was an older copy, and is repaired. */
+/**
+ * Resolves when the replica may start. The result says whether its disk was an older copy and is
+ * being repaired.
+ */
 export async function tellStart(
   options: MemberStartOptions,
   { starts }: StartState,

@@ -1,9 +1,9 @@
 /**
- * Injects the faults of a seed while the safety phase lasts, each family at its own rate from its own
- * stream of the seed, and takes all of them back when it ends.
+ * Injects the faults of a seed while the safety phase lasts, each family at its own rate from its
+ * own stream of the seed, and heals all of them when the phase ends.
  *
- * The atlas of what may be broken at a time: files are damaged, or an fsync fails, on a minority of the
- * nodes only, ever: nothing that was acknowledged may depend on a copy that was broken on purpose.
+ * Over a whole run, only a minority of the nodes gets damaged files or a failed fsync, because
+ * nothing that was acknowledged may depend on a copy that was broken on purpose.
  */
 import type { NodeId } from '@kvstore/std';
 import { UNSYNCED_FATES, type UnsyncedFate } from '@kvstore/testing';
@@ -32,16 +32,16 @@ const FLIP_LOOKS_MAX = 80;
 const LAST_GROUP_PERIOD_MS = 900;
 /** A disk that synced this recently has a group that no durable mark covers. */
 const JUST_SYNCED_US = 5_000;
-/** That a machine sleeps, or its clock is far off. */
+/** The minimum time for which a machine sleeps, or by which a far-off clock is wrong. */
 const FAR_MS_MIN = 10 * 60_000;
 const FAR_MS_MAX = 30 * 60_000;
 /** History is kept for at least two minutes. */
 const MINUTES_MS_MIN = 130_000;
 const MINUTES_MS_MAX = 300_000;
 const MINUTES_PERIOD_MS = 700;
-/** Of monotonic clocks: the slowest, and by how much the fastest is faster. */
+/** The rates of monotonic clocks: the slowest rate, and the spread up to the fastest. */
 const RATES = [0.9, 0.2] as const;
-/** Leases allow for a tenth. */
+/** Leases tolerate a rate difference of 10 %. */
 const RATES_OF_LEASES = [0.95, 0.1] as const;
 const SLOW_RATE = 0.5;
 const LED_US = 700_000;
@@ -57,7 +57,7 @@ export class Nemesis {
   readonly #cuts: Dice;
   readonly #elections: Dice;
   readonly #tell: (what: string) => void;
-  /** Whose clock is set wrong again and again. */
+  /** The node whose clock is repeatedly set wrong. */
   readonly #farOff: NodeId | undefined;
   #active = true;
 
@@ -132,7 +132,7 @@ export class Nemesis {
     arm();
   }
 
-  /** When the last process that is paused goes on and the last operation that a disk held up is done. */
+  /** The time at which the last paused process resumes and the last stalled disk operation completes. */
   get overAtUs(): number {
     const pauses = this.#processes.map((process) => process.pausedUntilUs);
     const asked = Math.max(this.operator.overAtUs, this.#cluster.network.lateUntilUs);
@@ -140,8 +140,8 @@ export class Nemesis {
   }
 
   /**
-   * Takes every fault back but pauses and stalls, which end by themselves; who is down starts, unless
-   * its files were damaged and it refuses.
+   * Heals every fault except pauses and stalls, which end by themselves. Processes that are down
+   * restart, unless they refuse because of damaged files.
    */
   heal(): void {
     this.#active = false;
@@ -214,7 +214,7 @@ export class Nemesis {
     this.#restartLater(process);
   }
 
-  /** It stays down while its consensus goes on, so it falls far behind. */
+  /** The storage stays down while its consensus keeps running, so it falls far behind. */
   #stopStorage(dice: Dice): void {
     const node = dice.pick(this.#cluster.nodes);
     if (node.storage?.isAlive !== true) return;
@@ -246,7 +246,10 @@ export class Nemesis {
     this.#startLater(() => this.#cluster.startStorage(node));
   }
 
-  /** What is given back, and when, shows only to who starts from what is left in the middle of it. */
+  /**
+   * Cuts the power during a log cut, because only a restart from that state shows whether files are
+   * freed in a safe order.
+   */
   #losePowerInCut(node: SimNode): void {
     const { power } = this.#options.periods;
     if (!this.#active || power === undefined || !this.#cuts.chance(0.3)) return;
@@ -333,7 +336,7 @@ export class Nemesis {
     node.disk.stall(forUs);
   }
 
-  /** A failed fsync leaves pages that look written and are not: as bad as damage. */
+  /** A failed fsync leaves pages that look written and are not, which is as bad as damage. */
   #failSync(dice: Dice): void {
     const node = this.#mayDamage(dice);
     if (node === undefined) return;
@@ -351,8 +354,8 @@ export class Nemesis {
   }
 
   /**
-   * Rot is found when a file is read: at the next start. It hits a disk at rest; `#damageLastGroups` hits one
-   * that has just synced.
+   * Bit rot is found when a file is read at the next start. This fault hits an idle disk, whereas
+   * `#damageLastGroups` hits one that has just synced.
    */
   #flip(dice: Dice, looks = 0): void {
     const node = this.#mayDamage(dice);
@@ -405,7 +408,10 @@ export class Nemesis {
 
   // --- clocks -----------------------------------------------------------------------------------
 
-  /** Why not where members change: they might leave it alone, and then its clock is the right one. */
+  /**
+   * No node is chosen if membership changes, because it might become the only voter, and its clock
+   * would then be authoritative.
+   */
   #chooseFarOff(dice: Dice): NodeId | undefined {
     const { founders, spares, periods } = this.#options;
     const isOutvoted = founders > 1 && spares === 0 && periods['clock-jump'] !== undefined;
@@ -432,7 +438,7 @@ export class Nemesis {
     this.#leadAndLose(node);
   }
 
-  /** This node is made leader, and then cut off while the others elect another one, in turn. */
+  /** Alternately makes this node the leader, and cuts it off while the others elect another leader. */
   #leadAndLose(node: NodeId): void {
     this.#scheduler.schedule(LED_US, undefined, () => {
       if (!this.#active) return;
@@ -441,7 +447,7 @@ export class Nemesis {
     });
   }
 
-  /** What a leader had heard before, it still believes afterwards. */
+  /** Suspends a machine. A resumed leader still believes what it knew before. */
   #suspend(dice: Dice): void {
     const leader = this.#partitions.leader;
     const node = leader !== undefined && dice.chance(0.7) ? leader : dice.pick(this.#cluster.nodes);
@@ -452,14 +458,20 @@ export class Nemesis {
     this.#cluster.suspend(node, forUs);
   }
 
-  /** In some seeds all machines sleep at times, in others one node has a wrong clock: each is judged by what others say. */
+  /**
+   * In some seeds all machines sleep at times, in others one node has a wrong clock: either case is
+   * detected by comparison with the other nodes.
+   */
   #jump(dice: Dice): void {
     if (!dice.chance(0.35)) this.#jumpALittle(dice);
     else if (this.#farOff === undefined) this.#sleep(dice);
     else if (this.#isTimeKnown) this.#setFarOff(this.#farOff, dice);
   }
 
-  /** Who leads first, by the vote of a node whose clock is set back, knows no better while the others are down. */
+  /**
+   * True once an entry is committed. Before that, a first leader elected by a node with a backward
+   * clock could not know the right time while the others are down.
+   */
   get #isTimeKnown(): boolean {
     return this.#cluster.nodes.some(({ sequencer }) => (sequencer?.status().commitIndex ?? 0) > 0);
   }
@@ -471,7 +483,7 @@ export class Nemesis {
     for (const machine of this.#cluster.machines) this.#cluster.clockOf(machine).jump(forMs);
   }
 
-  /** By all clocks at once, between two events: history becomes old enough to be dropped. */
+  /** Advances all clocks by minutes between two events, so that history becomes old enough to be dropped. */
   #passMinutes(dice: Dice): void {
     this.#scheduler.schedule(dice.exponential(MINUTES_PERIOD_MS) * 1000, undefined, () => {
       if (!this.#active) return;
@@ -485,7 +497,8 @@ export class Nemesis {
 
   #setFarOff(node: NodeId, dice: Dice): void {
     const offMs = dice.between(FAR_MS_MIN, FAR_MS_MAX);
-    // Why not back where minutes pass: with one more node cut off, no majority would know the time.
+    // The clock is never set back in short-history seeds, because with one more node cut off, no
+    // majority would know the time.
     const byMs = dice.chance(0.7) || this.#options.shortHistory ? offMs : -offMs;
     this.#atlas.count(FaultClass.clockFarOff);
     this.#tell(`wall clock of ${node} is set wrong by ${byMs} ms`);

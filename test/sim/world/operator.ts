@@ -1,6 +1,7 @@
 /**
- * Whoever runs the cluster: asks through some gateway for members to come and go, to vote, to be preferred,
- * or to lead, whatever else goes wrong meanwhile. Requests say what shall be so; most of them are refused.
+ * A simulated operator. Through a random gateway it adds, removes and promotes members, sets
+ * priorities and transfers leadership, regardless of ongoing faults. Requests state the desired
+ * result, and most are refused.
  */
 import type { MemberRequest } from '@kvstore/contract';
 import { type Configuration, NO_CONFIGURATION, replicasOf } from '@kvstore/raft';
@@ -11,10 +12,10 @@ import type { Scheduler } from './scheduler.ts';
 import type { SimCluster } from './sim-cluster.ts';
 import type { SimProcess } from './sim-process.ts';
 
-/** Below, nobody is removed. */
+/** No member is removed below this cluster size. */
 const MEMBERS_MIN = 3;
 const TIMEOUT_MS = 1_500;
-/** That much time by a clock that is 10 % slow, and what it takes to hand leadership over. */
+/** `TIMEOUT_MS` on a clock that is 10 % slow, plus the time of a leadership transfer. */
 const OVER_AFTER_US = 2_100_000;
 
 const DONE: Readonly<Record<MemberRequest['kind'], FaultClass | undefined>> = {
@@ -46,12 +47,12 @@ export class Operator {
     this.#tell = tell;
   }
 
-  /** When the last request has had its effects, if any, also when its gateway is dead. */
+  /** The time by which the last request can have no further effect, even if its gateway has died. */
   get overAtUs(): number {
     return this.#overAtUs;
   }
 
-  /** Requests that are still to be answered. */
+  /** The number of pending requests. */
   get waiting(): number {
     return [...this.#open].filter(({ process }) => process.isAlive).length;
   }
@@ -62,8 +63,8 @@ export class Operator {
   }
 
   /**
-   * Asked before the new leader has committed anything, or heard how the storages stand. Gateways hear of it
-   * later, and rarely know it then.
+   * Requests a change before the new leader has committed anything or learned the state of the
+   * storages. Gateways learn of a new leader later, so they would rarely hit this moment.
    */
   changeAtOnce(dice: Dice, leader: NodeId): void {
     const request = this.#changeOf(dice, leader);
@@ -104,7 +105,7 @@ export class Operator {
     return this.#cluster.nodeOf(leader).sequencer?.configuration ?? NO_CONFIGURATION;
   }
 
-  /** It dies with its gateway; then nobody hears what became of it. */
+  /** If the gateway dies, the outcome of the request stays unknown. */
   #ask(dice: Dice, request: MemberRequest): void {
     const { process, client } = dice.pick(this.#cluster.gateways);
     if (process?.isAlive !== true || client === undefined) return;

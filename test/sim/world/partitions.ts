@@ -1,4 +1,7 @@
-/** Cuts machines off from each other for a while: one, two sides, one way, one link, or one lane. */
+/**
+ * Cuts machines off from each other for a while: one machine, two groups, one direction, one link,
+ * or one lane.
+ */
 import type { NodeId } from '@kvstore/std';
 import type { Dice } from './dice.ts';
 import { type FaultAtlas, FaultClass } from './fault-atlas.ts';
@@ -32,7 +35,7 @@ export class Partitions {
     this.#tell = tell;
   }
 
-  /** Whoever leads, or believes so, in the newest term: faults at the leader show the most. */
+  /** The node that leads, or believes it leads, in the newest term. Faults at the leader reveal the most. */
   get leader(): SimNode | undefined {
     let newest: SimNode | undefined;
     let newestTerm = 0;
@@ -45,10 +48,11 @@ export class Partitions {
   }
 
   /**
-   * The leader keeps clients, and nothing else, while the others elect another one. Either all of them, and it
-   * takes writes that come to nothing, at the end of a log longer than the new leader's; or some, while it is
-   * paused, and what it hears first when it goes on was asked when another one led. It may have named its
-   * successor itself, who then leads at once. Later, mostly, the new leader is cut off in turn.
+   * Cuts the leader off from everything but clients, while the other nodes elect a new leader.
+   * Either it keeps all clients, and accepts writes that never commit, which makes its log longer
+   * than the new leader's. Or it keeps some clients and is paused, so that its first requests after
+   * resuming were sent under the new leader. The old leader may have named its successor, which
+   * then leads at once. Later, the new leader is usually cut off too.
    */
   depose(dice: Dice): void {
     const old = this.leader;
@@ -73,12 +77,13 @@ export class Partitions {
     }
     const to = dice.pick(nodeIds.filter((id) => id !== old.id));
     this.#handOver(old, to);
-    // Why its votes only: until it is asked to take over, the old leader has to hear what it holds.
+    // Only the control lane is blocked, because the old leader must see the successor's progress
+    // before it asks it to take over.
     this.#cluster.network.block(to, old.id, ['control']);
     this.#whenSucceeded(number, old, to, () => strand(0));
   }
 
-  /** Cuts this node off for a while if it leads, and else has it asked to lead. */
+  /** Cuts this node off for a while if it leads, and otherwise requests a transfer to it. */
   leadOrLose(id: NodeId): void {
     const { leader } = this;
     const number = ++this.#count;
@@ -92,14 +97,14 @@ export class Partitions {
     this.#endLater(number, LOST_US);
   }
 
-  /** At least one, and about this share of the gateways. */
+  /** Picks about `share` of the gateways, and at least one. */
   #clients(dice: Dice, share: number): readonly string[] {
     const { gateways } = this.#cluster;
     const first = dice.pick(gateways);
     return gateways.filter((each) => each === first || dice.chance(share)).map(({ name }) => name);
   }
 
-  /** When `to` stands for election as the leader has asked it to; not when that takes too long. */
+  /** Calls `then` when `to` stands for election at the leader's request. Gives up if that takes too long. */
   #whenSucceeded(number: number, old: SimNode, to: NodeId, then: () => void, looks = 0): void {
     if (number !== this.#count) return;
     const successor = this.#cluster.nodes.find(({ id }) => id === to);
@@ -126,7 +131,7 @@ export class Partitions {
     });
   }
 
-  /** Ends what goes on, and what would still begin. */
+  /** Ends the current partition, and cancels its scheduled steps. */
   end(): void {
     this.#count += 1;
     this.#cluster.network.unblockAll();
@@ -145,7 +150,10 @@ export class Partitions {
     this.#cluster.askMember(from, request, SUCCESSION_MS);
   }
 
-  /** Its clients reach it again only later: what it hears first is of a time when others led. */
+  /**
+   * Delays the node's clients, so that the first requests it receives date from a time when another
+   * node led.
+   */
   #deafen(number: number, { id }: SimNode, clients: readonly string[], forUs: number): void {
     const { network } = this.#cluster;
     for (const client of clients) network.block(client, id, BOTH);
@@ -165,7 +173,7 @@ export class Partitions {
     });
   }
 
-  /** The new partition takes the place of one that still lasts. */
+  /** Starts a new partition, which replaces any current one. */
   begin(dice: Dice): void {
     const { machines, network, nodeIds } = this.#cluster;
     network.unblockAll();
@@ -211,7 +219,8 @@ export class Partitions {
         break;
       }
       default: {
-        // Why the node itself: its consensus and its storage meet on the bus only.
+        // The node is also cut off from itself, because its consensus and its storage communicate
+        // only over the bus.
         this.#cut(FaultClass.partitionOne, [one], machines, BOTH, true);
       }
     }

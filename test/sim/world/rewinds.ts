@@ -1,6 +1,7 @@
 /**
- * Old copies of a node's disk. One is made while its processes are dead, and put back after a later start that every other
- * node remembers: what none of them remembers cannot be known. One disk at a time, until it has everything again.
+ * Rolls a node's disk back to an old copy. The copy is made while the node's processes are dead. It
+ * is put back only after a later start that every other node remembers, because a rollback is
+ * otherwise undetectable. Only one disk is rolled back at a time, until it has caught up.
  */
 import { Dice } from './dice.ts';
 import type { DiskCopy, SimCluster, SimNode } from './sim-cluster.ts';
@@ -13,7 +14,7 @@ export class Rewinds {
   readonly #restart: (node: SimNode) => void;
   readonly #tell: (what: string) => void;
   #kept: { readonly node: SimNode; readonly copy: DiskCopy } | undefined;
-  /** It held as much before. */
+  /** The rolled-back node, and the index that it held before the rollback. */
   #rewound: { readonly node: SimNode; readonly index: number } | undefined;
 
   constructor(

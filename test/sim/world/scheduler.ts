@@ -5,7 +5,8 @@
  * Invariants
  *   1. an event runs to the end of its microtasks before the next one begins
  *   2. what runs, and when, depends on nothing but what was scheduled before it
- *   3. nothing runs in a dead process; a paused one gets its events, in order, when it goes on
+ *   3. nothing runs in a dead process; a paused one gets its events, in order, when it resumes
+ *
  * Every event goes into the hash of the trace: two runs of one seed must end with the same hash.
  */
 import {
@@ -17,8 +18,8 @@ import {
 } from './event-heap.ts';
 
 /**
- * Runs all microtasks now. Why this one: it is what Node itself calls after each callback, and a turn
- * of the real event loop per simulated event would cost more than the events.
+ * Runs all microtasks now. `_tickCallback` is what Node itself calls after each callback, and a
+ * turn of the real event loop per simulated event would cost more than the events.
  */
 const drainMicrotasks = (process as unknown as { readonly _tickCallback: () => void })
   ._tickCallback;
@@ -47,7 +48,7 @@ export class Scheduler implements EventLoop {
     return this.#events;
   }
 
-  /** Of everything that has happened, in its order. */
+  /** A hash of everything that has happened, in order. */
   get traceHash(): string {
     return (
       (this.#hashA >>> 0).toString(16).padStart(8, '0') +
@@ -69,7 +70,7 @@ export class Scheduler implements EventLoop {
     return event;
   }
 
-  /** A failure that no process handles: ends the run. */
+  /** Ends the run with a failure that no process handles. */
   fail(error: unknown): void {
     this.#failures.push(error);
   }
@@ -80,7 +81,7 @@ export class Scheduler implements EventLoop {
     this.#nowUs = Math.max(this.#nowUs, untilUs);
   }
 
-  /** Runs what microtasks are left of the code that set the simulation up. */
+  /** Runs the microtasks left over from setting up the simulation. */
   settle(): void {
     drainMicrotasks.call(process);
     this.#throwFailure();
@@ -93,7 +94,7 @@ export class Scheduler implements EventLoop {
     const owner = event.owner?.current;
     if (event.owner !== undefined && owner?.isAlive !== true) return;
     if (owner !== undefined && owner.pausedUntilUs > this.#nowUs) {
-      // Why a new place in the order: behind what is already waiting for the same moment.
+      // The event is requeued after those that are already waiting for the same moment.
       event.atUs = owner.pausedUntilUs;
       event.sequence = this.#sequence++;
       this.#heap.push(event);

@@ -1,6 +1,7 @@
 /**
- * Payloads that were sent as values. Every other process receives the sender's own value, as within a thread, and the rest
- * receive its bytes. No dice decide that, so the run of a seed is the same either way.
+ * Payloads that were sent as values. Every second process receives the sender's own value, as
+ * within a thread, and the rest receive its bytes. The choice uses no random numbers, so the run of
+ * a seed is the same either way.
  *
  * Invariant (`payload.ts` of `contract`): a value that arrives still has the encoding with which it was sent.
  */
@@ -11,7 +12,7 @@ import type { SimProcess } from './sim-process.ts';
 export class SentValues {
   readonly #values = new WeakMap<Uint8Array, Payload>();
 
-  /** The bytes that travel. */
+  /** Returns the bytes that travel over the network. */
   copy(payload: Payload): Uint8Array {
     const copy = new Uint8Array(payloadBytes(payload));
     if (!ArrayBuffer.isView(payload)) this.#values.set(copy, payload);

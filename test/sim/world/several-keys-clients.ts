@@ -1,6 +1,7 @@
 /**
- * Simulated clients that look at several keys at once: transfers by transactions in both forms, reads of all keys by a
- * listing of several pages and by a transaction, and deletes of ranges. No other client writes their keys.
+ * Simulated clients that access several keys at once: transfers by transactions in both forms,
+ * reads of all keys by a listing of several pages and by a transaction, and deletes of ranges. No
+ * other client writes their keys.
  */
 import type { WriteResult } from '@kvstore/cluster-client';
 import { decodeRecord, type Operation, type WriteRequest } from '@kvstore/state-machine';
@@ -49,7 +50,7 @@ export class SeveralKeysClients {
     return this.#transfer(client);
   }
 
-  /** By additions, or by puts that compare what the last listing showed. */
+  /** Transfers by additions, or by puts that compare what the last listing showed. */
   #transfer(client: number): Promise<void> {
     const from = this.#dice.below(KEYS.length);
     const pair = [KEYS[from], KEYS[(from + this.#dice.between(1, 4)) % KEYS.length]] as string[];
@@ -101,7 +102,7 @@ export class SeveralKeysClients {
     this.history.push({ ...this.#shared(client, call), kind: 'delete-range', from, to, result });
   }
 
-  /** All pages are one read; without all of them there is none. */
+  /** All pages together count as one read. An incomplete listing is not recorded. */
   async #list(client: number): Promise<void> {
     const call = this.#access.nowMs;
     const gateway = await this.#access.gateway(client);

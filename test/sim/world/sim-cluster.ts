@@ -1,6 +1,7 @@
 /**
- * The processes of a simulated cluster, and what is left of them when they die: consensus and storage
- * of every node, and gateways. A node's two processes die alone or, with its power, together.
+ * The processes of a simulated cluster, and what is left of them when they die: consensus and
+ * storage of every node, and gateways. A node's two processes die alone or, in a power cut,
+ * together.
  */
 import type { ClusterClient } from '@kvstore/cluster-client';
 import { type Lanes, LeaseBoard, type MemberRequest } from '@kvstore/contract';
@@ -36,24 +37,24 @@ export interface SimNode {
   readonly files: SimStorageFiles;
   /** Outlives the consensus, as the memory of a process outlives one of its threads. */
   readonly leaseBoard: LeaseBoard;
-  /** In the process of the consensus. Only where gateways read by leases. */
+  /** The gateway in the consensus process. Exists only in seeds with lease reads. */
   readonly gateway: SimGateway | undefined;
   consensus: SimProcess | undefined;
   /** Undefined while the process recovers. */
   sequencer: Sequencer | undefined;
   storage: SimProcess | undefined;
   replica: StorageProcess | undefined;
-  /** It has taken part: its files must be there. */
+  /** Whether the node has taken part, so that its files must exist. */
   established: boolean;
-  /** Its files were damaged on purpose: it may refuse to start for ever. */
+  /** Whether the node's files were damaged on purpose, so that it may refuse to start permanently. */
   damaged: boolean;
-  /** What its storage held before an old copy of it was put back: logs may have been cut for that. */
+  /** The index that the node's storage held before a rollback. Logs may have been cut on that basis. */
   storedBefore: number;
-  /** Undefined where members do not tell their starts, and before the first one. */
+  /** Undefined before the first start, and in seeds in which members do not announce their starts. */
   starts: StartStore | undefined;
 }
 
-/** Of a node whose processes are dead. */
+/** A copy of a node's disk, taken while its processes are dead. */
 export interface DiskCopy {
   readonly disk: MemoryDisk;
   readonly files: StorageCopy;
@@ -83,13 +84,13 @@ export class SimCluster {
   #incarnation = 0;
   /** Which nodes remember a start, by its token. */
   readonly #remembered = new Map<string, Set<NodeId>>();
-  /** No leader has said that clocks jump too often for it. */
+  /** True until a leader reports that clocks jump too often for it to follow. */
   followsClocks = true;
-  /** Told when the log of a node is about to be cut. */
+  /** Called when the log of a node is about to be cut. */
   onCut: (node: SimNode) => void = () => undefined;
-  /** Told when a node was elected, before it has sent anything. */
+  /** Called when a node was elected, before it has sent anything. */
   onElected: (node: SimNode) => void = () => undefined;
-  /** Told when a process stopped by itself. */
+  /** Called when a process stopped by itself. */
   onStopped: (process: SimProcess) => void = () => undefined;
 
   constructor(
@@ -147,7 +148,7 @@ export class SimCluster {
     return this.nodeIds.slice(0, this.#options.founders);
   }
 
-  /** Of the founding configuration; a node that is to be admitted knows of none. */
+  /** The voters of the founding configuration. Empty for a node that has yet to be admitted. */
   votersAtStart(node: NodeId): readonly NodeId[] {
     return this.founders.includes(node) ? this.founders : [];
   }
@@ -157,7 +158,7 @@ export class SimCluster {
     return [...this.nodeIds, ...this.gateways.map(({ name }) => name)];
   }
 
-  /** Of what no process is responsible for. */
+  /** Reports a failure that belongs to no process. */
   fail(error: unknown): void {
     this.#scheduler.fail(error);
   }
@@ -179,7 +180,10 @@ export class SimCluster {
     return clock;
   }
 
-  /** What the wall clocks of the nodes say that are not far off: the slowest now, and the fastest as it ever ran. */
+  /**
+   * The range of the nodes' wall clocks, ignoring far-off ones: from the slowest clock now to the
+   * fastest at its highest offset so far.
+   */
   get wallRangeMs(): WallRange {
     const clocks = this.nodeIds.map((id) => this.clockOf(id)).filter(({ isFarOff }) => !isFarOff);
     const { nowMs } = this.#scheduler;
@@ -295,7 +299,7 @@ export class SimCluster {
     return index;
   }
 
-  /** All that runs on the machine of a node stands still, and so does its monotonic clock. */
+  /** Pauses everything on a node's machine, including its monotonic clock. */
   suspend({ id, consensus, storage, gateway }: SimNode, forUs: number): void {
     const { nowUs } = this.#scheduler;
     this.clockOf(id).suspend(nowUs, forUs);
@@ -304,7 +308,10 @@ export class SimCluster {
     }
   }
 
-  /** A request as it arrives at the consensus of `node`, whoever leads; nobody waits for the answer. */
+  /**
+   * Delivers a request directly to the consensus of `node`, whether or not it leads. The answer is
+   * ignored.
+   */
   askMember(node: SimNode, request: MemberRequest, waitMs: number): void {
     const { consensus } = node;
     this.#scheduler.schedule(0, consensus, () => {
@@ -321,7 +328,7 @@ export class SimCluster {
     return this.nodes.every((other) => other.id === id || known?.has(other.id) === true);
   }
 
-  /** Both processes are dead. */
+  /** Requires that both processes of the node are dead. */
   putBack(node: SimNode, copy: DiskCopy): void {
     node.storedBefore = Math.max(node.storedBefore, node.files.durable.index);
     node.disk.putBack(copy.disk);
@@ -329,13 +336,13 @@ export class SimCluster {
     this.#witness.rewound(node.id);
   }
 
-  /** Bits of its files were flipped. */
+  /** Records that bits in the node's files were flipped. */
   rotted(node: SimNode): void {
     node.damaged = true;
     this.#witness.rotted(node.id);
   }
 
-  /** As by SIGKILL: the page cache stays. */
+  /** Kills the process like SIGKILL, so the page cache survives. */
   kill(process: SimProcess): void {
     if (!process.isAlive) return;
     process.kill();
@@ -347,7 +354,7 @@ export class SimCluster {
     else node.files.died();
   }
 
-  /** The server notices later that nobody is there any more. */
+  /** The bus notices only later that the node's connections are gone. */
   losePower(node: SimNode, unsynced: UnsyncedFate): void {
     for (const process of [node.consensus, node.storage]) {
       if (process?.isAlive !== true) continue;

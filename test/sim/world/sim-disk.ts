@@ -1,6 +1,7 @@
 /**
  * The disk of one node: the memory disk, which knows what a power cut leaves, seen by one process
- * through delays, stalls, errors and a limit of space. A process that died never hears from it again.
+ * through delays, stalls, errors and a limit of space. The pending operations of a dead process
+ * never complete.
  */
 import type { Entry } from '@kvstore/raft';
 import { ByteWriter, type Disk, type Random } from '@kvstore/std';
@@ -32,7 +33,7 @@ export class SimDisk {
   #syncFails = false;
   faults: DiskFaults = CALM_DISK;
   spaceBytes = Number.POSITIVE_INFINITY;
-  /** Told when a sync of a log file is about to fail. */
+  /** Called when a sync of a log file is about to fail. */
   onSyncFailed: (process: SimProcess) => void = () => undefined;
 
   constructor(scheduler: Scheduler, dice: Dice, atlas: FaultAtlas) {
@@ -41,7 +42,7 @@ export class SimDisk {
     this.#atlas = atlas;
   }
 
-  /** What a new process finds. */
+  /** Returns the disk as a newly started process sees it. */
   mount(process: SimProcess): Disk {
     const view = new FaultyDisk(this.#memory, (operation) => this.#operate(process, operation));
     view.setSpace(this.spaceBytes);
@@ -65,7 +66,7 @@ export class SimDisk {
     return false;
   }
 
-  /** Of files at rest. */
+  /** Copies the files, which must not be in use. */
   copy(): MemoryDisk {
     return this.#memory.killImage();
   }
@@ -74,7 +75,7 @@ export class SimDisk {
     this.#memory = copy.killImage();
   }
 
-  /** A process was killed: the page cache stays. */
+  /** Called when a process was killed. The page cache survives. */
   killed(): void {
     this.#memory = this.#memory.killImage();
     this.#ended();
@@ -91,12 +92,12 @@ export class SimDisk {
     this.setSpace(Number.POSITIVE_INFINITY);
   }
 
-  /** Nothing is carried out before that has passed. */
+  /** Holds all operations until `forUs` has passed. */
   stall(forUs: number): void {
     this.#stalledUntilUs = Math.max(this.#stalledUntilUs, this.#scheduler.nowUs + forUs);
   }
 
-  /** When the last operation under way will be carried out. */
+  /** When the last pending operation will be carried out. */
   get busyUntilUs(): number {
     return this.#busyUntilUs;
   }

@@ -1,12 +1,12 @@
 /**
- * The bus of a simulated cluster. Every process has a connection per lane; a message travels from one
- * connection to another with a delay of its own and may be lost, doubled, held up or cut off.
+ * The bus of a simulated cluster. Every process has a connection per lane; a message travels from
+ * one connection to another with a delay of its own and may be lost, duplicated, delayed or cut
+ * off.
  *
- * What the port promises is kept: nothing is delivered within `publish`, bytes are copied, a request
- * arrives at most once, messages of one subject from one sender arrive in order — except Raft's, whose
- * core claims to need no order.
- * A message goes to an address, not to a process: what an earlier incarnation was sent, or sent, may
- * reach the next one.
+ * The guarantees of the port hold: nothing is delivered within `publish`, bytes are copied, a
+ * request arrives at most once, messages of one subject from one sender arrive in order — except
+ * Raft's, whose core claims to need no order. A message goes to an address, not to a process: what
+ * an earlier incarnation was sent, or sent, may reach the next one.
  */
 import {
   type Bus,
@@ -37,7 +37,7 @@ export interface NetworkFaults {
   readonly lateUsMax: number;
   readonly delayUsMin: number;
   readonly delayUsMean: number;
-  /** Raft's messages overtake each other. */
+  /** Whether Raft messages may overtake each other. */
   readonly reorder: boolean;
 }
 
@@ -52,12 +52,18 @@ export const CALM: NetworkFaults = {
 };
 
 export interface NetworkTap {
-  /** Bytes leave a process. `exchange` names a request and its answer; undefined for the rest. */
+  /**
+   * Called when a process sends bytes. `exchange` identifies a request and its answer, and is
+   * undefined for other messages.
+   */
   sent(from: SimProcess, payload: Uint8Array, exchange: string | undefined): void;
   delivered(to: SimProcess, payload: Uint8Array): void;
 }
 
-/** Where messages to a role of a machine go: to whichever process is there when they arrive. */
+/**
+ * The address of one role on one machine. A message goes to whichever process has the address when
+ * it arrives.
+ */
 class Address implements EventOwner {
   current: SimProcess | undefined;
 }
@@ -84,7 +90,7 @@ export class SimNetwork {
     this.#atlas = atlas;
   }
 
-  /** The process takes the place of the one that was at its address before. */
+  /** Connects a process, which replaces the previous one at its address. */
   connect(process: SimProcess): Lanes {
     const address = this.address(process.address);
     if (address.current !== undefined) this.#forget(address.current);
@@ -144,7 +150,7 @@ export class SimNetwork {
     this.#clogged.set(`${from}>${to}`, untilUs);
   }
 
-  /** The connection breaks: what is under way is lost, and nothing leaves before it is back. */
+  /** Breaks the connection for `forUs`. Messages in flight are lost, and nothing is sent until it is back. */
   disconnect(process: SimProcess, lane: Lane, forUs: number): void {
     this.#connections.get(process)?.[lane].breakFor(forUs);
   }
@@ -174,13 +180,13 @@ export class SimNetwork {
     return this.#connections.get(process)?.[lane];
   }
 
-  /** Time of the way between two connections without any fault. */
+  /** The latency between two connections without any fault. */
   hopUs(): number {
     const { delayUsMin, delayUsMean } = this.faults;
     return Math.floor(delayUsMin + this.#dice.exponential(delayUsMean - delayUsMin));
   }
 
-  /** Brings one message on its way; `deliver` is called at most three times. */
+  /** Sends one message. `deliver` is called at most three times. */
   carry(
     from: Connection,
     to: SimProcess,
@@ -265,7 +271,7 @@ export class Connection implements Bus {
   #nextRequest = 1;
   #closed = false;
   #backAtUs = 0;
-  /** Grows when the connection breaks: what was sent before is lost. */
+  /** Incremented when the connection breaks, so that messages sent before are lost. */
   generation = 0;
 
   constructor(network: SimNetwork, process: SimProcess, lane: Lane) {

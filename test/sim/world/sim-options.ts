@@ -9,7 +9,7 @@ import type { DiskFaults } from './sim-disk.ts';
 import type { NetworkFaults } from './sim-network.ts';
 import type { FlushFaults } from './sim-storage-files.ts';
 
-/** What can be left out of a seed, when it is made smaller. */
+/** The fault families, which can be left out when a failing seed is shrunk. */
 export const FAULT_FAMILIES = [
   'loss',
   'duplicate',
@@ -40,10 +40,10 @@ export const FAULT_FAMILIES = [
 ] as const;
 export type FaultFamily = (typeof FAULT_FAMILIES)[number];
 
-/** Overrides of what the seed says: how a failing seed is made smaller, and how a run is tuned. */
+/** Overrides for what the seed chooses, used to shrink a failing seed and to tune a run. */
 export interface Reduction {
   readonly without: readonly FaultFamily[];
-  /** In place of the families that the seed draws. */
+  /** Replaces the fault families that the seed draws. */
   readonly only?: readonly FaultFamily[];
   readonly clientsMax?: number;
   readonly safetyMsMax?: number;
@@ -61,7 +61,10 @@ export interface Reduction {
   readonly busyGateways?: boolean;
   /** Nodes have gateways that read by their leases, whatever the seed says. */
   readonly leaseReads?: boolean;
-  /** So too, and the clocks of one node are slower than leases allow: reads may be stale, and have to be found out. */
+  /**
+   * Like `leaseReads`, but one node's clocks are slower than leases allow. Reads may then be stale,
+   * which the checker must detect.
+   */
   readonly slowClock?: boolean;
 }
 
@@ -71,10 +74,10 @@ export interface Workload {
   readonly clients: number;
   /** Further clients that only read. */
   readonly readers: number;
-  /** Further ones that send transactions, listings and deletes of ranges. */
+  /** Further clients that send transactions, listings and deletes of ranges. */
   readonly severalKeysClients: number;
   readonly watchers: number;
-  /** Further ones that hold leases and locks. */
+  /** Further clients that hold leases and locks. */
   readonly lockingClients: number;
   readonly keys: number;
   readonly thinkUsMean: number;
@@ -88,7 +91,7 @@ export interface Workload {
   readonly timeoutMs: number;
 }
 
-/** Mean milliseconds between two faults of a family; families that are off are not there. */
+/** Mean milliseconds between two faults of a family; families that are off are omitted. */
 export type FaultPeriods = Partial<Record<FaultFamily, number>>;
 
 export interface SimOptions {
@@ -101,7 +104,7 @@ export interface SimOptions {
   /** Gateways say that they are busy, so that a leader holds the reads of three or more. */
   readonly busyGateways: boolean;
   readonly safetyMs: number;
-  /** Clients end that long before the faults do: what was lost last, no later write brings back. */
+  /** Clients stop this long before the faults do, so that no later write can mask the last loss. */
   readonly quietMs: number;
   readonly segmentBytes: number;
   readonly memtableBytes: number;
@@ -120,36 +123,46 @@ export interface SimOptions {
   readonly lastGroup: boolean;
   /** Storages compare their data. */
   readonly comparisons: boolean;
-  /** A client lets go of history, and minutes pass by all clocks again and again. */
+  /** A client drops history, and all clocks repeatedly jump ahead by minutes. */
   readonly shortHistory: boolean;
   /** Each consensus feeds the storage of its node, as in the layout `nodes`. */
   readonly ownStorages: boolean;
-  /** Beside each node is a gateway that reads by its lease. */
+  /** Each node has a gateway that reads under the node's lease. */
   readonly leaseReads: boolean;
   /** The clocks of one node are slower than leases allow. */
   readonly slowClock: boolean;
 }
 
 /**
- * In few seeds a client lets go of history, and minutes pass again and again: storages drop history only then. They have
- * watchers, too, which keep storages and gateways awake that would rest.
+ * In one of this many seeds, a client drops history and the clocks repeatedly jump ahead by
+ * minutes. Only then do storages drop history. These seeds also have watchers, which keep storages
+ * and gateways from resting.
  */
 const SHORT_HISTORY_EVERY = 16;
 const SHORT_HISTORY_AT = 6;
-/** As few have clients with leases and locks. They last longer and have rarer faults, so that a lock has several holders. */
+/**
+ * One of this many seeds has clients with leases and locks. These seeds last longer and have rarer
+ * faults, so that a lock has several holders.
+ */
 const LOCKING_EVERY = 16;
 const LOCKING_AT = 13;
 const LOCKING_MS = 5_000;
 const LOCKING_CALM = 3;
-/** Half of the seeds with watchers put old copies of disks back. In all others members do not tell their starts. */
+/**
+ * Half of the seeds with watchers put old copies of disks back. In all others members do not
+ * announce their starts.
+ */
 const REWOUND_EVERY = 32;
 const LAST_GROUP_EVERY = 16;
 const LAST_GROUP_AT = 7;
-/** Comparisons are messages, and change what happens when: in seeds that the search for a seeded bug needs least. */
+/**
+ * Comparisons add messages, which changes the order of events. So they run only in the seeds that
+ * the search for seeded bugs needs least.
+ */
 const COMPARED_EVERY = 32;
 const COMPARED_AT = 14;
 const OWN_STORAGES_EVERY = 16;
-/** Gateways beside the nodes would change what happens when in all seeds. */
+/** Only some seeds have gateways on the nodes, because they change the order of events. */
 const LEASE_READS_EVERY = 32;
 const LEASE_READS_AT = 3;
 /** A leader holds reads only if several gateways ask within milliseconds, which takes many more reads than other seeds have. */
@@ -157,14 +170,15 @@ const BUSY_EVERY = 16;
 const BUSY_AT = 10;
 const BUSY_GATEWAYS = 4;
 const BUSY_WORKLOAD = { readers: 6, thinkUsMean: 15_000 };
-/** A clock that is set back by as long as its machine was suspended hides that. */
+/** Setting a clock back by the length of a suspension would hide that suspension from the lease. */
 const NOT_WITH_LEASE_READS: readonly FaultFamily[] = ['clock-jump'];
 const ONLY_WITH_LEASE_READS: readonly FaultFamily[] = ['suspend'];
 const OFF = 1 / 3;
 const OFF_SHARE: Partial<Record<FaultFamily, number>> = {
-  // It excludes damaged files, which have to have their share.
+  // Membership changes are off more often, because they exclude file damage, which needs its share
+  // of seeds.
   members: 0.6,
-  // No seed draws it: it has to be named by `only`.
+  // No seed draws this family. It must be selected with `only`.
   'storage-outage': 1,
 };
 
@@ -183,7 +197,7 @@ export function optionsOf(seed: number, reduction: Reduction = NO_REDUCTION): Si
     ...reduction.without,
     ...(rewinds || lastGroup ? NOT_WITH_DAMAGE : []),
     ...(leaseReads ? NOT_WITH_LEASE_READS : ONLY_WITH_LEASE_READS),
-    // It is the only thing that is wrong, so that nothing else can break the history.
+    // The slow clock is the only fault, so that nothing else can break the history.
     ...(slowClock ? FAULT_FAMILIES : []),
   ];
   const families = familiesOf(seed, { ...reduction, without });
@@ -224,7 +238,8 @@ export function optionsOf(seed: number, reduction: Reduction = NO_REDUCTION): Si
       appendBytesMax: dice.pick([1, 300, 4_000, 384 << 10]),
       inflightBytesMax: dice.pick([384 << 10, 4 << 20]),
       uncommittedBytesMax: dice.pick([20_000, 400_000, 16 << 20]),
-      // As small as segments let it be, so that even a short life sees followers overtaken.
+      // Usually as small as segments allow, so that followers are overtaken by a cut even in a
+      // short run.
       logReserveBytes: dice.pick([0, 0, 0, 256 << 20]),
       logLagBytesMax: dice.pick([0, 0, 400_000, 1 << 30]),
       cutPeriodMs: dice.pick([50, 500]),
@@ -252,7 +267,8 @@ function familiesOf(seed: number, { only, without }: Reduction): ReadonlySet<Fau
   const dice = new Dice(seed, 'families');
   const drawn = only ?? FAULT_FAMILIES.filter((family) => !dice.chance(OFF_SHARE[family] ?? OFF));
   const families = drawn.filter((family) => !without.includes(family));
-  // Why not both: a change may leave a majority to nodes that refuse to start for ever.
+  // Membership changes and file damage are not combined, because a change may leave a majority to
+  // nodes that refuse to start for ever.
   if (!families.includes('members')) return new Set(families);
   return new Set(families.filter((family) => family !== 'sync-error' && family !== 'bit-flip'));
 }

@@ -1,7 +1,7 @@
 /**
  * One simulated process: its life, its clocks and its timers. Whatever wakes its code up comes from
- * the scheduler as an event of this process, so killing it is only never running it again: promises
- * that it waits for are never settled.
+ * the scheduler as an event of this process, so killing it just means never running it again:
+ * promises that it waits for are never settled.
  */
 import type { Clock, Timer, Timers } from '@kvstore/std';
 import type { EventLoop, EventOwner, EventProcess } from './event-heap.ts';
@@ -14,28 +14,28 @@ const WALL_START_MS = 1_700_000_000_000;
 export class MachineClock {
   /** Monotonic milliseconds per true millisecond. */
   rate = 1;
-  /** Its wall clock is as slow, as leases read it: nothing sets it right. */
+  /** Whether the wall clock, as leases read it, is as slow as the monotonic clock and is never corrected. */
   isWallSlow = false;
-  /** Set wrong on purpose, by far more than others: nobody may go by it. */
+  /** Whether the clock is deliberately set far off, so that no node may follow it. */
   isFarOff = false;
   #wallOffsetMs = 0;
   #highestOffsetMs = 0;
-  /** Before the last time that the machine was suspended. */
+  /** The total suspended time before the latest suspension. */
   #sleptBeforeUs = 0;
   #suspendedAtUs = 0;
   #suspendedForUs = 0;
 
-  /** Wall clock ahead of true time. */
+  /** How far the wall clock is ahead of true time. */
   get wallOffsetMs(): number {
     return this.#wallOffsetMs;
   }
 
-  /** The furthest that it ever was. */
+  /** The highest offset that the wall clock has ever had. */
   get highestOffsetMs(): number {
     return this.#highestOffsetMs;
   }
 
-  /** Meanwhile the monotonic clock stands still, and the wall clock goes on. */
+  /** During a suspension the monotonic clock stops, and the wall clock keeps running. */
   suspend(nowUs: number, forUs: number): void {
     this.#sleptBeforeUs = this.sleptUs(nowUs);
     this.#suspendedAtUs = nowUs;
@@ -57,12 +57,15 @@ export class MachineClock {
   }
 }
 
-/** Of a wall clock that is so far ahead of true time. */
+/** The reading of a wall clock that is `offsetMs` ahead of true time. */
 export function wallMsOf(nowMs: number, offsetMs: number): number {
   return Math.floor(WALL_START_MS + nowMs + offsetMs);
 }
 
-/** Tells all processes of a machine the same, as the threads of one process need it. */
+/**
+ * A clock that gives all processes of a machine the same time, as the threads of one real process
+ * require.
+ */
 export function sharedClockOf(
   scheduler: Pick<EventLoop, 'nowUs' | 'nowMs'>,
   machine: MachineClock,
@@ -78,9 +81,9 @@ export function sharedClockOf(
 
 export class SimProcess implements EventOwner, EventProcess {
   readonly role: ProcessRole;
-  /** The machine: a node, or the one of a gateway. */
+  /** The name of the machine: a node, or a gateway's own machine. */
   readonly machine: string;
-  /** `role/name` of the sender in frames; the address of its successor too. */
+  /** The `role/name` that identifies the sender in frames. A restarted process has the same address. */
   readonly address: string;
   readonly incarnation: number;
   readonly clock: Clock;
@@ -89,7 +92,7 @@ export class SimProcess implements EventOwner, EventProcess {
   readonly #machineClock: MachineClock;
   readonly #bornUs: number;
   pausedUntilUs = 0;
-  /** On its own clock: when it was last asked about its members, or to hand leadership over. */
+  /** When the process last got a membership or transfer request, on its own clock. */
   membersAskedMs = Number.NEGATIVE_INFINITY;
   #alive = true;
 
@@ -144,7 +147,7 @@ export class SimProcess implements EventOwner, EventProcess {
     return nowUs - this.#machineClock.sleptUs(nowUs);
   }
 
-  /** The rate never changes within a life, so this never goes back. */
+  /** The rate never changes while the process lives, so this clock never goes back. */
   #monotonicMs(): number {
     return 1000 + ((this.#awakeUs - this.#bornUs) / 1000) * this.#machineClock.rate;
   }
@@ -156,7 +159,7 @@ export class SimProcess implements EventOwner, EventProcess {
   #after(delayMs: number, callback: () => void): Timer {
     const dueUs = this.#awakeUs + this.#trueUs(delayMs);
     const fire = (): void => {
-      // The machine was suspended meanwhile.
+      // If the machine was suspended meanwhile, the timer is not due yet.
       if (dueUs - this.#awakeUs >= 1)
         event = this.#scheduler.schedule(dueUs - this.#awakeUs, this, fire);
       else callback();

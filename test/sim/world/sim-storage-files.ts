@@ -34,7 +34,7 @@ export interface FlushFaults {
 
 export const CALM_FLUSH: FlushFaults = { stepUsMean: 2000, slow: 0, slowUsMax: 0, error: 0 };
 
-/** Of a storage whose process is dead. */
+/** A copy of a storage's files, taken while its process is dead. */
 export interface StorageCopy {
   readonly state: ManifestState;
   readonly segments: ReturnType<MemorySegmentStore['copy']>;
@@ -53,7 +53,7 @@ export class SimStorageFiles {
   readonly #incoming = new MemoryIncomingFiles(this.#segments);
   #state = EMPTY_MANIFEST;
   #fenced: string | undefined;
-  /** Commits under way: each is on the disk already, or not yet. */
+  /** Commits in flight, each of which may or may not be on disk yet. */
   readonly #committing = new Set<Change>();
   faults: FlushFaults = CALM_FLUSH;
 
@@ -67,7 +67,7 @@ export class SimStorageFiles {
     return this.#state.position;
   }
 
-  /** The process died, by whatever: a commit under way has reached the disk, or it has not. */
+  /** Called when the process dies for any reason. Each commit in flight randomly survives or is lost. */
   died(): void {
     for (const change of this.#committing) {
       if (this.#dice.chance(0.5)) this.#state = change(this.#state);
@@ -127,7 +127,7 @@ export class SimStorageFiles {
     }
   }
 
-  /** Takes time, and may fail for want of space. */
+  /** Takes time, and may fail for lack of space. */
   async #step(process: SimProcess): Promise<void> {
     const fails = this.#dice.chance(this.faults.error);
     await this.#wait(process);
@@ -175,7 +175,7 @@ class MountedSegments implements SegmentStore {
     return this.#inner.merge(task);
   }
 
-  /** Needs no space. */
+  /** Removal cannot fail for lack of space. */
   async remove(segments: readonly SegmentMetadata[]): Promise<void> {
     await this.#wait();
     await this.#inner.remove(segments);
@@ -193,7 +193,7 @@ class MountedSegments implements SegmentStore {
     return this.#inner.open(metadata);
   }
 
-  /** Needs no space. */
+  /** A read cannot fail for lack of space. */
   async read(segment: SegmentMetadata, offset: number, length: number): Promise<Uint8Array> {
     await this.#wait();
     return this.#inner.read(segment, offset, length);

@@ -9,7 +9,7 @@ import { CLUSTER_ID, IDENTITY, labelOf } from './identity.ts';
 import type { SimProcess } from './sim-process.ts';
 import type { SimStorageFiles } from './sim-storage-files.ts';
 
-/** Levels of many segments, so that the versions of a key are in several. */
+/** Levels of many segments, so that the versions of a key span several segments. */
 const DEEP = { levelZeroSegments: 2, levelSizeMultiplier: 2, segmentBytes: 1024 } as const;
 
 export interface StorageOptions {
@@ -20,14 +20,17 @@ export interface StorageOptions {
   readonly files: SimStorageFiles;
   readonly memtableBytes: number;
   readonly numMemtables: number;
-  /** Its few segments are in several levels. */
+  /** Whether the storage spreads its few segments over several levels. */
   readonly isDeep: boolean;
-  /** Between two comparisons with the other storages. */
+  /** The pause between two comparisons with the other storages. */
   readonly comparisonRestMs: number;
   readonly onDiffering: () => void;
   /** Called when an entry has been applied, with the engine between two entries. */
   readonly onApplied: (store: LsmStore) => void;
-  /** A snapshot was to take the place of what it had applied; the store holds that, or what was durable. */
+  /**
+   * Called after an attempt to install a snapshot. The store then holds either the snapshot or its
+   * earlier durable state.
+   */
   readonly onReplaced: (store: LsmStore, installed: boolean) => void;
   readonly onFatal: (error: unknown) => void;
 }
@@ -91,7 +94,8 @@ export async function startStorage(options: StorageOptions): Promise<StorageProc
     comparisonRestMs: options.comparisonRestMs,
     onNotice: (notice) => {
       if (notice.kind === 'differing') options.onDiffering();
-      // Why: nothing here damages what storages keep, and they all apply one log.
+      // A fence is a bug, because nothing here damages what storages keep, and they all apply one
+      // log.
       if (notice.kind === 'fenced') onFatal(new Error(notice.reason));
     },
   });

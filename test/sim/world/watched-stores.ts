@@ -1,17 +1,23 @@
 /**
- * The durable ports of a consensus process with a witness: the stores of production do the work, and
- * whoever checks invariants is told what was asked of them, in order, and what they called durable.
+ * Wraps the durable stores of a consensus process. The production stores do the work, and a witness
+ * is notified, in order, of every call and of everything that they report as durable.
  */
 import type { Entry, HardState, LogBase, LogEnd } from '@kvstore/raft';
 import type { HardStateStore, LogStore, RecoveredLog } from '@kvstore/sequencer';
 import type { LogIndex, Term } from '@kvstore/std';
 
 export interface StoreWitness {
-  /** What the files held when they were opened: entries above the base, if the log was cut. */
+  /** Reports what the files held when they were opened: entries above the base, if the log was cut. */
   recovered(base: LogBase | undefined, entries: readonly Entry[], state: HardState): void;
-  /** Before `recovered`: a torn tail was cut off at this start or an earlier one, and may have reached `end`. */
+  /**
+   * Called before `recovered` if a torn tail was cut off at this start or an earlier one, and may
+   * have reached `end`.
+   */
   tornTail(end: LogEnd): void;
-  /** Before `recovered`: the files were an older copy once, and `isNew` if they were just now. */
+  /**
+   * Called before `recovered` if the files have ever been rolled back. `isNew` is true if that was
+   * found at this start.
+   */
   repaired(term: Term, isNew: boolean): void;
   appended(entries: readonly Entry[]): void;
   /** All of this append, and of every earlier one, is durable. */

@@ -1,6 +1,7 @@
 /**
- * Simulated watchers: each follows the keys of a prefix, goes on at another gateway when its own dies, and is slow or
- * away now and then. What it was told is held against what was committed (I33).
+ * Simulated watchers: each follows the keys of a prefix, resumes at another gateway when its own
+ * dies, and is slow or away now and then. The events it received are checked against what was
+ * committed (I33).
  */
 import type { Watch, WatchedRevision } from '@kvstore/cluster-client';
 import { crash, encodeUtf8, type Revision } from '@kvstore/std';
@@ -16,9 +17,9 @@ const AWAY_MS_MAX = 2_000;
 
 export interface Watched {
   readonly prefix: string;
-  /** Changes above it were to be told. */
+  /** The watch must deliver the changes after this revision. */
   readonly began: number;
-  /** All changes up to it have been told, as the watcher knows. */
+  /** The watcher believes that it has received all changes up to this revision. */
   readonly until: number;
   readonly told: readonly ToldRevision[];
 }
@@ -66,7 +67,7 @@ class SimWatcher {
     this.#prefix = prefix;
   }
 
-  /** More than one if it came too late for the history, and began again. */
+  /** Has more than one item if the watcher missed compacted history and had to start again. */
   get watched(): readonly Watched[] {
     if (this.#began === undefined) return this.#finished;
     const until = Math.max(this.#until, this.#watch?.delivered ?? 0);
@@ -78,7 +79,7 @@ class SimWatcher {
     for (let at = first; ; at++) {
       const gateway = await this.#access.gateway(at);
       await this.#access.ask(gateway, () => this.#follow(gateway));
-      // What a gateway that has died still counted as told was told.
+      // Changes that a dead gateway had counted as delivered were indeed delivered.
       this.#until = Math.max(this.#until, this.#watch?.delivered ?? 0) as Revision;
       this.#watch = undefined;
       await this.#access.pause(RETRY_PAUSE_MS);

@@ -1,7 +1,8 @@
 /**
- * Clients of a simulated cluster: each sends one request at a time through its gateway, thinks, and
- * goes on; what it saw goes into the history. When its gateway dies, what it waited for is unknown.
- * Values are unique. A write with an idempotency key is repeated until its outcome is known.
+ * Clients of a simulated cluster: each sends one request at a time through its gateway, pauses, and
+ * continues; what it saw goes into the history. When its gateway dies, the outcome of the pending
+ * request is unknown. Values are unique. A write with an idempotency key is repeated until its
+ * outcome is known.
  */
 import type { Consistency, WriteResult } from '@kvstore/cluster-client';
 import { revision } from '@kvstore/std';
@@ -28,23 +29,23 @@ import { type Watched, WatchingClients } from './watching-clients.ts';
 
 const RETRY_PAUSE_MS = 30;
 const ATTEMPTS_MAX = 6;
-/** Of clients beside a node. */
+/** The mean think time of clients that use a node's own gateway. */
 const LEASE_THINK_MS_MEAN = 8;
 const WRITE_THINK_MS_MEAN = 50;
 
-/** A read at a weaker level: no part of a linearizable history. */
+/** A read at a weaker consistency level, which is not part of the linearizable history. */
 export interface WeakRead {
   readonly key: string;
   readonly minRevision: number;
   readonly result: GetOperation['result'];
 }
 
-/** The time that a write was given, beside what the clocks said. */
+/** The timestamp of a write, with the range that the wall clocks showed. */
 export interface StampedWrite {
   readonly stampMs: number;
-  /** Of the slowest clock when it was sent. */
+  /** The time on the slowest clock when the write was sent. */
   readonly earliestMs: number;
-  /** Of the fastest one until it was answered. */
+  /** The highest time on any clock until the write was answered. */
   readonly latestMs: number;
 }
 
@@ -61,7 +62,7 @@ export class WorkloadRunner {
   readonly #watching: WatchingClients;
   readonly #locking: readonly LockingClient[];
   readonly #past: HistoryClient | undefined;
-  /** Of leases, locks and what locks guard. */
+  /** The history of leases, locks and the keys that locks guard. */
   readonly lockHistory = new LockHistory();
   #nextValue = 1;
   #running = 0;
@@ -92,7 +93,7 @@ export class WorkloadRunner {
     });
   }
 
-  /** Clients that have not finished their last request. */
+  /** The number of clients that have not finished their last request. */
   get running(): number {
     return this.#running;
   }
@@ -101,7 +102,7 @@ export class WorkloadRunner {
     return this.history.length + this.weakReads.length + this.severalKeysHistory.length;
   }
 
-  /** Of transactions, listings and deletes of ranges. */
+  /** The history of transactions, listings and deletes of ranges. */
   get severalKeysHistory(): readonly AnyOperation[] {
     return this.#severalKeys.history;
   }
@@ -116,7 +117,7 @@ export class WorkloadRunner {
 
   start(): void {
     this.#watching.start((error) => this.#scheduler.fail(error));
-    // Why first: it needs a store without keys.
+    // The history client starts first, because it needs a store without keys.
     if (this.#past !== undefined) this.#run(this.#past.run());
     const { clients, readers, severalKeysClients } = this.#workload;
     for (let client = 0; client < clients + readers + severalKeysClients; client++) {
@@ -147,7 +148,7 @@ export class WorkloadRunner {
     this.#past?.stop();
   }
 
-  /** What was asked of this gateway is not answered any more. */
+  /** Abandons the requests that are pending at this gateway. */
   gatewayDied(process: SimProcess): void {
     this.#access.gatewayDied(process);
   }
@@ -168,7 +169,7 @@ export class WorkloadRunner {
     }
   }
 
-  /** Reads by the lease of its node while there is one. */
+  /** Reads under the node's lease whenever the node has one. */
   async #readBeside({ leaseBoard }: SimNode, client: number): Promise<void> {
     while (!this.#stopping) {
       await this.#access.pause(this.#dice.exponential(LEASE_THINK_MS_MEAN));
@@ -177,7 +178,10 @@ export class WorkloadRunner {
     }
   }
 
-  /** Writes what leases of other nodes could miss. Why another client: it is held up where nothing commits. */
+  /**
+   * Writes values that the lease of another node could miss. This is a separate client, because a
+   * writer blocks where nothing commits.
+   */
   async #writeBeside(client: number): Promise<void> {
     while (!this.#stopping) {
       await this.#access.pause(this.#dice.exponential(WRITE_THINK_MS_MEAN));
@@ -189,7 +193,8 @@ export class WorkloadRunner {
     const { clients, readers, readShare, weakReadShare } = this.#workload;
     const { deleteShare, conditionShare, ttlShare } = this.#workload;
     if (client >= clients + readers) return this.#severalKeys.request(client);
-    // Why: whoever writes too is soon held up where nothing commits, and misses what reads see there.
+    // Some clients only read, because a client that also writes soon blocks where nothing commits,
+    // and misses what reads see there.
     if (client >= clients) return this.#read(client, this.#key());
     if (this.#dice.chance(readShare)) {
       return this.#dice.chance(weakReadShare)
@@ -244,7 +249,7 @@ export class WorkloadRunner {
       if (result.kind === 'unknown') unknown = result;
       const isKnown = result.kind !== 'unknown' && result.kind !== 'not-applied';
       if (isKnown) return { result, attempts: attempt };
-      // Why: an earlier attempt may still take effect.
+      // An earlier unknown result wins, because that attempt may still take effect.
       if (attempt === attemptsMax) return { result: unknown ?? result, attempts: attempt };
       await this.#access.pause(RETRY_PAUSE_MS);
     }
@@ -257,7 +262,7 @@ export class WorkloadRunner {
     const answered = await this.#access.ask(gateway, (kv) =>
       kv.write(writeRequest(plan), timeoutMs),
     );
-    // Why not with a key: it may be told what became of an earlier attempt.
+    // Skipped with an idempotency key, because the answer may be that of an earlier attempt.
     if (plan.idempotencyKey === undefined) this.#noteStamp(answered, earliest);
     return answered === undefined
       ? { kind: 'unknown', code: 'GATEWAY_DIED' }
@@ -275,7 +280,10 @@ export class WorkloadRunner {
     });
   }
 
-  /** Of a key that nobody reads: when it is gone is for storages to agree on, by log time. */
+  /**
+   * Writes an expiring key that no client reads. The storages must agree, by log time, on when it
+   * expires.
+   */
   async #expiringWrite(client: number): Promise<void> {
     const gateway = await this.#access.gateway(client);
     const plan: WritePlan = {
