@@ -61,7 +61,7 @@ export class SharedRounds {
     // After an election, threads may ask different leaders.
     for (const subject of new Set(group.map((request) => request.subject))) {
       const same = group.filter((request) => request.subject === subject);
-      const sent = same.findLast(({ isBusy }) => isBusy) ?? (same.at(-1) as HeldRequest);
+      const sent = same.reduce((chosen, request) => (request.isBusy ? request : chosen));
       const reply = this.#bus.request(subject, sent.payload, sent.timeoutMs);
       for (const { resolve } of same) resolve(reply);
     }
