@@ -115,6 +115,16 @@ test('the role, match index and health of a follower come from the leader', () =
   });
 });
 
+test('a member without a majority reports no leader', () => {
+  const silent = { consensus: undefined, storage: undefined };
+  const nodes = [
+    { node: 'node-1', ...silent },
+    { node: 'node-2', consensus: consensus({ leader: 'node-1' }), storage },
+    { node: 'node-3', ...silent },
+  ];
+  expect(clusterStatus(identity, nodes, READY).groups[0]?.leader).toBeNull();
+});
+
 test('the leader is the one of the highest term', () => {
   const nodes = [
     {
