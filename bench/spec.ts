@@ -121,5 +121,5 @@ function print(system: System, rate: number, rows: readonly Row[]): void {
       cell(failed),
     ]),
   );
-  process.stderr.write('cells with a slash: measured / as the specification says\n\n');
+  process.stderr.write('cells with a slash: measured / target\n\n');
 }

@@ -31,56 +31,53 @@ function start(name: string, lines: readonly string[]): Promise<NodeProcess> {
   return NodeProcess.start({ dataDir });
 }
 
-withOpenssl(
-  'the settings of the specification: curl and the command line show a certificate',
-  async () => {
-    const node = await start('all', [
-      'enabled: true',
-      `ca_file: ${authority.caFile}`,
-      'client_auth: "require_and_verify_client_cert"',
-      'min_version: "1.3"',
-      'cipher_suites:\n    - "TLS_AES_256_GCM_SHA384"\n    - "TLS_CHACHA20_POLY1305_SHA256"',
-    ]);
-    expect(node.rest).toMatch(/^https:/);
-    const probe = await fetch(node.metrics.replace('/metrics', '/readyz'));
-    expect([probe.status, await probe.text()]).toEqual([200, 'ok\n']);
-    const own = ['--cert', client.certFile, '--key', client.keyFile];
-    const url = node.url('a');
-    const curl = (...words: readonly string[]) =>
-      run('curl', ['-s', '--cacert', authority.caFile, ...words, url]);
-    await curl(...own, '-T', client.certFile);
-    expect((await curl(...own)).stdout).toBe(client.cert.toString());
-    expect(JSON.parse((await curl()).stdout)).toMatchObject({
-      code: 'UNAUTHENTICATED',
-      detail: 'TLS: the client has sent no certificate.',
-    });
+withOpenssl('with mutual TLS, curl and the command line present a certificate', async () => {
+  const node = await start('all', [
+    'enabled: true',
+    `ca_file: ${authority.caFile}`,
+    'client_auth: "require_and_verify_client_cert"',
+    'min_version: "1.3"',
+    'cipher_suites:\n    - "TLS_AES_256_GCM_SHA384"\n    - "TLS_CHACHA20_POLY1305_SHA256"',
+  ]);
+  expect(node.rest).toMatch(/^https:/);
+  const probe = await fetch(node.metrics.replace('/metrics', '/readyz'));
+  expect([probe.status, await probe.text()]).toEqual([200, 'ok\n']);
+  const own = ['--cert', client.certFile, '--key', client.keyFile];
+  const url = node.url('a');
+  const curl = (...words: readonly string[]) =>
+    run('curl', ['-s', '--cacert', authority.caFile, ...words, url]);
+  await curl(...own, '-T', client.certFile);
+  expect((await curl(...own)).stdout).toBe(client.cert.toString());
+  expect(JSON.parse((await curl()).stdout)).toMatchObject({
+    code: 'UNAUTHENTICATED',
+    detail: 'TLS: the client has sent no certificate.',
+  });
 
-    const env = {
-      PATH: process.env['PATH'],
-      KVSTORE_ENDPOINTS: node.rest,
-      KVSTORE_CA_FILE: authority.caFile,
-    };
-    const kvstore = (...words: readonly string[]) =>
-      run(process.execPath, [join(root, 'dist/cli/main.js'), ...words], { env });
-    const shown = ['--cert-file', client.certFile, '--key-file', client.keyFile];
-    await kvstore('put', 'b', 'v', ...shown);
-    expect((await kvstore('get', 'b', ...shown)).stdout.trim()).toBe('v');
-    const { stdout } = await kvstore('watch', 'b', '--from', '1', '--count', '1', ...shown);
-    expect(stdout).toMatch(/put +b +v/);
-    await expect(kvstore('get', 'b')).rejects.toMatchObject({
-      code: 1,
-      stderr: expect.stringContaining('--cert-file and --key-file name yours') as string,
-    });
-    await expect(kvstore('get', 'b', '--ca-file', server.certFile)).rejects.toMatchObject({
-      code: 4,
-      stderr: expect.stringContaining('--ca-file or KVSTORE_CA_FILE') as string,
-    });
-    await expect(kvstore('get', 'b', '--cert-file', client.certFile)).rejects.toMatchObject({
-      code: 2,
-      stderr: expect.stringContaining('name both') as string,
-    });
-  },
-);
+  const env = {
+    PATH: process.env['PATH'],
+    KVSTORE_ENDPOINTS: node.rest,
+    KVSTORE_CA_FILE: authority.caFile,
+  };
+  const kvstore = (...words: readonly string[]) =>
+    run(process.execPath, [join(root, 'dist/cli/main.js'), ...words], { env });
+  const shown = ['--cert-file', client.certFile, '--key-file', client.keyFile];
+  await kvstore('put', 'b', 'v', ...shown);
+  expect((await kvstore('get', 'b', ...shown)).stdout.trim()).toBe('v');
+  const { stdout } = await kvstore('watch', 'b', '--from', '1', '--count', '1', ...shown);
+  expect(stdout).toMatch(/put +b +v/);
+  await expect(kvstore('get', 'b')).rejects.toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining('--cert-file and --key-file name yours') as string,
+  });
+  await expect(kvstore('get', 'b', '--ca-file', server.certFile)).rejects.toMatchObject({
+    code: 4,
+    stderr: expect.stringContaining('--ca-file or KVSTORE_CA_FILE') as string,
+  });
+  await expect(kvstore('get', 'b', '--cert-file', client.certFile)).rejects.toMatchObject({
+    code: 2,
+    stderr: expect.stringContaining('name both') as string,
+  });
+});
 
 withOpenssl(
   'what it prints can be pasted, and the client for Node.js trusts an authority',
