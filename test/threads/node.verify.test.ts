@@ -1,7 +1,6 @@
 /** A real node with four gateway threads: its ports, its startup and its shutdown. */
-import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readdirSync, readFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync } from 'node:fs';
 import { request } from 'node:http';
 import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
@@ -80,21 +79,6 @@ describe('a single node', () => {
     for (const port of ['http', 'grpc', 'etcd']) await untilOpen(port, 0);
   });
 
-  test('reports that descriptors have run out, and leaks no connection', async () => {
-    const setLimit = (soft: number) => execFileSync('prlimit', [`-p${node.pid}`, `-n${soft}:`]);
-    setLimit(readdirSync(`/proc/${node.pid}/fd`).length + 16);
-    const sockets = await Array.fromAsync({ length: 64 }, async () =>
-      (await open(node.rest)).on('error', () => undefined),
-    );
-    const isReported = () =>
-      node.output.includes('file descriptors are in use') &&
-      node.output.includes('could not be passed to a gateway thread');
-    await eventually('the shortage is logged', isReported, WAIT_MS);
-    setLimit(1_024);
-    for (const socket of sockets) socket.destroy();
-    await untilOpen('http', 0);
-  });
-
   test('keeps a second node off its port', async () => {
     const args = [`--grpc-port=${portOf(node.grpc)}`];
     const { code, output } = await NodeProcess.startFails(optionsWith({ args }));
@@ -136,6 +120,27 @@ describe('a single node', () => {
     expect(await stopped).toBe(0);
     expect(node.output.match(/tls.enabled is false/g)).toHaveLength(1);
   });
+});
+
+test('a node without free file descriptors logs that, and leaks no connection', async () => {
+  const limit = 256;
+  const main = join(root, 'dist/standalone/main.js');
+  const program = ['prlimit', `--nofile=${limit}`, process.execPath, main] as const;
+  const node = await NodeProcess.start(optionsWith({ program }));
+  const sockets = Array.from({ length: limit }, () =>
+    connect(portOf(node.rest), '127.0.0.1').on('error', () => undefined),
+  );
+  for (const line of ['file descriptors are in use', 'could not be passed to a gateway thread']) {
+    await eventually(`the log says "${line}"`, () => node.output.includes(line), WAIT_MS);
+  }
+  for (const socket of sockets) socket.destroy();
+  const idle = /^kvstore_gateway_thread_connections.*"http".* 0$/gm;
+  const areClosed = async () => {
+    const scrape = await send(node.metrics).catch(() => undefined);
+    return scrape?.body.match(idle)?.length === THREADS;
+  };
+  await eventually('all connections are closed', areClosed, WAIT_MS);
+  await node.stop();
 });
 
 test('a thread that dies ends the node', async () => {

@@ -70,10 +70,7 @@ export class SharedPort {
   }
 
   async #bind(host: string, port: number): Promise<AddressInfo> {
-    const server = createServer({ pauseOnConnect: true }, (socket) => {
-      // `monitorOpenFiles` reads the socket's descriptor after this callback.
-      process.nextTick(() => this.#pass(socket));
-    });
+    const server = createServer({ pauseOnConnect: true }, (socket) => this.#pass(socket));
     await once(server.listen(port, host), 'listening');
     this.#servers.push(server);
     return server.address() as AddressInfo;
@@ -104,5 +101,5 @@ function transferOrClose(socket: Socket, transfer: () => void): void {
   transfer();
   if (handle.fd < 0) return;
   handle.close();
-  throw new Error('no file descriptor is free');
+  throw new Error('all file descriptors are in use');
 }
