@@ -32,7 +32,7 @@ test('invalid options fail startup', () => {
     [{ groups: ['cn=a'], userDn: '{username}@corp.test' }, 'needs ldap.user_base'],
     [{ userBase: PEOPLE }, 'ldap.user_base is used only with'],
     [{ userDn: PEOPLE }, 'has no {username}'],
-    [{ userDn: '{username}' }, 'is no DN'],
+    [{ userDn: '{username}' }, 'is neither a DN'],
   ];
   for (const [options, message] of cases) {
     const open = (): LdapLogin =>

@@ -103,7 +103,7 @@ function may({ sub, folder, ownsFolder }: Observer, name: OperationName, asked: 
 /** Leaves out the times and the ids of requests. */
 function comparable(answer: unknown): string {
   return JSON.stringify(answer, (name, value: unknown) =>
-    /^request_id$|_at$/.test(name) ? undefined : value,
+    /^(request_id|time)$|_at$/.test(name) ? undefined : value,
   );
 }
 
