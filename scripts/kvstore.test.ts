@@ -101,7 +101,7 @@ test('a package that was not built says so', () => {
   });
 });
 
-test("a program in the foreground of npm's shell is told to exit with that shell", () => {
+test("a program in the foreground of npm's shell is asked to exit with that shell", () => {
   script('bin/node', `[ "$1" = --version ] && echo v24.15.0 || echo "shell $KV_SHELL"`);
   const run = (npm_lifecycle_script: string) => {
     const { pid, stdout } = spawnSync('sh', ['-c', npm_lifecycle_script], {

@@ -9,7 +9,7 @@ import { root } from '../support/node-process.ts';
 /** Resolves with the standard output. */
 export type Run = (cwd: string, ...line: readonly [string, ...string[]]) => Promise<string>;
 
-/** These are not devDependencies, because `npm ci` and every install from git would fetch them. */
+/** The tools are not devDependencies, because `npm ci` and every install from git would fetch them. */
 const FETCHED = ['vitest@5.1.2', 'vite@8.4.6', 'express@5.3.0', '@nestjs/config@12.1.1'];
 const LINKED = [
   'jest',

@@ -68,7 +68,7 @@ export class LsmStore {
     this.#scrubber = this.#scrub();
   }
 
-  /** Rejects with `SegmentError`, `ManifestError` or `DiskError` if the data cannot be trusted. */
+  /** Rejects with `SegmentError`, `ManifestError` or `DiskError` if the store cannot be opened. */
   static async open(options: LsmStoreOptions): Promise<LsmStore> {
     const fatal = { current: options.onFatal };
     const onFatal = (error: Error): void => fatal.current(error);

@@ -94,7 +94,7 @@ export interface ForeignOperation<Input, Output> {
   readonly handler: (input: Input, context: OperationContext) => Promise<Output | Failure>;
   /** See `OperationTraits`. */
   readonly isLongRunning: boolean;
-  /** What the audit log says about a call. A failed call has no `output`. */
+  /** Returns the audit fields of a call. A failed call has no `output`. */
   readonly subjectOf: (input: object, output?: object) => Subject;
 }
 

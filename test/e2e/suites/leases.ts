@@ -121,7 +121,7 @@ export function testLeases(store: Store): void {
     });
   });
 
-  test('a client that waits for a lock gets it when it is released, or is told that it is still held', async () => {
+  test('a client that waits for a lock gets it when it is released, or learns that it is still held', async () => {
     const leases = await Promise.all([0, 1, 2].map(() => call('POST', '/leases', { ttl: '1h' })));
     const [holder, ...others] = leases.map((each) => each['lease']);
     await call('POST', '/locks/wanted', { lease: holder });

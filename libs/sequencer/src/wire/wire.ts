@@ -59,7 +59,7 @@ export interface WireListener {
   mark(mark: Mark): void;
   raft(message: Message, envelope: Heard): void;
   committed(notice: CommitNotice, leaderTerm: Term): void;
-  /** Called when a Raft message from the process `name` belongs to a separately founded cluster. */
+  /** Called when a Raft message or mark from the process `name` belongs to a separately founded cluster. */
   foreign(name: string): void;
 }
 

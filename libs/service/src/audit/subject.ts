@@ -1,5 +1,5 @@
 /**
- * What the audit log says about the input of an operation. Fields are selected by name, so text in a
+ * Builds the audit fields for the input of an operation. Fields are selected by name, so text in a
  * field that is added to the API later is not recorded until it is listed here.
  */
 import { DEFINITION_KINDS } from '@kvstore/features/apply';

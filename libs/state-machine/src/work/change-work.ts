@@ -26,7 +26,7 @@ export function copyWork(keyspace: WithFeatures, at: KeyAtHand): number {
   return pairsWork(keyspace, at, true) + at.recordBytes;
 }
 
-/** What a key adds to the work of removing its lease. Without `content`, the key keeps its value. */
+/** The work that a key adds to removing its lease. Without `content`, the key keeps its value. */
 export function leasedWork(keyspace: WithFeatures, at: KeyAtHand, content?: NewValue): number {
   const derived = at.derived && keyspace.features.derivedRemovalWork(at, content);
   const read = readWork(content ? valueWork(content) : at.recordBytes);
