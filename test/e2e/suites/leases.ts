@@ -93,21 +93,30 @@ export function testLeases(store: Store): void {
   });
 
   test('a holder that was paused beyond its lease writes nothing with its old fencing revision', async () => {
-    const askedMs = performance.now();
-    const holder = await call('POST', '/leases', { ttl: '1s' });
-    const other = await call('POST', '/leases', { ttl: '1m' });
-    const held = await call('POST', '/locks/paused', { lease: holder['lease'] });
+    const other = await call('POST', '/leases', { ttl: '1h' });
     const write = (revision: unknown) =>
       call('POST', '/transaction', {
         compare: [{ key: 'paused', target: 'create_revision', op: '=', value: revision }],
         success: [{ type: 'put', key: 'guarded', value: String(revision) }],
       });
-    const before = await write(held['revision']);
+    const lockAndWrite = async (seconds: number) => {
+      // The margin allows for the store's clock, which differs from this one.
+      const validUntilMs = performance.now() + seconds * 900;
+      const holder = await call('POST', '/leases', { ttl: `${seconds}s` });
+      const asked = { lease: holder['lease'], wait: true };
+      const held = await call('POST', '/locks/paused?timeout=60s', asked);
+      return { validUntilMs, holder, held, before: await write(held['revision']) };
+    };
+    let attempt = await lockAndWrite(1);
+    // On a busy machine, a short lease can expire before its holder writes.
+    for (const seconds of [5, 25]) {
+      if (performance.now() > attempt.validUntilMs) attempt = await lockAndWrite(seconds);
+    }
+    const { validUntilMs, holder, held, before } = attempt;
     const wanted = { lease: other['lease'], wait: true };
     const taken = await call('POST', '/locks/paused?timeout=60s', wanted);
     expect(taken).toMatchObject({ status: 200 });
-    // The bound is below 1,000 ms, because the store uses a different clock.
-    expect(performance.now() - askedMs).toBeGreaterThan(900);
+    expect(performance.now()).toBeGreaterThan(validUntilMs);
     const [late, present] = [await write(held['revision']), await write(taken['revision'])];
     expect([before, late, present]).toMatchObject([
       { succeeded: true },
