@@ -40,6 +40,7 @@ export class PolledFiles<Content> {
   /** The bytes that `current` was parsed from. */
   #snapshot: Snapshot;
   #pollBeganMs: number | undefined;
+  #lastPollMs = 0;
   #reading: string | undefined;
 
   /** Throws what `parse` throws. */
@@ -59,8 +60,12 @@ export class PolledFiles<Content> {
   /** Reads the files in the background, unless that is under way. */
   poll(): void {
     if (this.#paths.length === 0) return;
+    const nowMs = performance.now();
+    // A poll this late means that the process was paused, which says nothing about the files.
+    const wasPaused = nowMs - this.#lastPollMs > 2 * (this.#options.pollMs ?? POLL_MS);
+    this.#lastPollMs = nowMs;
     if (this.#pollBeganMs === undefined) return void this.#reload().catch(crash);
-    if (performance.now() - this.#pollBeganMs < READ_MS_MAX) return;
+    if (wasPaused || nowMs - this.#pollBeganMs < READ_MS_MAX) return;
     const file = this.#reading ?? 'another certificate or secret';
     this.#setFault(`reading ${file} takes more than ${READ_MS_MAX / 1_000} s`);
   }

@@ -62,6 +62,7 @@ class FileReloader<Content> {
   #fault = '';
   /** When the running check began. */
   #beganMs: number | undefined;
+  #skippedPolls = 0;
 
   constructor(options: FollowOptions<Content>) {
     this.#options = options;
@@ -89,6 +90,7 @@ class FileReloader<Content> {
     // A network drive may take longer than the poll interval.
     if (this.#beganMs !== undefined) return this.#reportHang(this.#beganMs);
     this.#beganMs = performance.now();
+    this.#skippedPolls = 0;
     try {
       const bytes = await bytesOf(this.#options.paths);
       if (bytes === this.#bytes) {
@@ -120,7 +122,9 @@ class FileReloader<Content> {
   }
 
   #reportHang(beganMs: number): void {
-    if (performance.now() - beganMs < READ_MS_MAX) return;
+    this.#skippedPolls += 1;
+    // One skipped poll proves no hang: the process may have been paused during the read.
+    if (this.#skippedPolls < 2 || performance.now() - beganMs < READ_MS_MAX) return;
     this.#logFault({
       message: `reading ${this.#options.paths.join(', ')} takes more than ${READ_MS_MAX / 1_000} s`,
       remedy: 'Check the file system.',
