@@ -43,6 +43,7 @@ beforeEach(async () => {
       of('storage', 'node-1'),
       of('gateway', null),
       of('nats', null),
+      of('backup', null),
     ],
     gateways: [{ name: 'gateway-1', http: `http://${address}`, grpc: '' }],
     nats: [{ name: 'nats-1', url: `nats://${address}`, pid: 1, log: '' }],
@@ -54,7 +55,7 @@ const wait = (names: readonly string[], timeoutMs = 0): Promise<WaitOutcome> =>
   waitUntilReady({ names, timeoutMs }, () => Promise.resolve(state));
 
 test('a node is ready when both of its processes are', async () => {
-  expect(await wait(['node-1', 'nats-1'])).toEqual({ kind: 'ready' });
+  expect(await wait(['node-1', 'nats-1', 'backup-1'])).toEqual({ kind: 'ready' });
   for (const [part, missing] of [
     [{ raft_state: null }, ['consensus-1: consensus does not answer']],
     [{ storage: null }, ['storage-1: storage does not answer']],

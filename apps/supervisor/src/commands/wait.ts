@@ -7,6 +7,7 @@
  *   storage       it serves, and has applied what was committed when it was first checked
  *   gateway       it answers 200 to `/readyz`
  *   nats          it accepts connections
+ *   backup        its process runs
  *   a node        its consensus and its storage
  */
 import { once } from 'node:events';
@@ -110,6 +111,7 @@ async function serverFault(
   { name, app }: ProcessEntry,
   { gateways, nats }: ClusterState,
 ): Promise<string | undefined> {
+  if (app === App.backup) return undefined;
   if (app === App.gateway || app === App.node) {
     const gateway = gateways.find((each) => (each.node ?? each.name) === name);
     return gateway === undefined ? 'is not there' : notReady(gateway);
