@@ -32,7 +32,7 @@ function message(schema: MessageSchema, value: unknown, path: string, elsewhere 
       .map(({ name }) => name)
       .join(', ');
     return refuse(
-      `${path === '' ? 'is' : `needs ${path.slice(0, -1)},`} a JSON object with ${names}`,
+      `${path === '' ? 'must be' : `needs ${path.slice(0, -1)},`} a JSON object with ${names}`,
     );
   }
   if (value[JSON_MEMBER] !== undefined && takesJsonValue(schema)) {

@@ -50,7 +50,7 @@ test.each<[string, string | Buffer, string]>([
   ['half an object', '{"key":\n "a",}', 'is not JSON: see line 2, column 6'],
   ['bytes that are not UTF-8', Buffer.from('{"key":"\xe9"}', 'latin1'), 'line 1 is not UTF-8'],
   ['UTF-16 without its mark', Buffer.from('{"key":"a"}', 'utf16le'), 'line 1 has a NUL'],
-  ['a list', '[]', 'is a JSON object with namespace, key, value'],
+  ['a list', '[]', 'must be a JSON object with namespace, key, value'],
   ['a name that it does not have', '{"kay":"a"}', 'has no field "kay"; the nearest is "key"'],
   ['a name of a prototype', '{"__proto__":{}}', 'has no field "__proto__"'],
   ['a name in camel case', '{"ttlSeconds":1}', 'the nearest is "ttl_seconds"'],
