@@ -108,7 +108,7 @@ export {
   revisionOf,
 } from './operations/fields.ts';
 export { historyCursor } from './operations/listings/history.ts';
-export { ListPage } from './operations/listings/list-page.ts';
+export { type ListMessage, ListPage, type StoredEntries } from './operations/listings/list-page.ts';
 export { boundOf, cursorBehind, presentListCursor } from './operations/listings/list.ts';
 export type {
   Call,

@@ -83,6 +83,11 @@ export class GraphqlContext {
     return orThrow(answer);
   }
 
+  /** The size of the values that the answer has so far. */
+  get valueBytes(): number {
+    return this.#room.bytes;
+  }
+
   countValue(bytes: number): void {
     this.#room.countValue(bytes);
   }

@@ -6,6 +6,10 @@ const VALUE_BYTES_MAX = 16 * 1024 * 1024;
 export class ValueRoom {
   #bytes = 0;
 
+  get bytes(): number {
+    return this.#bytes;
+  }
+
   /**
    * Must be called each time that a value is added to the answer. With aliases, that may be often.
    */

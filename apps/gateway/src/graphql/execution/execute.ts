@@ -47,6 +47,14 @@ export class RawJson {
   }
 }
 
+/** A list of objects that can write some selections as JSON, without running their resolvers. */
+export abstract class EncodableList {
+  abstract readonly length: number;
+  /** Returns undefined if the resolvers must run on `items`. */
+  abstract encode(fields: readonly PlannedField[]): string | undefined;
+  abstract items(): readonly unknown[];
+}
+
 export const FIELDS_PER_TURN = 2_000;
 /** An error with its stack takes as much memory as this much text. */
 const ERROR_CHARACTERS = 1_000;
@@ -177,6 +185,11 @@ class Execution {
       case 'object':
         return this.#object(shape.fields, value, position);
       case 'list': {
+        if (value instanceof EncodableList) {
+          return (
+            this.#encoded(value, shape.item) ?? this.#value(value.items(), field, shape, position)
+          );
+        }
         const items = this.#items(value as readonly unknown[], 0, field, shape.item, position);
         return typeof items === 'string' ? `[${items}]` : items.then((text) => `[${text}]`);
       }
@@ -185,6 +198,17 @@ class Execution {
       default:
         return assertNever(shape);
     }
+  }
+
+  /** Encoding cannot pause, so the list must fit the rest of this turn. */
+  #encoded(list: EncodableList, item: Shape): string | undefined {
+    if (item.kind !== 'object') return undefined;
+    const fieldCount = list.length * item.fields.length;
+    const json = fieldCount <= this.#fieldsLeft ? list.encode(item.fields) : undefined;
+    if (json === undefined) return undefined;
+    this.#fieldsLeft -= fieldCount;
+    this.#meter?.count(json.length);
+    return json;
   }
 
   /** The items of a list from `first` on, without brackets. */

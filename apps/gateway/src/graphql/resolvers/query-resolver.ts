@@ -4,7 +4,7 @@
  */
 import type { ReplyOf } from '@kvstore/api';
 import { type ErrorCode, failure, FailureException } from '@kvstore/contract';
-import { cursorBehind, historyCursor, presentListCursor } from '@kvstore/service';
+import { cursorBehind, historyCursor, type ListMessage, presentListCursor } from '@kvstore/service';
 import { Args, Context, Info, Query, Resolver } from '@nestjs/graphql';
 import type { FieldInfo } from '../execution/plan.ts';
 import type { GraphqlContext } from '../graphql-context.ts';
@@ -14,6 +14,7 @@ import { connectionOf, limitOf, type ListedEntry } from './connection.ts';
 import { asPast, parseEntryId } from './entry-identity.ts';
 import { pageArguments, pastMarker, presentOfRange } from './later-pages.ts';
 import { readEntry } from './read-entry.ts';
+import { StoredNodes } from './stored-nodes.ts';
 
 type Arguments = Readonly<Record<string, unknown>>;
 
@@ -59,17 +60,23 @@ export class QueryResolver {
       return { totalCount: count, revision };
     }
     const keysOnly = ofEntries.every((name) => WITHOUT_VALUE.has(name));
-    const page = await context.run('List', { ...asked, keysOnly });
+    const page: ListMessage = await context.run('List', { ...asked, keysOnly });
     const markPast = await pastMarker(page, args, ofEntries, (keys) =>
       presentOfRange(keys, args, context),
     );
     const entries = () => page.entries?.map(markPast) ?? [];
     const request = requestOf('List', asked);
     const endsAtLastEntry = args['present'] === true && !page.prefixes?.length;
+    const connection = connectionOf(
+      { entries, next: page.next_cursor, endsAtLastEntry },
+      request,
+      ({ key }) => cursorBehind(request, page, key ?? ''),
+    );
+    const mayHavePastIds = ofEntries.includes('id') && Boolean(args['revision'] || args['after']);
+    const stored = mayHavePastIds ? undefined : page.stored;
     return {
-      ...connectionOf({ entries, next: page.next_cursor, endsAtLastEntry }, request, ({ key }) =>
-        cursorBehind(request, page, key ?? ''),
-      ),
+      ...connection,
+      nodes: stored ? new StoredNodes(stored, connection.nodes, context) : connection.nodes,
       revision: page.revision,
       prefixes: page.prefixes ?? [],
       totalCount: async () => (await countAt(page.revision)).count,

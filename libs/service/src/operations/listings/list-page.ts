@@ -30,6 +30,14 @@ import { decodeKey, entryOf } from '../entry.ts';
 /** All fields of the reply that follow its entries. */
 type Summary = Omit<ReplyOf<'List'>, 'entries'> & { readonly revision: number };
 
+/** A reply that also offers its entries as the storages sent them, for an encoder that reads those. */
+export type ListMessage = ReplyOf<'List'> & { readonly stored?: StoredEntries };
+
+export interface StoredEntries {
+  readonly namespace: string;
+  readonly parts: readonly RangeResult[];
+}
+
 const REPLY = operationOf('List').reply;
 const ENTRIES_FIELD = 1;
 const BEGIN = literal('{"entries":[');
@@ -63,12 +71,13 @@ export class ListPage {
    * would survive a garbage collection, and copying them in the collector costs more than building
    * them.
    */
-  lazyMessage(): ReplyOf<'List'> {
+  lazyMessage(): ListMessage {
     const entries = () => this.#entries();
     return {
       get entries() {
         return entries();
       },
+      stored: { namespace: this.#namespace, parts: this.#parts },
       ...this.#summary,
     };
   }

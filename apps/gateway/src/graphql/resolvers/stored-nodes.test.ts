@@ -1,0 +1,57 @@
+import 'reflect-metadata';
+import { Limits } from '@kvstore/contract';
+import { SeededRandom } from '@kvstore/std';
+import { ask } from '../../../test-support/graphql-client.ts';
+import { GatewayHarness } from '../../../test-support/gateway-harness.ts';
+
+const FIELDS =
+  `__typename id namespace key text value contentType version createRevision modRevision
+  createdAt updatedAt expiresAt checksum again:text`.split(/\s+/);
+const INPUTS = [
+  { key: 'a', text: 'replaced' },
+  { key: 'a', text: '' },
+  { key: 'b/"\\\n', text: '\ufeff"\\\0\u2028é😀'.repeat(9), contentType: 'text/x; a="b"' },
+  { key: 'b/é😀', value: Buffer.from([0x61, 0xff, 0]).toString('base64'), ttlSeconds: 3_600 },
+  { key: 'c', text: 'x'.repeat(Limits.inlineBytesMax + 1) },
+  { key: 'd', text: '\0'.repeat(30_000) },
+];
+const RANGES = [
+  'end: "d"',
+  'end: "d", reverse: true',
+  'end: "d", delimiter: "/"',
+  'revision: 1',
+  'prefix: "b", delimiter: "/"',
+  'prefix: "none"',
+  'start: "c"',
+];
+
+interface Page {
+  readonly nodes: readonly object[];
+  readonly edges: readonly { readonly node: object }[];
+}
+
+let gateway: GatewayHarness;
+
+beforeAll(async () => {
+  gateway = await new GatewayHarness().start();
+  for (const input of INPUTS) {
+    const put = 'mutation ($input: PutInput!) { put(input: $input) { revision } }';
+    expect((await ask(gateway, put, { input })).errors).toEqual([]);
+  }
+});
+afterAll(() => gateway.close());
+
+test.each(RANGES)(
+  '`nodes` equal the entries that the resolvers give `edges` (%s)',
+  async (range) => {
+    const random = new SeededRandom(1);
+    const mixed = FIELDS.map(() => FIELDS.filter(() => random.below(2) === 0).join(' '));
+    for (const fields of [...FIELDS, ...mixed]) {
+      const query = `{ keys(${range}) { nodes { ${fields} } edges { node { ${fields} } } } }`;
+      const { data, errors } = await ask(gateway, query);
+      expect(errors).toEqual([]);
+      const { nodes, edges } = (data as { keys: Page }).keys;
+      expect(JSON.stringify(nodes)).toBe(JSON.stringify(edges.map(({ node }) => node)));
+    }
+  },
+);

@@ -1,0 +1,129 @@
+/**
+ * Writes the `nodes` of a small page straight from the stored records, without an object for each entry.
+ * Large pages, and selections with other fields than those of `WRITERS`, go through the resolvers.
+ *
+ * Invariant: the JSON equals what the resolvers of `Entry` produce. A seeded test compares them.
+ */
+import { isoTime, JsonWriter, literal } from '@kvstore/api';
+import type { StoredEntries } from '@kvstore/service';
+import { RangeItems } from '@kvstore/state-machine';
+import { EncodableList } from '../execution/execute.ts';
+import type { PlannedField } from '../execution/plan.ts';
+import type { GraphqlContext } from '../graphql-context.ts';
+import { entryId } from './entry-identity.ts';
+
+/** Returns the size of the stored value that was written, if any. */
+type FieldWriter = (item: RangeItems, namespace: string) => number | undefined;
+type ValueCounter = Pick<GraphqlContext, 'valueBytes' | 'countValue'>;
+
+/** Values are copied here. Beyond this size of an answer, the resolvers defer them (`AnswerText`). */
+const BYTES_MAX = 64 * 1024;
+const FIRST_OBJECT = literal('{');
+const NEXT_OBJECT = literal(',{');
+const NULL = literal('null');
+const END = literal('}');
+
+const json = new JsonWriter();
+
+const WRITERS: ReadonlyMap<string, FieldWriter> = new Map<string, FieldWriter>([
+  ['__typename', () => writeText('Entry')],
+  ['id', (item, namespace) => writeText(entryId({ namespace, key: keyOf(item) }))],
+  ['namespace', (_item, namespace) => writeText(namespace)],
+  ['key', writeKey],
+  ['text', writeValueAsText],
+  ['value', writeValueAsBase64],
+  ['contentType', ({ record }) => writeText(record?.contentType)],
+  ['version', ({ version }) => writeInteger(version)],
+  ['createRevision', ({ record }) => writeInteger(record?.createRevision)],
+  ['modRevision', ({ modRevision }) => writeInteger(modRevision)],
+  ['createdAt', ({ record }) => writeTime(record?.createdAt)],
+  ['updatedAt', ({ record }) => writeTime(record?.updatedAt)],
+  ['expiresAt', ({ record }) => writeTime(record?.expiresAt)],
+]);
+
+export class StoredNodes extends EncodableList {
+  readonly length: number;
+  readonly items: () => readonly unknown[];
+  readonly #stored: StoredEntries;
+  readonly #counter: ValueCounter;
+
+  /** `items` returns the same entries as objects. An `id` is written as that of the current version. */
+  constructor(stored: StoredEntries, items: () => readonly unknown[], counter: ValueCounter) {
+    super();
+    this.length = stored.parts.reduce((sum, { count }) => sum + count, 0);
+    this.items = items;
+    this.#stored = stored;
+    this.#counter = counter;
+  }
+
+  encode(fields: readonly PlannedField[]): string | undefined {
+    const { namespace, parts } = this.#stored;
+    const storedBytes = parts.reduce((sum, { items }) => sum + items.length, 0);
+    if (this.length === 0 || this.#counter.valueBytes + storedBytes > BYTES_MAX) return undefined;
+    const columns = [];
+    for (const { label, info } of fields) {
+      const write = WRITERS.get(info.fieldName);
+      if (write === undefined) return undefined;
+      columns.push({ label: literal(label), write });
+    }
+    let valueBytes = 0;
+    json.clear();
+    for (const part of parts) {
+      for (const item = new RangeItems(part.items); item.nextEntry();) {
+        json.literal(json.length === 0 ? FIRST_OBJECT : NEXT_OBJECT);
+        for (const { label, write } of columns) {
+          // Aliases and escapes can multiply the stored size.
+          if (json.length > 2 * BYTES_MAX) return undefined;
+          json.literal(label);
+          valueBytes += write(item, namespace) ?? 0;
+        }
+        json.literal(END);
+      }
+    }
+    this.#counter.countValue(valueBytes);
+    return `[${json.finish().toString()}]`;
+  }
+}
+
+function writeKey(item: RangeItems): undefined {
+  if (!json.utf8(item.bytes, item.from, item.to)) json.text(keyOf(item));
+}
+
+function keyOf({ key }: RangeItems): string {
+  return Buffer.from(key).toString();
+}
+
+function writeValueAsText(item: RangeItems): number | undefined {
+  const value = inlineValue(item);
+  return value !== undefined && json.utf8(value, 0, value.length) ? value.length : writeNull();
+}
+
+function writeValueAsBase64(item: RangeItems): number | undefined {
+  const value = inlineValue(item);
+  if (value === undefined) return writeNull();
+  json.base64(value);
+  return value.length;
+}
+
+/** A listing omits values that are stored in chunks. */
+function inlineValue({ record }: RangeItems): Uint8Array | undefined {
+  return record?.chunks === undefined ? record?.value : undefined;
+}
+
+function writeText(text: string | undefined): undefined {
+  if (text === undefined) writeNull();
+  else json.text(text);
+}
+
+function writeInteger(value: number | undefined): undefined {
+  if (value === undefined) writeNull();
+  else json.int(value);
+}
+
+function writeTime(timeMs: number | undefined): undefined {
+  writeText(timeMs === undefined ? undefined : isoTime(timeMs));
+}
+
+function writeNull(): undefined {
+  json.literal(NULL);
+}
