@@ -48,6 +48,9 @@ import type { GatewayThreads } from './threads/gateway-threads.ts';
 import { GatewayTls } from './tls/gateway-tls.ts';
 import { addWarningChecks } from './warning-checks.ts';
 
+/** Threads divide the clients into small batches, and the one storage thread pays for each (ADR 41). */
+const THREAD_LINGER_MS = 20;
+
 type ControlServices = ConstructorParameters<typeof ControlTransport>[0]['services'];
 
 export interface GatewayHost {
@@ -108,6 +111,7 @@ export async function openGateway(start: ServiceStart, host: GatewayHost): Promi
     // A body that a port has admitted must not be refused here, nor fill the queue for small writes.
     heldBytesMax: memory.bodyBytes + memory.requestBytes,
     sentBytesMax: Math.min(memory.sentBytes, Limits.sentBytesMax / memory.gatewayThreads),
+    lingerMs: isMain ? 0 : THREAD_LINGER_MS,
     batchLimits: {
       writesMax: config.writeBatchSize,
       writeBytesMax: config.writeBatchBytes,
