@@ -214,6 +214,15 @@ groups:
           summary: 'The {{ $labels.part }} of {{ $labels.member }} answers, but makes no progress.'
           runbook: docs/operate/runbook.md#kvstorememberstuck
 
+      - alert: KVStoreNatsServerFails
+        expr: |
+          max by (job, cluster, server) (kvstore_nats_server_failing) == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The nats-server at {{ $labels.server }} fails the probe of a member.'
+          runbook: docs/operate/runbook.md#kvstorenatsserverfails
+
       - alert: KVStoreFollowerLags
         expr: |
           max by (job, cluster, follower) (kvstore_raft_follower_lag_entries) > 1000
@@ -347,6 +356,15 @@ groups:
         annotations:
           summary: 'Some member lacks the master key of another one.'
           runbook: docs/operate/runbook.md#kvstoremasterkeysdiffer
+
+      - alert: KVStoreSecretFileLost
+        expr: |
+          kvstore_lost_secret_files > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: 'A restart of {{ $labels.instance }} would not find one of its secrets.'
+          runbook: docs/operate/runbook.md#kvstoresecretfilelost
 
       - alert: KVStoreCertificateEnds
         expr: |

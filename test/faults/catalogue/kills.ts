@@ -1,7 +1,7 @@
 /** Processes that are killed. */
 import { FAILOVER_MS_MAX, RESTART_MS_MAX, UNNOTICED } from '../bounds.ts';
 import type { Fault, Metric, Symptom } from '../fault.ts';
-import { THREE_NODES } from '../flags.ts';
+import { ONE_NODE, THREE_NODES } from '../flags.ts';
 import { kill, killLeaders } from '../inject/processes.ts';
 import { atEveryService, atFollowers, followerLeads, grows, sumOf, TERMINAL } from '../symptoms.ts';
 import { every, everyProcess, leader, longestRunningFollower, oneOf, storage } from '../victims.ts';
@@ -118,6 +118,11 @@ export const kills: readonly Fault[] = [
     chaos: [
       { lasts: 'until-served', trials: 6, bounds: { gapMsMax: FAILOVER_MS_MAX }, natsServers: 3 },
     ],
+    alerts: {
+      fires: ['NatsServerFails'],
+      flags: [...ONE_NODE, '--nats', '3', '--no-restart'],
+      minutes: 2.5,
+    },
   },
   {
     name: 'kill-leaders',

@@ -6,6 +6,7 @@ import { needs } from '@kvstore/testing';
 import { hasMoto, Kms } from '../../support/kms.ts';
 import { hasVault, Vault } from '../../support/vault.ts';
 import type { Fault } from '../fault.ts';
+import { ONE_NODE } from '../flags.ts';
 import {
   clockFault,
   fileFaults,
@@ -81,5 +82,6 @@ export const masterKeys: readonly Fault[] = [
     name: 'backup-key-replaced',
     needs: [backupKey, backupFolder],
     inject: async ({ site }) => replaceFile(site.provided(backupKey), newKey()),
+    alerts: { fires: ['SecretFileLost'], flags: ONE_NODE, minutes: 2 },
   },
 ];

@@ -44,6 +44,6 @@ export const mixtures: readonly Fault[] = [
   {
     name: 'quiet',
     needs: [backupFolder, backupCopyFolder],
-    alerts: { fires: [], flags: [], minutes: 10 },
+    alerts: { fires: [], flags: ['--nats', '3'], minutes: 10 },
   },
 ];

@@ -16,6 +16,7 @@ const backupKey = {
     commandPrints('status', LOST),
     consoleNotice(LOST),
     logLine(() => ['node-1'], { red: LOST, green: 'the secret of … is back' }),
+    alert('SecretFileLost'),
   ],
   withinSeconds: 15,
 };
@@ -24,7 +25,7 @@ const AHEAD = { kind: 'clock', example: '400 days ahead', isHarmless: true } as 
 export const keys: Subject = {
   title: 'Keys',
   remarks:
-    'KMS bills each request, so it is checked every five minutes, or at each rotation if that is sooner. By default, add five minutes to its times. A wrong clock is not tested with KMS, because the test server does not check signatures. The files of other secrets have the signals of `backup_key` when they hang or are missing. A backup service that is a process of its own reports them only by its log and `kvstore_lost_secret_files`.',
+    'KMS bills each request, so it is checked every five minutes, or at each rotation if that is sooner. By default, add five minutes to its times. A wrong clock is not tested with KMS, because the test server does not check signatures. The files of other secrets have the signals of `backup_key` when they hang or are missing. A backup service that is a process of its own reports them only by its log and the alert.',
   lines: [
     ...linesOf('key-file', { dependency: '`encryption.key_file`', signals, withinSeconds: 20 }, [
       { kind: 'hangs', example: 'a read never ends' },

@@ -36,6 +36,7 @@ function oneOfSeveralNats(fault: string) {
       check('nats-servers'),
       consoleNotice(text),
       logLine(atLeader, { red: text, green: 'the nats-server at … works again' }),
+      alert('NatsServerFails'),
     ],
     withinSeconds: 25,
   } satisfies Partial<Line>;
