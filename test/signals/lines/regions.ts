@@ -88,7 +88,10 @@ export const regions: Subject = {
       {
         kind: 'clock',
         example: 'this region is 30 days ahead',
-        signals: [commandPrints('active list', 'clock'), consoleNotice('clock')],
+        signals: [
+          commandPrints('active list', 'clock'),
+          consoleNotice('clock of the other region'),
+        ],
         withinSeconds: 10,
       },
     ]),
