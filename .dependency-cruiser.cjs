@@ -12,8 +12,10 @@ const layers = [
   ['process', 'audit'],
   ['nest-kit', 'service'],
 ];
-const above = (layer) =>
-  `^(apps/|libs/(${layers.slice(layer).flat().concat('testing').join('|')})/)`;
+/** A pattern for the folders of these libraries, in a group or directly in `libs`. */
+const anyOf = (libs) => `libs/(?:[^/]+/|)(?:${libs.join('|')})/`;
+const above = (layer) => `^(apps/|libs/testing/|${anyOf(layers.slice(layer).flat())})`;
+const PACKAGE = 'apps/[^/]+|libs/(?:backup|features|testing|[^/]+/[^/]+)';
 const TEST = '[.](test|test-support)[.]ts$';
 
 /** A lib may import layers below its own; of its own layer only itself. */
@@ -22,8 +24,8 @@ const noUpwardLayer = layers.flatMap((libs, layer) =>
     name: `no-upward-layer-${lib}`,
     comment: `${lib} may import only the layers below it`,
     severity: 'error',
-    from: { path: `^libs/${lib}/src`, pathNot: TEST },
-    to: { path: above(layer), pathNot: `^libs/${lib}/` },
+    from: { path: `^${anyOf([lib])}src`, pathNot: TEST },
+    to: { path: above(layer), pathNot: `^${anyOf([lib])}` },
   })),
 );
 
@@ -47,7 +49,7 @@ const featureRules = [
     comment: 'the state machine is given its features, and the consensus must not load them',
     severity: 'error',
     from: {
-      path: `^libs/(${[...layers.slice(0, 3).flat(), 'sequencer'].join('|')})/`,
+      path: `^${anyOf([...layers.slice(0, 3).flat(), 'sequencer'])}`,
       pathNot: TEST,
     },
     to: { path: '^libs/features/' },
@@ -57,14 +59,14 @@ const featureRules = [
     comment: 'it is a part of the state machine, and a storage loads it without the API',
     severity: 'error',
     from: { path: APPLY, pathNot: TEST },
-    to: { pathNot: [APPLY, '^libs/(std|state-machine)/'] },
+    to: { pathNot: [APPLY, '^libs/(platform/std|model/state-machine)/'] },
   },
   {
     name: 'options-stand-alone',
     comment: 'every process loads the options of all features',
     severity: 'error',
     from: { path: OPTIONS },
-    to: { pathNot: [OPTIONS, '^libs/(std|options)/'] },
+    to: { pathNot: [OPTIONS, '^libs/platform/(std|options)/'] },
   },
   {
     name: 'storage-loads-no-api',
@@ -73,13 +75,13 @@ const featureRules = [
       path: '^(apps/storage/|libs/features/src/(storage|[^/]+/storage)[.]ts$)',
       pathNot: TEST,
     },
-    to: { path: '^libs/(service/|features/src/(api[.]ts$|[^/]+/(api|worker)/))' },
+    to: { path: '^libs/(gateway/service/|features/src/(api[.]ts$|[^/]+/(api|worker)/))' },
   },
   {
     name: 'no-upward-layer-features',
     severity: 'error',
     from: { path: '^libs/features/', pathNot: TEST },
-    to: { path: '^(apps|libs/nest-kit)/' },
+    to: { path: '^(apps|libs/gateway/nest-kit)/' },
   },
 ];
 
@@ -99,7 +101,7 @@ module.exports = {
       name: 'core-is-pure',
       comment: 'the cores know no platform and no package',
       severity: 'error',
-      from: { path: '^libs/(std|raft|lsm|state-machine)/src', pathNot: TEST },
+      from: { path: '^libs/[^/]+/(std|raft|lsm|state-machine)/src', pathNot: TEST },
       to: {
         dependencyTypes: [
           'core',
@@ -115,22 +117,24 @@ module.exports = {
     {
       name: 'nest-only-above-nest-kit',
       severity: 'error',
-      from: { path: '^libs/', pathNot: '^libs/(nest-kit|testing)/' },
+      from: { path: '^libs/', pathNot: '^libs/(gateway/nest-kit|testing)/' },
       to: { path: '(^|node_modules/)@nestjs/' },
     },
     {
       name: 'service-knows-no-protocol',
       comment: 'decoding and encoding belong to the folders of apps/gateway',
       severity: 'error',
-      from: { path: '^libs/(service/src|features/src/[^/]+/api)/', pathNot: TEST },
-      to: { path: '^(libs/(http1|grpc)/|(node:)?http[s2]?$)|(^|node_modules/)(graphql|ws)/' },
+      from: { path: '^libs/(gateway/service/src|features/src/[^/]+/api)/', pathNot: TEST },
+      to: {
+        path: '^(libs/gateway/(http1|grpc)/|(node:)?http[s2]?$)|(^|node_modules/)(graphql|ws)/',
+      },
     },
     {
       name: 'http1-is-plain',
       comment: 'the hot edge knows no framework, no problem document and no key',
       severity: 'error',
-      from: { path: '^libs/http1/src/', pathNot: TEST },
-      to: { pathNot: '^libs/(http1|std)/src/', dependencyTypesNot: ['core'] },
+      from: { path: '^libs/gateway/http1/src/', pathNot: TEST },
+      to: { pathNot: '^libs/(gateway/http1|platform/std)/src/', dependencyTypesNot: ['core'] },
     },
     {
       name: 'clients-stand-alone',
@@ -149,7 +153,7 @@ module.exports = {
     {
       name: 'only-sqlite-touches-the-driver',
       severity: 'error',
-      from: { path: '^(libs|apps)/', pathNot: '^libs/sqlite/' },
+      from: { path: '^(libs|apps)/', pathNot: '^libs/storage/sqlite/' },
       to: { path: '(^|node_modules/)(better-sqlite3|typeorm)/' },
     },
     {
@@ -165,16 +169,16 @@ module.exports = {
       name: 'no-deep-imports',
       severity: 'error',
       // The tests of a feature use the test support and the stored formats of the core.
-      from: { path: '^(libs|apps)/([^/]+)/', pathNot: `^libs/features/.*${TEST}` },
+      from: { path: `^(${PACKAGE})/`, pathNot: `^libs/features/.*${TEST}` },
       to: {
         path: '^(libs|apps)/[^/]+/',
         pathNot: [
-          '^$1/$2/',
-          '^(libs|apps)/[^/]+/src/index[.]ts$',
+          '^$1/',
+          `^(${PACKAGE})/src/index[.]ts$`,
           '^libs/features/src/([^/]+|[^/]+/(apply|api|worker)/index)[.]ts$',
           // Separate entry points, so that only their users load pino, the ASN.1 schemas, and the clients of JWT and LDAP.
-          '^libs/(lifecycle/src/logs|tls/src/authority)/index[.]ts$',
-          '^libs/identity/src/password-hash[.]ts$',
+          '^libs/platform/(lifecycle/src/logs|tls/src/authority)/index[.]ts$',
+          '^libs/gateway/identity/src/password-hash[.]ts$',
           // A standby checks its destination without loading the backup service.
           '^libs/backup/src/identity/standby-check[.]ts$',
         ],

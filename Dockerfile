@@ -6,7 +6,7 @@
 FROM node:24-slim AS manifests
 WORKDIR /app
 COPY . .
-RUN mkdir /manifests && cp --parents package.json package-lock.json */*/package.json /manifests \
+RUN mkdir /manifests && cp --parents package.json package-lock.json */*/package.json libs/*/*/package.json /manifests \
     && chmod -R u=rwX,go=rX /manifests
 
 FROM node:24-slim AS build

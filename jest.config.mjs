@@ -8,7 +8,7 @@ export default {
   maxWorkers: availableParallelism() * 2,
   testMatch: ['**/*.test.ts'],
   testPathIgnorePatterns: ['/node_modules/', '[.]verify[.]test[.]ts$'],
-  modulePathIgnorePatterns: ['<rootDir>/(libs|apps|clients)/[^/]+/dist/'],
+  modulePathIgnorePatterns: ['<rootDir>/(libs|libs/[^/]+|apps|clients)/[^/]+/dist/'],
   globalSetup: '<rootDir>/scripts/jest/global-setup.mjs',
   setupFilesAfterEnv: ['<rootDir>/scripts/jest/setup.mjs'],
   reporters: ['default', '<rootDir>/scripts/jest/summary.mjs'],

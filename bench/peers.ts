@@ -3,7 +3,7 @@
  * and one client alone. Both run all the time and one is loaded at a time. A peer that is absent is
  * reported as skipped.
  */
-import type { CertificateFiles } from '../libs/tls/src/authority/index.ts';
+import type { CertificateFiles } from '../libs/platform/tls/src/authority/index.ts';
 import { parseOptions, profileDirectory, UsageError } from './options.ts';
 import { PAIR_OPTIONS, readPairOptions, variablesOf } from './pair-options.ts';
 import { runPairs } from './pairs.ts';

@@ -5,7 +5,10 @@
  * within seconds.
  */
 import { type LsmConfig, lsmConfig, DEFAULT_LSM_CONFIG } from '@kvstore/lsm';
-import { budgetMemory, type MemoryBudget } from '../libs/process/src/memory/memory-budget.ts';
+import {
+  budgetMemory,
+  type MemoryBudget,
+} from '../libs/runtime/process/src/memory/memory-budget.ts';
 import { parseOptions, positiveInteger, UsageError } from './options.ts';
 import { cell, printTable, progress } from './report/table.ts';
 import { LOADS, PHASES } from './tuning/loads.ts';

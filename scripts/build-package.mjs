@@ -27,8 +27,8 @@ process.env['GOGC'] ??= '400';
 /** Read at run time; the rest is in the bundles. */
 const FILES = [
   'proto',
-  'libs/outbound/package.json',
-  'libs/process/package.json',
+  'libs/platform/outbound/package.json',
+  'libs/runtime/process/package.json',
   'node_modules/swagger-ui-dist/swagger-ui-bundle.js.LICENSE.txt',
   'node_modules/better-sqlite3/prebuilds',
   'node_modules/@platformatic/wasm-utils/dist/native.wasm',
@@ -98,7 +98,7 @@ async function bundle(root, out, options) {
   return metafile;
 }
 
-/** For each file of the services: the packages that have code in it, and our own folders, such as `libs/raft`. */
+/** For each file of the services: the packages that have code in it, and our own folders, such as `libs/consensus/raft`. */
 function packagesByChunk({ outputs }) {
   const nameOf = (path) =>
     PACKAGE.exec(path)?.[0].replace(/^.*node_modules\//, '') ?? folderOf(path);
@@ -116,7 +116,7 @@ function folderOf(path) {
   if (/gateway\/src\/threads\/|\/(gateway-thread|join-threads|answer-ledger)\.ts$/.test(path))
     return 'gateway threads';
   const [, part] = /^libs\/features\/src\/(\w+\/\w+)/.exec(path) ?? [];
-  return part === undefined ? path.split('/', 2).join('/') : `features/${part}`;
+  return part === undefined ? path.split('/src/')[0] : `features/${part}`;
 }
 
 /** Replaces the package in `dist`, and links `dist/APP` to its programs. */

@@ -54,10 +54,10 @@ export const bundleOptions = (root) => [
     entryPoints: {
       ...Object.fromEntries(SERVICES.map((app) => [`dist/${app}/main`, `apps/${app}/src/main.ts`])),
       'dist/restore/main': 'apps/recover/src/restore/main.ts',
-      'dist/tracing/export-thread': 'libs/tracing/src/export-thread.ts',
-      'libs/audit/src/chain-worker': 'libs/audit/src/chain-worker.ts',
+      'dist/tracing/export-thread': 'libs/platform/tracing/src/export-thread.ts',
+      'libs/gateway/audit/src/chain-worker': 'libs/gateway/audit/src/chain-worker.ts',
       'libs/features/src/schemas/worker/main': 'libs/features/src/schemas/worker/main.ts',
-      'libs/sqlite/src/segment-worker': 'libs/sqlite/src/segment-worker.ts',
+      'libs/storage/sqlite/src/segment-worker': 'libs/storage/sqlite/src/segment-worker.ts',
     },
     splitting: true,
     // Not below `dist`: a supervisor of 540eda48 copies only the folders that it knows there, but everything beside it.
@@ -195,7 +195,7 @@ const TELEMETRY_AS_COMMON_JS = {
   name: 'telemetry-as-common-js',
   setup: (bundler) =>
     bundler.onResolve({ filter: /^@opentelemetry\// }, ({ path, kind, resolveDir, importer }) =>
-      kind === 'import-statement' && /libs\/tracing\/src\/[^/]+$/.test(importer)
+      kind === 'import-statement' && /libs\/platform\/tracing\/src\/[^/]+$/.test(importer)
         ? bundler.resolve(path, { kind: 'require-call', resolveDir })
         : undefined,
     ),

@@ -34,8 +34,8 @@ const LARGE = [
   'rxjs',
   'fastify',
   'apps/gateway',
-  'libs/lsm',
-  'libs/raft',
+  'libs/storage/lsm',
+  'libs/consensus/raft',
   '@nats-io/nats-core',
   'typeorm',
   'zod',
@@ -50,10 +50,10 @@ const NEST = ['@nestjs/core', 'rxjs'];
 
 test.each([
   ['gateway', 'serve', [...NEST, 'fastify', 'apps/gateway']],
-  ['consensus', 'serve', [...NEST, 'libs/raft']],
-  ['storage', 'serve', [...NEST, 'libs/lsm', '@nats-io/nats-core']],
-  ['node', 'serve', [...NEST, 'fastify', 'apps/gateway', 'libs/lsm']],
-  ['node', 'consensus-thread', ['libs/raft']],
+  ['consensus', 'serve', [...NEST, 'libs/consensus/raft']],
+  ['storage', 'serve', [...NEST, 'libs/storage/lsm', '@nats-io/nats-core']],
+  ['node', 'serve', [...NEST, 'fastify', 'apps/gateway', 'libs/storage/lsm']],
+  ['node', 'consensus-thread', ['libs/consensus/raft']],
   ['operator', 'serve', ['jose', '@kubernetes/client-node']],
 ])('%s (%s) imports only these large packages: %j', (app, entry, expected) => {
   const loaded = loadedBy(app, entry);

@@ -44,7 +44,7 @@ const NATS_CONFIG = join(root, 'deploy/nats/nats.conf');
 const ACCOUNTS = /^accounts \{$.*?^\}$/ms;
 const read = (path: string): string => readFileSync(join(root, path), 'utf8');
 
-const { parse } = createRequire(join(root, 'libs/config/package.json'))('yaml') as {
+const { parse } = createRequire(join(root, 'libs/runtime/config/package.json'))('yaml') as {
   parse(
     text: string,
     options: { readonly merge: boolean; readonly maxAliasCount: number },

@@ -5,26 +5,29 @@ import { dirname, join } from 'node:path';
 
 const root = join(import.meta.dirname, '..');
 const SEEDS = {
-  'core-is-pure': ['libs/raft/src/seeded-violation-1.ts', "import 'node:fs';"],
+  'core-is-pure': ['libs/consensus/raft/src/seeded-violation-1.ts', "import 'node:fs';"],
   'no-upward-layer-raft': [
-    'libs/raft/src/seeded-violation-2.ts',
+    'libs/consensus/raft/src/seeded-violation-2.ts',
     "import { FrameKind } from '@kvstore/contract';\nexport const seeded = FrameKind;",
   ],
   'no-upward-layer-lsm': [
-    'libs/lsm/src/seeded-violation-3.ts',
+    'libs/storage/lsm/src/seeded-violation-3.ts',
     "import { EntryKind } from '@kvstore/raft';\nexport const seeded = EntryKind;",
   ],
   'no-upward-layer-disk': [
-    'libs/disk/src/seeded-violation-4.ts',
+    'libs/consensus/disk/src/seeded-violation-4.ts',
     "import { MemoryBus } from '@kvstore/bus';\nexport const seeded = MemoryBus;",
   ],
   'nest-only-above-nest-kit': [
-    'libs/replica/src/seeded-violation-5.ts',
+    'libs/storage/replica/src/seeded-violation-5.ts',
     "import { Module } from '@nestjs/common';\nexport const seeded = Module;",
   ],
-  'service-knows-no-protocol': ['libs/service/src/seeded-violation-12.ts', "import 'node:http';"],
+  'service-knows-no-protocol': [
+    'libs/gateway/service/src/seeded-violation-12.ts',
+    "import 'node:http';",
+  ],
   'http1-is-plain': [
-    'libs/http1/src/seeded-violation-6.ts',
+    'libs/gateway/http1/src/seeded-violation-6.ts',
     "import { problemOf } from '@kvstore/nest-kit';\nexport const seeded = problemOf;",
   ],
   'clients-stand-alone': [
@@ -32,15 +35,15 @@ const SEEDS = {
     "import { Limits } from '@kvstore/contract';\nexport const seeded = Limits;",
   ],
   'only-sqlite-touches-the-driver': [
-    'libs/nest-kit/src/seeded-violation-7.ts',
+    'libs/gateway/nest-kit/src/seeded-violation-7.ts',
     "import Database from 'better-sqlite3';\nexport const seeded = Database;",
   ],
   'testing-stays-in-tests': [
-    'libs/bus/src/seeded-violation-8.ts',
+    'libs/messaging/bus/src/seeded-violation-8.ts',
     "import * as testing from '@kvstore/testing';\nexport const seeded = testing;",
   ],
   'no-deep-imports': [
-    'libs/disk/src/seeded-violation-9.ts',
+    'libs/consensus/disk/src/seeded-violation-9.ts',
     "import { Proposals } from '../../sequencer/src/proposals/proposals.ts';\nexport const seeded = Proposals;",
   ],
   'apps-know-no-other-app': [
@@ -48,11 +51,11 @@ const SEEDS = {
     "import * as consensus from '@kvstore/consensus';\nexport const seeded = consensus;",
   ],
   'core-knows-no-feature': [
-    'libs/service/src/seeded-violation-13.ts',
+    'libs/gateway/service/src/seeded-violation-13.ts',
     "import '@kvstore/features/quotas/apply';",
   ],
   'lowest-layers-know-no-list': [
-    'libs/state-machine/src/seeded-violation-14.ts',
+    'libs/model/state-machine/src/seeded-violation-14.ts',
     "import '@kvstore/features/apply';",
   ],
   'apply-is-pure': [

@@ -5,7 +5,7 @@
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { anyFreePorts } from '../../apps/supervisor/src/cluster/port-plan.ts';
-import type { CertificateFiles } from '../../libs/tls/src/authority/index.ts';
+import type { CertificateFiles } from '../../libs/platform/tls/src/authority/index.ts';
 import type { Teardown } from '../teardown.ts';
 import { answers, Child } from './child.ts';
 import { etcdDialect } from './etcd-dialect.ts';

@@ -11,8 +11,8 @@ import {
   type GatewayEntry,
   readClusterFile,
 } from '../../apps/supervisor/src/files/cluster-file.ts';
-import type { ClusterStatus } from '../../libs/contract/src/index.ts';
-import type { CertificateFiles } from '../../libs/tls/src/authority/index.ts';
+import type { ClusterStatus } from '../../libs/model/contract/src/index.ts';
+import type { CertificateFiles } from '../../libs/platform/tls/src/authority/index.ts';
 import { Probes } from '../measure/probes.ts';
 import type { NamedProcess } from '../measure/process-usage.ts';
 import type { Teardown } from '../teardown.ts';

@@ -4,7 +4,7 @@
  */
 import { join } from 'node:path';
 import { getCACertificates, setDefaultCACertificates } from 'node:tls';
-import { Authority, type CertificateFiles } from '../../libs/tls/src/authority/index.ts';
+import { Authority, type CertificateFiles } from '../../libs/platform/tls/src/authority/index.ts';
 
 type Fields = Readonly<Record<string, string>>;
 

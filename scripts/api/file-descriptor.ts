@@ -5,7 +5,7 @@
  * Field numbers are those of google/protobuf/descriptor.proto.
  */
 import protobuf from 'protobufjs';
-import { ProtoWriter } from '../../libs/api/src/protobuf/proto-writer.ts';
+import { ProtoWriter } from '../../libs/gateway/api/src/protobuf/proto-writer.ts';
 
 const TYPES: Readonly<Record<string, number>> = {
   double: 1,

@@ -1,5 +1,5 @@
 /**
- * Generates `libs/api/src/gen` from `proto/kvstore/v1/kvstore.proto`: message types, their fields and the table of
+ * Generates `libs/gateway/api/src/gen` from `proto/kvstore/v1/kvstore.proto`: message types, their fields and the table of
  * operations. `npm run generate` writes the files; with `--check` they are compared, and a stale one is an error.
  *
  * The generator supports the subset of proto3 that the API uses, and names any unsupported
@@ -50,16 +50,16 @@ export function generateApi(): Readonly<Record<string, string>> {
     return fileDescriptor(name, declared, dependencies);
   });
   return {
-    'libs/api/src/gen/messages.ts':
+    'libs/gateway/api/src/gen/messages.ts':
       `${HEADER}\n${enums.map(enumType).join('\n')}\n` + messages.map(interfaceOf).join('\n'),
-    'libs/api/src/gen/operations.ts': operationsFile(enums, messages, service.methodsArray),
-    'libs/api/src/gen/item-writers.ts': itemWritersFile(
+    'libs/gateway/api/src/gen/operations.ts': operationsFile(enums, messages, service.methodsArray),
+    'libs/gateway/api/src/gen/item-writers.ts': itemWritersFile(
       HEADER,
       messages,
       service.methodsArray.map(replyOf),
       (field) => ({ kind: KINDS[field.type]?.kind, rule: ruleOf(field) }),
     ),
-    'libs/api/src/gen/comments.ts': commentsFile(HEADER, nested),
+    'libs/gateway/api/src/gen/comments.ts': commentsFile(HEADER, nested),
     'clients/typescript/src/gen/operations.ts': clientFile(
       HEADER,
       enums,
@@ -67,7 +67,7 @@ export function generateApi(): Readonly<Record<string, string>> {
       service.methodsArray.filter((each) => !each.responseStream).map(clientOperationOf),
       doc,
     ),
-    'libs/api/src/gen/descriptors.ts':
+    'libs/gateway/api/src/gen/descriptors.ts':
       `${HEADER}import type { FileDescriptor } from '../schema.ts';\n` +
       descriptorList('fileDescriptors', [
         fileDescriptor(PROTO.slice('proto/'.length), scope, [TIMESTAMP_FILE]),

@@ -5,8 +5,8 @@
 export const CI_SUITES = [
   // Data safety.
   'test/sim/sim',
-  'libs/raft/src/cluster',
-  'libs/sqlite/src/snapshot',
+  'libs/consensus/raft/src/cluster',
+  'libs/storage/sqlite/src/snapshot',
   'test/integration/forced-faults',
   'test/e2e/{disk-full,durability,older-copy,transfers}',
   'test/chaos/short',

@@ -2,12 +2,13 @@
 export const GROUPS: ReadonlyMap<string, readonly string[]> = new Map(
   Object.entries({
     models: [
-      'libs/{raft,lsm,state-machine,testing}/**',
+      'libs/*/{raft,lsm,state-machine}/**',
+      'libs/testing/**',
       'libs/features/src/*/apply/**',
       'test/sim/*',
     ],
     safety: [
-      'libs/{disk,sqlite,event-log}/**',
+      'libs/*/{disk,sqlite,event-log}/**',
       'test/chaos/*',
       'test/e2e/{cluster-faults,comparison,disk-full*,durability,log-cutting,older-copy,rebuild,transfers}',
       'test/integration/{comparison,forced-faults,large-revisions,snapshot*}',
@@ -25,13 +26,13 @@ export const GROUPS: ReadonlyMap<string, readonly string[]> = new Map(
       'test/life/**',
     ],
     access: [
-      'libs/{audit,bus}/**',
+      'libs/*/{audit,bus}/**',
       'apps/gateway/test/access/*',
       'test/e2e/{access,audit,cluster-secret,cluster-tls,encrypt*,key-services,open-gateway}',
     ],
     upgrades: ['test/releases/*'],
     interfaces: [
-      'libs/{grpc,nest-kit}/**',
+      'libs/*/{grpc,nest-kit}/**',
       'apps/gateway/src/**',
       'test/e2e/{client-*,client-model/*,command-*,generic-clients,interfaces-*}',
       'test/e2e/{board,connections,console,key-browser}',
@@ -48,7 +49,7 @@ export const GROUPS: ReadonlyMap<string, readonly string[]> = new Map(
       'test/regions/*',
       'test/{e2e,integration}/{active,console-mirror,edge,failover*,regions*}',
     ],
-    threads: ['test/threads/*', 'libs/service/src/threads/*'],
+    threads: ['test/threads/*', 'libs/gateway/service/src/threads/*'],
     etcd: ['test/etcd/**', 'test/e2e/etcd-*'],
     deploy: [
       'apps/operator/**',

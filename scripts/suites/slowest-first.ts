@@ -14,7 +14,7 @@ const SLOWEST = [
   'test/releases/{stored,upgrade}-*',
   'test/e2e/{cluster,durability,membership,sinks,spark}',
   'apps/gateway/test/conformance/*',
-  'libs/disk/src/conformance',
+  'libs/consensus/disk/src/conformance',
   'scripts/{layers,reference}',
 ];
 

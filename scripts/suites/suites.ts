@@ -1,6 +1,6 @@
 /**
  * Decides which command runs which test file. A suite is named by its path without `.test.ts` and
- * without its kind, as in `libs/raft/src/model`. The choice depends on these names alone: not on
+ * without its kind, as in `libs/consensus/raft/src/model`. The choice depends on these names alone: not on
  * the commit, the clock or the machine.
  */
 import { globSync } from 'node:fs';

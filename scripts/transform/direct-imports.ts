@@ -14,7 +14,9 @@ type Origins = ReadonlyMap<string, { readonly file: string; readonly name: strin
 
 /** Relative to `root`. */
 export function indexFiles(root: string): string[] {
-  return globSync(['{libs,apps}/*/src/index.ts', 'libs/features/src/*/*/index.ts'], { cwd: root });
+  return globSync(['{libs,libs/*,apps}/*/src/index.ts', 'libs/features/src/*/*/index.ts'], {
+    cwd: root,
+  });
 }
 
 export function directImports(root: string): (statement: StaticImport) => Edit[] {
@@ -42,8 +44,7 @@ export function directImports(root: string): (statement: StaticImport) => Edit[]
  * `@kvstore/features/quotas/apply` for a part of a feature.
  */
 function specifierOf(index: string): string {
-  const [, name, , ...part] = dirname(index).split('/');
-  return ['@kvstore', name, ...part].join('/');
+  return dirname(index).replace(/^.*\/([^/]+)\/src/, '@kvstore/$1');
 }
 
 function readOrigins(index: string): Origins {

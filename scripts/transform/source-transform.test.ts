@@ -3,18 +3,18 @@ import { sourceTransform } from './source-transform.ts';
 
 const root = join(import.meta.dirname, '../..');
 const transform = sourceTransform(root);
-const MODULE = 'libs/raft/src/example.ts';
+const MODULE = 'libs/consensus/raft/src/example.ts';
 
 test('an import names the defining module, and later lines keep their numbers', () => {
   const source = "import {\n  assert as check,\n  type Clock,\n} from '@kvstore/std';\ncheck();";
   expect(transform(MODULE, source)).toBe(
-    `import { assert as check } from "${join(root, 'libs/std/src/assert.ts')}";\n\n\n\ncheck();`,
+    `import { assert as check } from "${join(root, 'libs/platform/std/src/assert.ts')}";\n\n\n\ncheck();`,
   );
 });
 
 test('a module keeps its own URL', () => {
   expect(transform(MODULE, "use('😀', import.meta.url);")).toBe(
-    `use('😀', ({ ...import.meta, url: kvUrl("libs/raft/src/example.js") }).url);`,
+    `use('😀', ({ ...import.meta, url: kvUrl("libs/consensus/raft/src/example.js") }).url);`,
   );
 });
 

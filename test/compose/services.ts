@@ -17,7 +17,7 @@ interface Service {
 type Services = Readonly<Record<string, Service>>;
 
 export function servicesOf(root: string, file: string): Services {
-  const { parse } = createRequire(join(root, 'libs/config/package.json'))('yaml') as {
+  const { parse } = createRequire(join(root, 'libs/runtime/config/package.json'))('yaml') as {
     parse(
       text: string,
       options: { readonly merge: boolean; readonly maxAliasCount: number },

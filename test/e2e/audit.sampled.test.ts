@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
 import { eventually, longTest } from '@kvstore/testing';
 import { isAlive } from '../../apps/supervisor/src/cli/cluster-command.test-support.ts';
-import { linesIn } from '../../libs/audit/src/audit.test-support.ts';
+import { linesIn } from '../../libs/gateway/audit/src/audit.test-support.ts';
 import { ClusterProcess, EACH_LAYOUT } from '../support/cluster-process.ts';
 import { kvstore } from '../support/encrypted-data.ts';
 import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';

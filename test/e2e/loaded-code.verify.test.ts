@@ -40,7 +40,7 @@ const LARGE = [
   '@opentelemetry/sdk-node',
   '@aws-sdk/client-s3',
   'libs/backup',
-  'libs/audit',
+  'libs/gateway/audit',
   'features/sinks/worker',
   'features/regions/worker',
   'etcd port',
@@ -81,7 +81,7 @@ test.each([
   for (const [thread, packages] of Object.entries(expected)) {
     const files = lines.filter((line) => line.startsWith(thread)).map((line) => basename(line));
     const loaded = files.flatMap((file) => packagesByChunk[file] ?? []);
-    expect(loaded).toContain('libs/contract');
+    expect(loaded).toContain('libs/model/contract');
     expect([thread, LARGE.filter((name) => loaded.includes(name))]).toEqual([thread, packages]);
   }
 });

@@ -8,10 +8,10 @@ import { storeForTests } from '../support/store.ts';
 const LINUX_ONLY = /['`]\/(proc|sys)\b|'(linux|prlimit)'|\b(constrained|available)Memory\(/;
 
 test('one module makes the calls that only Linux has', () => {
-  const users = globSync('{apps,libs}/*/src/**/*.ts', { cwd: root })
+  const users = globSync('{apps,libs,libs/*}/*/src/**/*.ts', { cwd: root })
     .filter((path) => !/\.test|^libs\/testing/.test(path))
     .filter((path) => LINUX_ONLY.test(readFileSync(join(root, path), 'utf8')));
-  expect(users).toEqual(['libs/system/src/linux.ts']);
+  expect(users).toEqual(['libs/platform/system/src/linux.ts']);
 });
 
 describe.each(['npm start', 'nodes'] as const)('%s without these calls', (kind) => {

@@ -153,7 +153,7 @@ describe.each(KINDS)('from the %s', (kind, make) => {
       });
 
       test('the package finds its compression addons', async () => {
-        const code = join(project, 'node_modules/kvstore/dist/package/libs/sqlite/src');
+        const code = join(project, 'node_modules/kvstore/dist/package/libs/storage/sqlite/src');
         const load = `['snappy', 'lz4-napi'].map((name) => typeof require(name).compressSync).join()`;
         expect(await run(code, 'node', '-p', load)).toBe('function,function\n');
       });

@@ -56,7 +56,7 @@ export function namedPages(): readonly string[] {
 
 /** Searches the product's sources, without their comment lines. */
 export function matchesInCode(pattern: RegExp): readonly string[] {
-  return textsOf('{apps,libs,clients}/*/src/**/*.{ts,tsx}').flatMap(
+  return textsOf('{apps,libs,libs/*,clients}/*/src/**/*.{ts,tsx}').flatMap(
     (text) => text.replaceAll(/^ *(\/\/|\/?\*).*/gm, '').match(pattern) ?? [],
   );
 }

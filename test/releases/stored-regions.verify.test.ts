@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { decodeIndexState } from '../../libs/features/src/indexes/apply/index-state.ts';
-import { Space, System } from '../../libs/state-machine/src/ordered-keys.ts';
+import { Space, System } from '../../libs/model/state-machine/src/ordered-keys.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 import { withoutFields } from './every-definition.ts';
 import { type Answers, senderTo } from './every-record.ts';

@@ -1,6 +1,6 @@
 /**
  * Forges frames that are signed with the cluster's own key, and have any sender, kind and body.
- * Layout and MAC as in `libs/contract/src/frame.ts`.
+ * Layout and MAC as in `libs/model/contract/src/frame.ts`.
  */
 import { createHmac } from 'node:crypto';
 import type { FrameKind } from '@kvstore/contract';

@@ -1,4 +1,4 @@
-/** gateway: the protocols of the public API over `libs/service`. Stateless. */
+/** gateway: the protocols of the public API over `libs/gateway/service`. Stateless. */
 export { askGateway } from './ask-gateway.ts';
 export { openGateway } from './open-gateway.ts';
 export { WaitingServer } from './waiting-server.ts';

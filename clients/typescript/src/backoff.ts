@@ -1,5 +1,5 @@
 /**
- * The exponential backoff for all retries. It duplicates that of `libs/std`, which this package
+ * The exponential backoff for all retries. It duplicates that of `libs/platform/std`, which this package
  * cannot import.
  */
 

@@ -1,4 +1,4 @@
-/** The options of the features, as `libs/config` puts them into its table. */
+/** The options of the features, as `libs/runtime/config` puts them into its table. */
 import { etcdOptions } from './etcd/options.ts';
 import { regionOptions } from './regions/options.ts';
 import { sinkOptions } from './sinks/options.ts';

@@ -29,7 +29,7 @@ export interface StoreClient {
 export const REQUEST_TIMEOUT_MS = 5_000;
 export const CLIENT_TIMEOUT_MS = 8_000;
 
-/** The codes for which libs/contract guarantees that nothing was written. */
+/** The codes for which libs/model/contract guarantees that nothing was written. */
 const NOT_APPLIED: ReadonlySet<string> = new Set([
   'NO_LEADER',
   'UNAVAILABLE',

@@ -9,7 +9,7 @@ import {
   decodeGreeting,
   HANDSHAKE_BYTES_MAX,
   PieceReader,
-} from '../../../libs/bus/src/links/link-wire.ts';
+} from '../../../libs/messaging/bus/src/links/link-wire.ts';
 
 export interface RelayPlan {
   readonly natsPort: number;

@@ -28,7 +28,7 @@ import {
   newestVersionKeyOf,
   setRevision,
   versionPrefixLength,
-} from '../../../libs/state-machine/src/ordered-keys.ts';
+} from '../../../libs/model/state-machine/src/ordered-keys.ts';
 import { NAMESPACE } from '../world/client-requests.ts';
 import type { PastRead } from '../world/history-clients.ts';
 import type { Watched } from '../world/watching-clients.ts';

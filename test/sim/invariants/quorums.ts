@@ -4,7 +4,7 @@
  */
 import { type Configuration, type Entry, EntryKind } from '@kvstore/raft';
 import { assert, type NodeId } from '@kvstore/std';
-import { decodeConfigurationEntry } from '../../../libs/sequencer/src/wire/configuration-codec.ts';
+import { decodeConfigurationEntry } from '../../../libs/consensus/sequencer/src/wire/configuration-codec.ts';
 
 /** Undefined for an entry of another kind. */
 export function configurationIn({ kind, body }: Entry): Configuration | undefined {

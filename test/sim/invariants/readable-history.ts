@@ -14,9 +14,9 @@ import {
   VERSIONS_END,
   VERSIONS_START,
   versionPrefixLength,
-} from '../../../libs/state-machine/src/ordered-keys.ts';
-import { isValueRecord } from '../../../libs/state-machine/src/stored-record.ts';
-import { SystemState } from '../../../libs/state-machine/src/system-state.ts';
+} from '../../../libs/model/state-machine/src/ordered-keys.ts';
+import { isValueRecord } from '../../../libs/model/state-machine/src/stored-record.ts';
+import { SystemState } from '../../../libs/model/state-machine/src/system-state.ts';
 import { type FaultAtlas, FaultClass } from '../world/fault-atlas.ts';
 import type { Ledger } from './ledger.ts';
 

@@ -16,6 +16,6 @@ export const MUTANTS: readonly Mutant[] = [
 ];
 
 export const NOT_YET: Readonly<Record<string, string>> = {
-  M23: 'a base is sent only to logs that lack it (libs/raft/DESIGN.md); I26 would see it, and scripts there do',
+  M23: 'a base is sent only to logs that lack it (libs/consensus/raft/DESIGN.md); I26 would see it, and scripts there do',
   M27: 'the same change as M7; a single voter is simulated too',
 };

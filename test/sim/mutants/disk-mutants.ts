@@ -2,7 +2,7 @@
 import type { Edit, Mutant } from './mutant.ts';
 
 const inDisk = (file: string, find: string, replace: string): Edit => ({
-  file: `libs/disk/src/${file}.ts`,
+  file: `libs/consensus/disk/src/${file}.ts`,
   find,
   replace,
 });
@@ -82,7 +82,13 @@ export const DISK_MUTANTS: readonly Mutant[] = [
     id: 'B74',
     title: 'a member votes and stands as if its torn tail had never been written',
     options: ['--last-group'],
-    edits: [{ file: 'libs/raft/src/torn-tail.ts', find: 'this.#end = end;', replace: 'void end;' }],
+    edits: [
+      {
+        file: 'libs/consensus/raft/src/torn-tail.ts',
+        find: 'this.#end = end;',
+        replace: 'void end;',
+      },
+    ],
   },
   {
     id: 'M35',
@@ -116,7 +122,7 @@ export const DISK_MUTANTS: readonly Mutant[] = [
     title: 'the applied index is stored apart from the data: it lags behind',
     edits: [
       {
-        file: 'libs/lsm/src/flusher.ts',
+        file: 'libs/storage/lsm/src/flusher.ts',
         find: 'await this.#options.manifest.commit(edit);',
         replace:
           'await this.#options.manifest.commit({ ...edit, position: { ...position, index: (position.index - 1) as typeof position.index } });',
@@ -128,17 +134,17 @@ export const DISK_MUTANTS: readonly Mutant[] = [
     title: 'memtables go live in another order than they were sealed',
     edits: [
       {
-        file: 'libs/lsm/src/flusher.ts',
+        file: 'libs/storage/lsm/src/flusher.ts',
         find: 'const sealed = this.#queue[0];',
         replace: 'const sealed = this.#queue[this.#queue.length - 1];',
       },
       {
-        file: 'libs/lsm/src/flusher.ts',
+        file: 'libs/storage/lsm/src/flusher.ts',
         find: 'this.#queue.shift();',
         replace: 'this.#queue.splice(this.#queue.indexOf(sealed), 1);',
       },
       {
-        file: 'libs/lsm/src/lsm-engine.ts',
+        file: 'libs/storage/lsm/src/lsm-engine.ts',
         find: "assert(sealed.position.index > this.durable.index, 'durable grows');",
         replace: '',
       },
@@ -150,7 +156,7 @@ export const DISK_MUTANTS: readonly Mutant[] = [
     options: ['--short-history'],
     edits: [
       {
-        file: 'libs/lsm/src/lsm-engine.ts',
+        file: 'libs/storage/lsm/src/lsm-engine.ts',
         find: 'this.#withinEntry = false;\n    this.#logBytes += logBytes;',
         replace:
           'this.#withinEntry = false;\n    this.#live.watermark = this.#ownerState().watermark;\n    this.#logBytes += logBytes;',
@@ -163,7 +169,7 @@ export const DISK_MUTANTS: readonly Mutant[] = [
     options: ['--short-history'],
     edits: [
       {
-        file: 'libs/lsm/src/compaction/level-metadata.ts',
+        file: 'libs/storage/lsm/src/compaction/level-metadata.ts',
         find: 'if (this.overlapped(deeper, segments).length > 0) return false;',
         replace: '',
       },
@@ -175,7 +181,7 @@ export const DISK_MUTANTS: readonly Mutant[] = [
     options: ['--short-history'],
     edits: [
       {
-        file: 'libs/lsm/src/compaction/level-metadata.ts',
+        file: 'libs/storage/lsm/src/compaction/level-metadata.ts',
         find: 'for (; cut > 0 && cut < segments.length; cut++) {',
         replace: 'for (; cut < 0; cut++) {',
       },
@@ -187,7 +193,7 @@ export const DISK_MUTANTS: readonly Mutant[] = [
     options: ['--short-history'],
     edits: [
       {
-        file: 'libs/lsm/src/compaction/compactor.ts',
+        file: 'libs/storage/lsm/src/compaction/compactor.ts',
         find: 'const edit = { removed: replaced.map(({ metadata }) => metadata.id), added, historyFrom };',
         replace:
           'const edit = { removed: replaced.map(({ metadata }) => metadata.id), added, historyFrom };\n      await this.#options.segments.remove(inputs.map(({ metadata }) => metadata));',
@@ -200,12 +206,12 @@ export const DISK_MUTANTS: readonly Mutant[] = [
     options: ['--short-history'],
     edits: [
       {
-        file: 'libs/lsm/src/compaction/compactor.ts',
+        file: 'libs/storage/lsm/src/compaction/compactor.ts',
         find: '[...kept.map(({ metadata }) => metadata), ...added]',
         replace: 'added',
       },
       {
-        file: 'libs/lsm/src/version/manifest-edit.ts',
+        file: 'libs/storage/lsm/src/version/manifest-edit.ts',
         find: "return isComplete ? undefined : 'a segment without its values';",
         replace: 'return isComplete ? undefined : undefined;',
       },

@@ -1,7 +1,7 @@
 /** Seeded bugs of founding. The model in `test/sim/founding` catches them, not the simulator. */
 import type { Mutant } from './mutant.ts';
 
-const file = 'libs/sequencer/src/start/founding.ts';
+const file = 'libs/consensus/sequencer/src/start/founding.ts';
 
 export const FOUNDING_MUTANTS: readonly (Mutant & { readonly caughtBy: string })[] = [
   {

@@ -7,7 +7,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     title: 'a lease is counted from the answers to heartbeats, not from the heartbeats',
     edits: [
       {
-        file: 'libs/sequencer/src/reads/lease-keeper.ts',
+        file: 'libs/consensus/sequencer/src/reads/lease-keeper.ts',
         find: 'const sentAt = this.#ticks.find(({ tickedAtMs }) => tickedAtMs === lease?.sentAtMs);',
         replace: 'const sentAt = this.#ticks.length > 0 ? this.#board.now() : undefined;',
       },
@@ -18,11 +18,11 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     title: 'a lease is read while another node is asked to lead',
     edits: [
       {
-        file: 'libs/raft/src/leader.ts',
+        file: 'libs/consensus/raft/src/leader.ts',
         find: 'if (this.#transfer !== undefined || !this.#steering.hasCommitted) return undefined;\n    const { time }',
         replace: 'if (!this.#steering.hasCommitted) return undefined;\n    const { time }',
       },
-      { file: 'libs/raft/src/leader.ts', find: 'this.#lease.giveUp();', replace: '' },
+      { file: 'libs/consensus/raft/src/leader.ts', find: 'this.#lease.giveUp();', replace: '' },
     ],
   },
   {
@@ -30,7 +30,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     title: 'a commit index can be read by the lease only after others were told of it',
     edits: [
       {
-        file: 'libs/sequencer/src/sequencer.ts',
+        file: 'libs/consensus/sequencer/src/sequencer.ts',
         find: 'or asks another member to lead.\n    this.#leases?.publish();',
         replace: 'or asks another member to lead.',
       },
@@ -41,7 +41,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     title: 'a lease is read whatever the wall clock says: also after the machine was suspended',
     edits: [
       {
-        file: 'libs/contract/src/lease-board.ts',
+        file: 'libs/model/contract/src/lease-board.ts',
         find: 'isWithin(wallMs - sentWallMs, durationMs)',
         replace: 'wallMs + sentWallMs > 0',
       },

@@ -2,7 +2,7 @@
 import type { Edit, Mutant } from './mutant.ts';
 
 const inRaft = (file: string, find: string, replace: string): Edit => ({
-  file: `libs/raft/src/${file}.ts`,
+  file: `libs/consensus/raft/src/${file}.ts`,
   find,
   replace,
 });
@@ -53,7 +53,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
       ),
       // Both checks are removed, because either one alone prevents the bug.
       {
-        file: 'libs/sequencer/src/members/member-requests.ts',
+        file: 'libs/consensus/sequencer/src/members/member-requests.ts',
         find: 'if (!(await this.#of.confirm(deadlineMs - clock.monotonicMs()))) return this.#notLeader;',
         replace: '',
       },

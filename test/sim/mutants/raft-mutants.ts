@@ -2,7 +2,7 @@
 import type { Edit, Mutant } from './mutant.ts';
 
 const inRaft = (file: string, find: string, replace: string): Edit => ({
-  file: `libs/raft/src/${file}.ts`,
+  file: `libs/consensus/raft/src/${file}.ts`,
   find,
   replace,
 });

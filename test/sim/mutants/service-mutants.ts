@@ -7,18 +7,18 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     title: 'time is the local clock instead of log time',
     edits: [
       {
-        file: 'libs/replica/src/replica.ts',
+        file: 'libs/storage/replica/src/replica.ts',
         find: 'this.#applier.apply(entry, content)',
         replace: 'this.#applier.apply(entry, content, this.#options.clock.wallMs())',
       },
       {
-        file: 'libs/replica/src/applier.ts',
+        file: 'libs/storage/replica/src/applier.ts',
         find: 'apply(entry: LogEntry, content?: EntryContent): Applied {',
         replace:
           'apply(entry: LogEntry, content: EntryContent | undefined, nowMs: number): Applied {',
       },
       {
-        file: 'libs/replica/src/applier.ts',
+        file: 'libs/storage/replica/src/applier.ts',
         find: 'this.#applyContent(entry, decoded)',
         replace: 'this.#applyContent(entry, { ...decoded, stamp: decoded.stamp && nowMs })',
       },
@@ -29,7 +29,7 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     title: 'a follower believes a commit notice without looking for the entry in its log',
     edits: [
       {
-        file: 'libs/raft/src/raft-node.ts',
+        file: 'libs/consensus/raft/src/raft-node.ts',
         find: 'if (log.termAt(index) !== term) return false;',
         replace: '',
       },
@@ -41,7 +41,7 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     title: 'a follower feeds its storage beyond the end of a commit notice',
     edits: [
       {
-        file: 'libs/sequencer/src/storages/storage-feed.ts',
+        file: 'libs/consensus/sequencer/src/storages/storage-feed.ts',
         find: 'index <= notice.lastIndex; index++',
         replace: '; index++',
       },
@@ -53,7 +53,7 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     title: 'a batch that is there already is applied again',
     edits: [
       {
-        file: 'libs/state-machine/src/session-table.ts',
+        file: 'libs/model/state-machine/src/session-table.ts',
         find: 'if (stored !== undefined) return stored.slice();\n    }\n    const doneBelow',
         replace: '}\n    const doneBelow',
       },
@@ -64,7 +64,7 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     title: 'the memory of a reply is reused after it was sent as a value',
     edits: [
       {
-        file: 'libs/replica/src/read-server.ts',
+        file: 'libs/storage/replica/src/read-server.ts',
         find: 'this.#reply(message, ReadStatus.served, answers);',
         replace:
           'this.#reply(message, ReadStatus.served, answers);\n    for (const each of answers) each.bytes.fill(0);',
@@ -76,7 +76,7 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     title: 'a cache decides the order in which batches are applied',
     edits: [
       {
-        file: 'libs/state-machine/src/state-machine.ts',
+        file: 'libs/model/state-machine/src/state-machine.ts',
         find: 'for (const batch of entry.batches) {',
         replace:
           'const warm = (this as unknown as { warm?: number }).warm ?? 0;\n    (this as unknown as { warm: number }).warm = warm + 1;\n    for (const batch of warm < 5 ? [...entry.batches].reverse() : entry.batches) {',
@@ -88,7 +88,7 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     title: 'sessions are kept in memory only',
     edits: [
       {
-        file: 'libs/state-machine/src/session-table.ts',
+        file: 'libs/model/state-machine/src/session-table.ts',
         find: 'this.#store.put(sessionKey(session.id), encodeSession(session));',
         replace: 'encodeSession(session);',
       },
@@ -99,19 +99,19 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     title: 'outcomes of batches are kept in memory only',
     edits: [
       {
-        file: 'libs/state-machine/src/session-table.ts',
+        file: 'libs/model/state-machine/src/session-table.ts',
         find: 'const stored = this.#store.get(sessionBatchKey(session.id, batchNo));',
         replace:
           'const stored = (this.#kept ??= new Map<string, Uint8Array>()).get(`${session.id} ${batchNo}`);',
       },
       {
-        file: 'libs/state-machine/src/session-table.ts',
+        file: 'libs/model/state-machine/src/session-table.ts',
         find: 'this.#store.put(sessionBatchKey(session.id, batch.batchNo), outcomes);',
         replace:
           '(this.#kept ??= new Map<string, Uint8Array>()).set(`${session.id} ${batch.batchNo}`, outcomes);',
       },
       {
-        file: 'libs/state-machine/src/session-table.ts',
+        file: 'libs/model/state-machine/src/session-table.ts',
         find: 'readonly #changed: Session[] = [];',
         replace:
           'readonly #changed: Session[] = [];\n  #kept: Map<string, Uint8Array> | undefined;',
@@ -123,7 +123,7 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     title: 'entries above the own commit index are served to storages',
     edits: [
       {
-        file: 'libs/sequencer/src/log/committed-log.ts',
+        file: 'libs/consensus/sequencer/src/log/committed-log.ts',
         find: 'logIndex(Math.min(status.commitIndex, status.durableIndex))',
         replace: 'logIndex(Math.max(status.commitIndex, status.lastIndex))',
       },
@@ -134,7 +134,7 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     title: 'logs are cut at what is committed, whatever storages hold',
     edits: [
       {
-        file: 'libs/sequencer/src/log/log-cutter.ts',
+        file: 'libs/consensus/sequencer/src/log/log-cutter.ts',
         find: 'Math.min(this.#cutPoint, commitIndex, this.#options.raft.durableIndex)',
         replace: 'Math.min(commitIndex, this.#options.raft.durableIndex)',
       },
@@ -146,7 +146,7 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     options: ['--only', 'storage-outage'],
     edits: [
       {
-        file: 'libs/replica/src/replica.ts',
+        file: 'libs/storage/replica/src/replica.ts',
         find: 'this.#catchUp.need(mark.commitIndex);',
         replace: '',
       },
@@ -157,12 +157,12 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     title: 'an entry behind a gap is applied',
     edits: [
       {
-        file: 'libs/replica/src/replica.ts',
+        file: 'libs/storage/replica/src/replica.ts',
         find: 'if (live.entry.index === applied.index + 1 && this.#isReadyFor(live.entry)) {',
         replace: 'if (live.entry.index > applied.index && this.#isReadyFor(live.entry)) {',
       },
       {
-        file: 'libs/replica/src/applier.ts',
+        file: 'libs/storage/replica/src/applier.ts',
         find: 'if (entry.index !== before.index + 1 || entry.chain !== expected) {',
         replace: 'if (entry.index <= before.index) {',
       },
@@ -173,7 +173,7 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     title: 'a refusal takes back every copy of a batch',
     edits: [
       {
-        file: 'libs/cluster-client/src/writer.ts',
+        file: 'libs/runtime/cluster-client/src/writer.ts',
         find: "case 'not-leader':\n        batch.copies -= 1;",
         replace: "case 'not-leader':\n        batch.copies = 0;",
       },
@@ -184,7 +184,7 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     title: 'a read waits for no index',
     edits: [
       {
-        file: 'libs/replica/src/served.ts',
+        file: 'libs/storage/replica/src/served.ts',
         find: 'return awaited.index <= now.index && awaited.revision <= now.revision;',
         replace: 'return awaited.revision <= now.revision;',
       },
@@ -195,7 +195,7 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     title: 'a batch is sent again under a new number',
     edits: [
       {
-        file: 'libs/cluster-client/src/writer.ts',
+        file: 'libs/runtime/cluster-client/src/writer.ts',
         find: 'if (batch.committedAt === undefined) this.#propose(batch);\n    else this.#query(batch, this.#session);',
         replace:
           'if (batch.committedAt === undefined) {\n      const again = batch.waiting.filter((each) => each !== undefined);\n      this.#end(batch);\n      this.#heldBytes += bytesOf(again);\n      this.#queue.push(...again);\n      this.#gathering.begin();\n    } else this.#query(batch, this.#session);',
@@ -207,7 +207,7 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     title: 'who rests with a leader is not woken by those who miss it',
     edits: [
       {
-        file: 'libs/sequencer/src/sequencer.ts',
+        file: 'libs/consensus/sequencer/src/sequencer.ts',
         find: '    this.#ticker.wake();\n    for (const answer of answers)',
         replace: '    for (const answer of answers)',
       },
@@ -219,13 +219,13 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     options: ['--busy-gateways'],
     edits: [
       {
-        file: 'libs/sequencer/src/sequencer.ts',
+        file: 'libs/consensus/sequencer/src/sequencer.ts',
         find: 'this.#requestReads(requests',
         replace:
           'if (requests.length > 1 && this.granted) for (const { answer } of requests) answer(this.granted); else this.#requestReads(requests',
       },
       {
-        file: 'libs/sequencer/src/sequencer.ts',
+        file: 'libs/consensus/sequencer/src/sequencer.ts',
         find: "{ kind: 'granted', index }",
         replace: "(this.granted = { kind: 'granted', index })",
       },
@@ -236,7 +236,7 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     title: 'writes are taken before a majority was asked what time it is',
     edits: [
       {
-        file: 'libs/sequencer/src/proposals/proposer.ts',
+        file: 'libs/consensus/sequencer/src/proposals/proposer.ts',
         find: 'if (clockMonitor.holdsWrites || this',
         replace: 'if (this',
       },
@@ -247,7 +247,7 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     title: 'log time follows the clock of the leader alone',
     edits: [
       {
-        file: 'libs/sequencer/src/sequencer.ts',
+        file: 'libs/consensus/sequencer/src/sequencer.ts',
         find: 'return this.#storages.majorityWallMs(node, clock.wallMs(), clock.monotonicMs());',
         replace: 'return node && clock.wallMs();',
       },
@@ -258,7 +258,7 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     title: 'each operation of a transaction has a revision of its own',
     edits: [
       {
-        file: 'libs/state-machine/src/transactions/commit.ts',
+        file: 'libs/model/state-machine/src/transactions/commit.ts',
         find: 'keyspace.atOnce(plan.write)',
         replace: 'plan.write()',
       },
@@ -269,7 +269,7 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     title: 'a page shows the present instead of the revision of the first page',
     edits: [
       {
-        file: 'libs/state-machine/src/queries/range.ts',
+        file: 'libs/model/state-machine/src/queries/range.ts',
         find: 'new KeyWalk(store, bounds, this.#at, slice)',
         replace:
           'new KeyWalk(store, bounds, { ...this.#at, revision: Number.MAX_SAFE_INTEGER as Revision }, slice)',
@@ -281,7 +281,7 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     title: 'a lease ends when it was to end at first, however often it was kept alive',
     edits: [
       {
-        file: 'libs/state-machine/src/lease-table.ts',
+        file: 'libs/model/state-machine/src/lease-table.ts',
         find: 'if (end === item.dueAt) return lease;',
         replace: 'if (end >= item.dueAt) return lease;',
       },
@@ -292,7 +292,7 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     title: 'a lock is taken from another lease that holds it',
     edits: [
       {
-        file: 'libs/service/src/kv/lock-steps.ts',
+        file: 'libs/gateway/service/src/kv/lock-steps.ts',
         find: "compare: { key, target: 'exists', relation: 'equal', operand: 0 },",
         replace: "compare: { key, target: 'lease', relation: 'not-equal', operand: lease },",
       },
@@ -304,7 +304,7 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     options: ['--rewinds'],
     edits: [
       {
-        file: 'libs/sequencer/src/start/disk-starts.ts',
+        file: 'libs/consensus/sequencer/src/start/disk-starts.ts',
         find: 'return !isSame(known, after) && known.at >= after.at;',
         replace: 'return false;',
       },
@@ -315,12 +315,12 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     title: 'a watch goes on at the last revision that was told, not behind it',
     edits: [
       {
-        file: 'libs/cluster-client/src/watch/watcher.ts',
+        file: 'libs/runtime/cluster-client/src/watch/watcher.ts',
         find: 'revision: Math.min(revision + 1, Number.MAX_SAFE_INTEGER) as Revision, taken: 0',
         replace: 'revision, taken: 0',
       },
       {
-        file: 'libs/cluster-client/src/watch/watcher.ts',
+        file: 'libs/runtime/cluster-client/src/watch/watcher.ts',
         find: 'if (this.#delivered !== undefined && revision.revision <= this.#delivered) return true;',
         replace: '',
       },

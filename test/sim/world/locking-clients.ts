@@ -9,8 +9,12 @@
  */
 import type { Failure } from '@kvstore/contract';
 import { encodeUtf8 } from '@kvstore/std';
-import { KvApi } from '../../../libs/service/src/kv/kv-api.ts';
-import { type LockStep, releaseLock, takeLock } from '../../../libs/service/src/kv/lock-steps.ts';
+import { KvApi } from '../../../libs/gateway/service/src/kv/kv-api.ts';
+import {
+  type LockStep,
+  releaseLock,
+  takeLock,
+} from '../../../libs/gateway/service/src/kv/lock-steps.ts';
 import type { ClientAccess } from './client-access.ts';
 import { NAMESPACE } from './client-requests.ts';
 import { Dice } from './dice.ts';

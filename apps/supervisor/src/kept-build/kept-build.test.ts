@@ -15,7 +15,11 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { mountTmpfs } from '../../../../test/support/tmpfs.ts';
 
-const FILES = ['dist/node/main.js', 'modules/kvstore/chunk.js', 'libs/process/package.json'];
+const FILES = [
+  'dist/node/main.js',
+  'modules/kvstore/chunk.js',
+  'libs/runtime/process/package.json',
+];
 
 /** Stands for `dist` of a checkout, or of the installed package. */
 let dist: string;

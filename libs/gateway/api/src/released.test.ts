@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import protobuf from 'protobufjs';
 
 const RELEASED = join(import.meta.dirname, '../testdata/released.txt');
-const PROTO = join(import.meta.dirname, '../../../proto/kvstore/v1/kvstore.proto');
+const PROTO = join(import.meta.dirname, '../../../../proto/kvstore/v1/kvstore.proto');
 
 function declared(source: string): readonly string[] {
   const root = protobuf.parse(source, { keepCase: true }).root;

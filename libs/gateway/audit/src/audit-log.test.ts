@@ -9,8 +9,8 @@ import { text } from 'node:stream/consumers';
 import { KvLogger } from '@kvstore/lifecycle/logs';
 import { MetricRegistry } from '@kvstore/metrics';
 import { eventually } from '@kvstore/testing';
-import { Authority, withOpenssl } from '../../../test/support/certificates.ts';
-import { temporaryDirectory } from '../../../test/support/temporary-directory.ts';
+import { Authority, withOpenssl } from '../../../../test/support/certificates.ts';
+import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
 import { linesIn, MemoryAnchors, put, startAuditLog, verify } from './audit.test-support.ts';
 import { openAuditLog } from './open-audit-log.ts';
 

@@ -1,7 +1,7 @@
 import { appendFileSync, readdirSync, renameSync, rmSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { amount, type Dice, forSeeds } from '@kvstore/testing';
-import { temporaryDirectory } from '../../../test/support/temporary-directory.ts';
+import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
 import { KEY, linesIn, MemoryAnchors, put, startAuditLog, verify } from './audit.test-support.ts';
 import { FileDestination } from './destinations/file.ts';
 import { AuditKey, chainRecords, encodeEntry, NO_RECORD } from './record.ts';

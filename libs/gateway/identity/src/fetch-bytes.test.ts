@@ -1,8 +1,8 @@
 import { createServer, type RequestListener, type Server } from 'node:http';
 import { createServer as createSecureServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
-import { Authority, withOpenssl } from '../../../test/support/certificates.ts';
-import { temporaryDirectory } from '../../../test/support/temporary-directory.ts';
+import { Authority, withOpenssl } from '../../../../test/support/certificates.ts';
+import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
 import { fetchBytes } from './fetch-bytes.ts';
 
 const servers: Server[] = [];

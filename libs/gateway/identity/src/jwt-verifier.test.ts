@@ -8,7 +8,7 @@ import { KvLogger } from '@kvstore/lifecycle/logs';
 import { followFiles } from '@kvstore/process';
 import { eventually, VirtualTime } from '@kvstore/testing';
 import { SignJWT, UnsecuredJWT } from 'jose';
-import { temporaryDirectory } from '../../../test/support/temporary-directory.ts';
+import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
 import { type JwtOptions, type JwtParts, JwtVerifier } from './jwt-verifier.ts';
 
 const folder = temporaryDirectory();

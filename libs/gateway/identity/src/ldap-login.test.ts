@@ -1,9 +1,15 @@
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { StartError } from '@kvstore/lifecycle';
 import { foldUsername } from '@kvstore/std';
-import { Authority, withOpenssl } from '../../../test/support/certificates.ts';
-import { GROUPS, hasSlapd, PEOPLE, type Slapd, startSlapd } from '../../../test/support/slapd.ts';
-import { temporaryDirectory } from '../../../test/support/temporary-directory.ts';
+import { Authority, withOpenssl } from '../../../../test/support/certificates.ts';
+import {
+  GROUPS,
+  hasSlapd,
+  PEOPLE,
+  type Slapd,
+  startSlapd,
+} from '../../../../test/support/slapd.ts';
+import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
 import { type LdapOptions, LdapLogin } from './ldap-login.ts';
 import { escapeDn } from './ldap-names.ts';
 

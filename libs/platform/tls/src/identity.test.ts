@@ -1,8 +1,8 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Authority, withOpenssl } from '../../../test/support/certificates.ts';
-import { temporaryDirectory } from '../../../test/support/temporary-directory.ts';
+import { Authority, withOpenssl } from '../../../../test/support/certificates.ts';
+import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
 import { type IdentityFiles, isSameIdentity, readIdentity } from './identity.ts';
 
 const folder = temporaryDirectory();

@@ -4,8 +4,8 @@ import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { Authority } from './authority/index.ts';
 import { eventually } from '@kvstore/testing';
-import { temporaryDirectory } from '../../../test/support/temporary-directory.ts';
-import { ResumingClient } from '../../../test/support/resuming-client.ts';
+import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
+import { ResumingClient } from '../../../../test/support/resuming-client.ts';
 import { type ClientAuth, type Protocol, TlsListener } from './tls-listener.ts';
 
 const folder = temporaryDirectory();

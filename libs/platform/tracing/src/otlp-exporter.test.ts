@@ -1,9 +1,9 @@
 /** Every receiver is one that the test has started. */
 import { copyFileSync, writeFileSync } from 'node:fs';
 import { eventually } from '@kvstore/testing';
-import { Authority, withOpenssl } from '../../../test/support/certificates.ts';
-import { startGrpcReceiver, startReceiver } from '../../../test/support/otlp-receiver.ts';
-import { temporaryDirectory } from '../../../test/support/temporary-directory.ts';
+import { Authority, withOpenssl } from '../../../../test/support/certificates.ts';
+import { startGrpcReceiver, startReceiver } from '../../../../test/support/otlp-receiver.ts';
+import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
 import { otlpExporter } from './otlp-exporter.ts';
 
 const folder = temporaryDirectory();

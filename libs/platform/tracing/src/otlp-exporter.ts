@@ -1,5 +1,5 @@
 /**
- * Runs the SDK's exporters over the connections of `libs/outbound`, with its trusted authorities,
+ * Runs the SDK's exporters over the connections of `libs/platform/outbound`, with its trusted authorities,
  * TLS file reloading and address checks. Encoding, compression, time limits and retries stay with
  * the SDK, because OTLP specifies them.
  */

@@ -27,7 +27,7 @@ export class SpanExport {
     sdkVariables: Readonly<Record<string, string>>,
     log: EventLog,
   ) {
-    const program = new URL('../../../dist/tracing/export-thread.js', import.meta.url);
+    const program = new URL('../../../../dist/tracing/export-thread.js', import.meta.url);
     const inherited = Object.entries(process.env).filter(([name]) => !name.startsWith('OTEL_'));
     const env = { ...Object.fromEntries(inherited), ...sdkVariables };
     this.#thread = new Worker(program, { workerData: settings, env });

@@ -76,7 +76,7 @@ export class BackupThread {
       clusterTag: host.directory.clusterTag,
       dataPath,
     };
-    const program = new URL('../../../dist/backup/main.js', import.meta.url);
+    const program = new URL('../../../../dist/backup/main.js', import.meta.url);
     this.#thread = new ServiceThread('backup', program, data, ({ kind }) =>
       this.#steps[kind].resolve(),
     );

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { temporaryDirectory } from '../../../test/support/temporary-directory.ts';
+import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
 import { openManifestSource } from './manifest-connection.ts';
 
 test("a commit of the manifest flushes the drive's cache on macOS", async () => {

@@ -2,7 +2,7 @@
  * The startup handshake. Before its replica votes or acknowledges anything, a member announces the
  * start to the others, and learns from them whether its disk is an older copy (`disk-starts.ts`).
  *
- * An older copy is repaired as a damaged log is (`libs/raft/DESIGN.md`). Its repair term has to be
+ * An older copy is repaired as a damaged log is (`libs/consensus/raft/DESIGN.md`). Its repair term has to be
  * above every term in which the newer copy promised something. That copy did so together with a
  * majority, so some other member has entered that term, too. Every other member has to answer,
  * since it is not known which one that was.

@@ -12,7 +12,7 @@ import {
 } from '@kvstore/state-machine';
 import { encodeUtf8, logTimeMs, revision } from '@kvstore/std';
 import { changes, hostileBytes } from '@kvstore/testing';
-import { quota } from '../../../../state-machine/src/definitions.test-support.ts';
+import { quota } from '../../../../model/state-machine/src/definitions.test-support.ts';
 import {
   addIndex,
   ask,
@@ -21,14 +21,14 @@ import {
   removeIndex,
   settle,
   stateOf,
-} from '../../../../state-machine/src/indexes.test-support.ts';
+} from '../../../../model/state-machine/src/indexes.test-support.ts';
 import {
   del,
   put,
   putUpload,
   TestMachine,
   write,
-} from '../../../../state-machine/src/machine.test-support.ts';
+} from '../../../../model/state-machine/src/machine.test-support.ts';
 import { IndexTable } from './index-table.ts';
 
 const UNIQUE = addIndex('mail', ['/mail'], { isUnique: true });

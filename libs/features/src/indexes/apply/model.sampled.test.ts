@@ -29,21 +29,24 @@ import {
   indexQuery,
   removeIndex,
   stateOf,
-} from '../../../../state-machine/src/indexes.test-support.ts';
+} from '../../../../model/state-machine/src/indexes.test-support.ts';
 import {
   del,
   put,
   TestMachine,
   write,
-} from '../../../../state-machine/src/machine.test-support.ts';
-import { hex, type MemoryStore } from '../../../../state-machine/src/memory-store.test-support.ts';
+} from '../../../../model/state-machine/src/machine.test-support.ts';
+import {
+  hex,
+  type MemoryStore,
+} from '../../../../model/state-machine/src/memory-store.test-support.ts';
 import {
   decodeIdentity,
   identityOf,
   isSameKey,
   VERSIONS_START,
-} from '../../../../state-machine/src/ordered-keys.ts';
-import { checkStore } from '../../../../state-machine/src/store-check.test-support.ts';
+} from '../../../../model/state-machine/src/ordered-keys.ts';
+import { checkStore } from '../../../../model/state-machine/src/store-check.test-support.ts';
 
 const INDEXES = {
   mail: { fields: ['/mail'], prefix: 'u/', isUnique: true },

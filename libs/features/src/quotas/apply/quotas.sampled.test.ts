@@ -9,20 +9,23 @@ import {
 } from '@kvstore/state-machine';
 import { compareBytes, encodeUtf8, revision, type SeededRandom } from '@kvstore/std';
 import { amount, forSeeds } from '@kvstore/testing';
-import { definitionsOf, quota } from '../../../../state-machine/src/definitions.test-support.ts';
+import {
+  definitionsOf,
+  quota,
+} from '../../../../model/state-machine/src/definitions.test-support.ts';
 import {
   del,
   put,
   putUpload,
   TestMachine,
   write,
-} from '../../../../state-machine/src/machine.test-support.ts';
+} from '../../../../model/state-machine/src/machine.test-support.ts';
 import {
   decodeIdentity,
   identityOf,
   isSameKey,
-} from '../../../../state-machine/src/ordered-keys.ts';
-import { decodeUpload } from '../../../../state-machine/src/upload-table.ts';
+} from '../../../../model/state-machine/src/ordered-keys.ts';
+import { decodeUpload } from '../../../../model/state-machine/src/upload-table.ts';
 import { QuotaTable } from './quota-table.ts';
 import { decodeQuota, type Quota } from './quota.ts';
 

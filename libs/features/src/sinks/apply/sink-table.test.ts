@@ -2,11 +2,15 @@ import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { SinkTable } from '@kvstore/features/sinks/apply';
 import { Keyspace, RejectCode, startOver, SystemState } from '@kvstore/state-machine';
 import { logTimeMs, revision } from '@kvstore/std';
-import { change } from '../../../../state-machine/src/definitions.test-support.ts';
-import { ExpiryIndex } from '../../../../state-machine/src/expiry-index.ts';
-import { LeaseTable } from '../../../../state-machine/src/lease-table.ts';
-import { put, TestMachine, write } from '../../../../state-machine/src/machine.test-support.ts';
-import { openFeatures } from '../../../../state-machine/src/open-features.ts';
+import { change } from '../../../../model/state-machine/src/definitions.test-support.ts';
+import { ExpiryIndex } from '../../../../model/state-machine/src/expiry-index.ts';
+import { LeaseTable } from '../../../../model/state-machine/src/lease-table.ts';
+import {
+  put,
+  TestMachine,
+  write,
+} from '../../../../model/state-machine/src/machine.test-support.ts';
+import { openFeatures } from '../../../../model/state-machine/src/open-features.ts';
 import { encodeSinkBody, HOLD_MAX, SINK_KIND, type SinkBody } from './sink-body.ts';
 
 const HOUR_MS = 3_600_000;

@@ -15,7 +15,7 @@ import { ProtoWriter } from './proto-writer.ts';
 import { SchemaWriters } from './schema-writers.ts';
 
 const service = loadSync('kvstore/v1/kvstore.proto', {
-  includeDirs: [join(import.meta.dirname, '../../../../proto')],
+  includeDirs: [join(import.meta.dirname, '../../../../../proto')],
   keepCase: true,
   longs: Number,
   enums: String,

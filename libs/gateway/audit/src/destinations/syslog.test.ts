@@ -3,9 +3,9 @@ import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { crash } from '@kvstore/std';
 import { eventually } from '@kvstore/testing';
-import { Authority } from '../../../../test/support/certificates.ts';
-import { hasRsyslog, startRsyslog } from '../../../../test/support/rsyslog.ts';
-import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
+import { Authority } from '../../../../../test/support/certificates.ts';
+import { hasRsyslog, startRsyslog } from '../../../../../test/support/rsyslog.ts';
+import { temporaryDirectory } from '../../../../../test/support/temporary-directory.ts';
 import { linesIn, put, startAuditLog, verify } from '../audit.test-support.ts';
 
 const SUBJECT = { name: 'gateway', use: 'clientAuth' } as const;

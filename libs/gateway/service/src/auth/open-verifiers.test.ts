@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Shutdown } from '@kvstore/lifecycle';
 import { KvLogger } from '@kvstore/lifecycle/logs';
-import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
+import { temporaryDirectory } from '../../../../../test/support/temporary-directory.ts';
 import { openVerifiers, type VerifierConfig } from './open-verifiers.ts';
 
 const folder = temporaryDirectory();

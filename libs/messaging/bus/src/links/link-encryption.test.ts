@@ -7,7 +7,7 @@ import { TLSSocket } from 'node:tls';
 import { crash } from '@kvstore/std';
 import { eventually } from '@kvstore/testing';
 import { Authority } from '@kvstore/tls/authority';
-import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
+import { temporaryDirectory } from '../../../../../test/support/temporary-directory.ts';
 import { dialLink } from './dial-link.ts';
 import type { LinkIdentity } from './handshake.ts';
 import { encodeGreeting, encodeMessage, encodePiece, NONCE_BYTES } from './link-wire.ts';

@@ -15,7 +15,7 @@ const CERTIFICATES = /-----BEGIN ((?:TRUSTED )?CERTIFICATE)-----.+?-----END \1--
 const CHAIN_MAX = 8;
 
 /**
- * Does not use `libs/outbound`, because the listener has the same options, and a link verifies its
+ * Does not use `libs/platform/outbound`, because the listener has the same options, and a link verifies its
  * peer's chain, not a host name.
  */
 export function linkTlsOptions({ ca, own }: NatsTls) {

@@ -2,9 +2,9 @@ import { join } from 'node:path';
 import { Authority } from '@kvstore/tls/authority';
 import { eventually } from '@kvstore/testing';
 import { readAuthorities } from '@kvstore/tls';
-import { Authority as Openssl, withOpenssl } from '../../../../test/support/certificates.ts';
-import { ResumingClient } from '../../../../test/support/resuming-client.ts';
-import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
+import { Authority as Openssl, withOpenssl } from '../../../../../test/support/certificates.ts';
+import { ResumingClient } from '../../../../../test/support/resuming-client.ts';
+import { temporaryDirectory } from '../../../../../test/support/temporary-directory.ts';
 import type { NatsTls } from '../nats/nats-tls.ts';
 import { LinkedProcesses, subjectOf, untilLinked } from './links.test-support.ts';
 

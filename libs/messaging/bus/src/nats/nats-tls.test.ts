@@ -5,7 +5,7 @@ import { connect as dial } from 'node:net';
 import { join } from 'node:path';
 import { Authority } from '@kvstore/tls/authority';
 import { busConformance, eventually, NatsServer } from '@kvstore/testing';
-import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
+import { temporaryDirectory } from '../../../../../test/support/temporary-directory.ts';
 import { NatsBus } from './nats-bus.ts';
 import { untilAnswered } from './nats-connect.test-support.ts';
 import type { NatsTls } from './nats-tls.ts';

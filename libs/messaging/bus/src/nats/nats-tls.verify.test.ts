@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Authority } from '@kvstore/tls/authority';
 import { eventually, NatsServer } from '@kvstore/testing';
-import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
+import { temporaryDirectory } from '../../../../../test/support/temporary-directory.ts';
 import { type BusEvent, NatsBus } from './nats-bus.ts';
 
 const folder = temporaryDirectory();

@@ -8,7 +8,7 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { VirtualTime } from '@kvstore/testing';
-import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
+import { temporaryDirectory } from '../../../../../test/support/temporary-directory.ts';
 import { VaultClient, type VaultSettings } from './vault-client.ts';
 
 const TTL_MS = 60_000;

@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
 import { Authority } from '@kvstore/tls/authority';
-import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
+import { temporaryDirectory } from '../../../../../test/support/temporary-directory.ts';
 import { reloading, type TlsFiles } from '../tls-files.ts';
 import { CertificatesInUse } from './certificates-in-use.ts';
 import { lostNames } from './lost-names.ts';

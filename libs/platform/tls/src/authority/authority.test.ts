@@ -2,8 +2,8 @@ import { execFileSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { withOpenssl } from '../../../../test/support/certificates.ts';
-import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
+import { withOpenssl } from '../../../../../test/support/certificates.ts';
+import { temporaryDirectory } from '../../../../../test/support/temporary-directory.ts';
 import { Authority } from './authority.ts';
 
 let folder: ReturnType<typeof temporaryDirectory>;

@@ -5,7 +5,7 @@ import type { Config } from '@kvstore/config';
 import { Shutdown } from '@kvstore/lifecycle';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
 import { eventually, NatsServer } from '@kvstore/testing';
-import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
+import { temporaryDirectory } from '../../../../../test/support/temporary-directory.ts';
 import { connectLanes } from './nats-lanes.ts';
 import { openNatsTls } from './nats-tls.ts';
 

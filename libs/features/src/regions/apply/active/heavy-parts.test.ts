@@ -1,4 +1,7 @@
-import { BY_TAG, heavyPuts } from '../../../../../state-machine/src/work/heavy.test-support.ts';
+import {
+  BY_TAG,
+  heavyPuts,
+} from '../../../../../model/state-machine/src/work/heavy.test-support.ts';
 import { Side } from './regions.test-support.ts';
 
 test.each(['first copy', 'backlog'])(

@@ -13,9 +13,12 @@ import {
   put,
   TestMachine,
   write,
-} from '../../../../../state-machine/src/machine.test-support.ts';
-import { hex, MemoryStore } from '../../../../../state-machine/src/memory-store.test-support.ts';
-import { checkStore } from '../../../../../state-machine/src/store-check.test-support.ts';
+} from '../../../../../model/state-machine/src/machine.test-support.ts';
+import {
+  hex,
+  MemoryStore,
+} from '../../../../../model/state-machine/src/memory-store.test-support.ts';
+import { checkStore } from '../../../../../model/state-machine/src/store-check.test-support.ts';
 import { Side, sync } from './regions.test-support.ts';
 
 const KEYS = ['a', 'b', 'c', 'd', 'e', 'f'];

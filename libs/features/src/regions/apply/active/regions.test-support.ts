@@ -10,7 +10,7 @@ import {
   System,
 } from '@kvstore/state-machine';
 import { assert, decodeUtf8, encodeUtf8 } from '@kvstore/std';
-import { TestMachine, write } from '../../../../../state-machine/src/machine.test-support.ts';
+import { TestMachine, write } from '../../../../../model/state-machine/src/machine.test-support.ts';
 import { encodeActiveParts } from './parts.ts';
 
 let epochs = 0;

@@ -11,19 +11,19 @@ import {
   writeMirrorItem,
 } from '@kvstore/state-machine';
 import { assert, ByteWriter, encodeUtf8, logTimeMs, revision } from '@kvstore/std';
-import { change, quota } from '../../../../../state-machine/src/definitions.test-support.ts';
+import { change, quota } from '../../../../../model/state-machine/src/definitions.test-support.ts';
 import {
   addIndex,
   found,
   indexQuery,
   settle,
-} from '../../../../../state-machine/src/indexes.test-support.ts';
+} from '../../../../../model/state-machine/src/indexes.test-support.ts';
 import {
   del,
   put,
   TestMachine,
   write,
-} from '../../../../../state-machine/src/machine.test-support.ts';
+} from '../../../../../model/state-machine/src/machine.test-support.ts';
 import {
   BY_TAG,
   heavyKey,
@@ -32,7 +32,7 @@ import {
   MIB,
   runAll,
   TOO_MANY,
-} from '../../../../../state-machine/src/work/heavy.test-support.ts';
+} from '../../../../../model/state-machine/src/work/heavy.test-support.ts';
 import { holdName } from '../../../sinks/apply/hold-name.ts';
 import { encodeSinkBody, HOLD_MAX, SINK_KIND } from '../../../sinks/apply/sink-body.ts';
 import { MIRROR_CLAIM_MS } from './mirror-table.ts';
