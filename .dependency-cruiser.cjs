@@ -85,6 +85,43 @@ const featureRules = [
   },
 ];
 
+/** A feature may import the features of lower layers. One that is not listed may import none. */
+const featureLayers = [['feed', 'quotas'], ['indexes', 'schemas'], ['regions'], ['sinks', 'etcd']];
+const FEATURE = '^libs/features/src/([^/]+)/';
+const featureFolder = (name) => `^libs/features/src/${name}/`;
+
+const betweenFeatures = [
+  {
+    name: 'features-meet-at-an-index',
+    comment: 'a feature imports another only through the index.ts of a part',
+    severity: 'error',
+    from: { path: FEATURE },
+    to: {
+      path: FEATURE,
+      pathNot: [featureFolder('$1'), `${FEATURE}(apply|api|worker)/index[.]ts$`],
+    },
+  },
+  ...featureLayers.flatMap((features, layer) =>
+    features.map((feature) => ({
+      name: `no-upward-feature-${feature}`,
+      comment: `${feature} may import only the features below it, so that there is no circle`,
+      severity: 'error',
+      from: { path: featureFolder(feature) },
+      to: {
+        path: FEATURE,
+        pathNot: [feature, ...featureLayers.slice(0, layer).flat()].map(featureFolder),
+      },
+    })),
+  ),
+  {
+    name: 'unlisted-feature-stands-alone',
+    comment: 'a feature that imports another needs a place in featureLayers',
+    severity: 'error',
+    from: { path: FEATURE, pathNot: featureLayers.flat().map(featureFolder) },
+    to: { path: FEATURE, pathNot: featureFolder('$1') },
+  },
+];
+
 module.exports = {
   forbidden: [
     { name: 'no-circular', severity: 'error', from: {}, to: { circular: true } },
@@ -97,6 +134,7 @@ module.exports = {
     },
     ...noUpwardLayer,
     ...featureRules,
+    ...betweenFeatures,
     {
       name: 'core-is-pure',
       comment: 'the cores know no platform and no package',

@@ -74,6 +74,18 @@ const SEEDS = {
     'libs/features/src/seeded-violation/options.ts',
     "import '@kvstore/contract';",
   ],
+  'features-meet-at-an-index': [
+    'libs/features/src/sinks/api/seeded-violation-30.ts',
+    "import '../../feed/apply/hold-name.ts';",
+  ],
+  'no-upward-feature-indexes': [
+    'libs/features/src/indexes/api/seeded-violation-31.ts',
+    "import '../../regions/apply/index.ts';",
+  ],
+  'unlisted-feature-stands-alone': [
+    'libs/features/src/series/api/seeded-violation-32.ts',
+    "import '../../feed/apply/index.ts';",
+  ],
 } as const;
 
 interface Report {

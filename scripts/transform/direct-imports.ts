@@ -19,12 +19,18 @@ export function indexFiles(root: string): string[] {
   });
 }
 
-export function directImports(root: string): (statement: StaticImport) => Edit[] {
+/** The `importer` is relative to `root`. Features import each other's indexes by relative paths. */
+export function directImports(root: string): (statement: StaticImport, importer: string) => Edit[] {
+  const specifiers = new Map(indexFiles(root).map((index) => [index, specifierOf(index)]));
   const packages = new Map(
-    indexFiles(root).map((index) => [specifierOf(index), readOrigins(join(root, index))]),
+    [...specifiers].map(([index, specifier]) => [specifier, readOrigins(join(root, index))]),
   );
-  return ({ start, end, moduleRequest, entries }) => {
-    const origins = packages.get(moduleRequest.value);
+  return ({ start, end, moduleRequest, entries }, importer) => {
+    const request = moduleRequest.value;
+    const specifier = request.startsWith('.')
+      ? specifiers.get(join(dirname(importer), request))
+      : request;
+    const origins = specifier === undefined ? undefined : packages.get(specifier);
     if (origins === undefined || entries.length === 0) return [];
     let text = '';
     for (const { importName, localName, isType } of entries) {

@@ -12,6 +12,13 @@ test('an import names the defining module, and later lines keep their numbers', 
   );
 });
 
+test('a relative import of the index of a feature names the defining module', () => {
+  const source = "import { holdName } from '../feed/apply/index.ts';";
+  expect(transform('libs/features/src/sinks/example.ts', source)).toBe(
+    `import { holdName as holdName } from "${join(root, 'libs/features/src/feed/apply/hold-name.ts')}";`,
+  );
+});
+
 test('a module keeps its own URL', () => {
   expect(transform(MODULE, "use('😀', import.meta.url);")).toBe(
     `use('😀', ({ ...import.meta, url: kvUrl("libs/consensus/raft/src/example.js") }).url);`,

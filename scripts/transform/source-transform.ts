@@ -14,7 +14,7 @@ export function sourceTransform(root: string): (path: string, source: string) =>
     // esbuild reports the syntax error.
     if (parsed.errors.length > 0) return source;
     return applyEdits(source, [
-      ...parsed.module.staticImports.flatMap(importDirectly),
+      ...parsed.module.staticImports.flatMap((statement) => importDirectly(statement, path)),
       ...parsed.module.importMetas.map((meta) => keepModuleUrl(meta, path)),
     ]);
   };

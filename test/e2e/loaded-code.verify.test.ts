@@ -41,6 +41,7 @@ const LARGE = [
   '@aws-sdk/client-s3',
   'libs/backup',
   'libs/gateway/audit',
+  'features/feed/api',
   'features/sinks/worker',
   'features/regions/worker',
   'etcd port',

@@ -18,7 +18,7 @@ import { indexId } from '@kvstore/features/indexes/apply';
 import { encodeQuotaLimits, quotaId } from '@kvstore/features/quotas/apply';
 import { encodeActiveParts } from '@kvstore/features/regions/apply';
 import { SCHEMA_KIND, schemaDigest } from '@kvstore/features/schemas/apply';
-import { encodeSinkBody, SINK_KIND } from '@kvstore/features/sinks/apply';
+import { encodeSinkBody, SINK_KIND } from '@kvstore/features/feed/apply';
 import {
   ACTIVE_LEVEL,
   type ActiveAction,

@@ -6,7 +6,7 @@ import { connect } from 'node:net';
 import { MemoryBus } from '@kvstore/bus';
 import { FrameCodec, SenderRole, Subjects } from '@kvstore/contract';
 import { type RegionParts, RegionWorker } from '@kvstore/features/regions/api';
-import type { SinkWorker } from '@kvstore/features/sinks/api';
+import type { SinkWorker } from '@kvstore/features/feed/api';
 import { KvLogger } from '@kvstore/lifecycle/logs';
 import { MetricRegistry } from '@kvstore/metrics';
 import { ControlTransport, type HttpLimits, type Problem, Self } from '@kvstore/nest-kit';

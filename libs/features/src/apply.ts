@@ -6,16 +6,16 @@
  */
 import { type ApplyFeature, DefinitionKinds } from '@kvstore/state-machine';
 import { analytics } from './analytics/apply/feature.ts';
+import { feed } from './feed/apply/feature.ts';
 import { indexes } from './indexes/apply/feature.ts';
 import { quotas } from './quotas/apply/feature.ts';
 import { regions } from './regions/apply/feature.ts';
 import { schemas } from './schemas/apply/feature.ts';
-import { sinks } from './sinks/apply/feature.ts';
 
 export const APPLY_FEATURES: readonly ApplyFeature[] = [
   quotas,
   indexes,
-  sinks,
+  feed,
   regions,
   schemas,
   analytics,

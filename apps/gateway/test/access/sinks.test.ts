@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { KvClient } from '@kvstore/client';
 import { LINEARIZABLE } from '@kvstore/cluster-client';
-import { refusalOfOwner, SinkWorker } from '@kvstore/features/sinks/api';
+import { refusalOfOwner, SinkWorker } from '@kvstore/features/feed/api';
 import { configuredDestinations, Dispatcher } from '@kvstore/features/sinks/worker';
 import { AnswerBudget, eventOf } from '@kvstore/service';
 import { eventually, realClock, realTimers } from '@kvstore/testing';

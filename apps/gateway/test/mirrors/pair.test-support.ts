@@ -2,7 +2,7 @@
 import { LINEARIZABLE, type WriteResult } from '@kvstore/cluster-client';
 import { isFailure } from '@kvstore/contract';
 import { addMirrorCheck, Follower, type MirrorLink, Peer } from '@kvstore/features/regions/worker';
-import { SinkWorker } from '@kvstore/features/sinks/api';
+import { SinkWorker } from '@kvstore/features/feed/api';
 import { MetricRegistry } from '@kvstore/metrics';
 import { type Caller, NO_AUTHENTICATION } from '@kvstore/service';
 import type { Change, Query, ResultOf, WriteRequest } from '@kvstore/state-machine';

@@ -1,4 +1,4 @@
-import { SINK_KIND } from '@kvstore/features/sinks/apply';
+import { SINK_KIND } from '@kvstore/features/feed/apply';
 import type { FoundDefinition } from '@kvstore/state-machine';
 import { pauseWarnings } from './restore-definitions.ts';
 

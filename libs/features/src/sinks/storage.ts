@@ -1,10 +1,9 @@
 /** The sink metrics that a storage reports. */
 import type { Labels, MetricRegistry } from '@kvstore/metrics';
 import type { Replica } from '@kvstore/replica';
-import { MirrorTable } from '../regions/apply/mirror/mirror-table.ts';
+import { isHoldName, type SinkLag, SinkTable } from '../feed/apply/index.ts';
+import { MirrorTable } from '../regions/apply/index.ts';
 import type { StorageFeature } from '../storage-feature.ts';
-import { isHoldName } from './apply/hold-name.ts';
-import { type SinkLag, SinkTable } from './apply/sink-table.ts';
 
 export const sinkReports: StorageFeature = { observe: observeSinks };
 

@@ -4,9 +4,9 @@ import { type Failure, failure, isUnusedStore, orThrow } from '@kvstore/contract
 import { needsOfWrite, type OperationContext, rejection } from '@kvstore/service';
 import { LEASE_IMPORT_LEVEL, REVISIONS_AHEAD } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
+import { SINK_KIND } from '../../feed/apply/index.ts';
+import { REVISIONS_APART } from '../../regions/apply/index.ts';
 import type { Quota } from '../../quotas/apply/index.ts';
-import { REVISIONS_APART } from '../../regions/apply/generations.ts';
-import { SINK_KIND } from '../../sinks/apply/sink-body.ts';
 import { historyOf } from './kv/history.ts';
 import { safe } from './kv/txn-command.ts';
 import { TTL_SECONDS_MAX } from './leases.ts';

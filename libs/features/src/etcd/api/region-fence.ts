@@ -9,7 +9,7 @@
 import { type KvClient, LINEARIZABLE } from '@kvstore/cluster-client';
 import { failure, type Failure, orThrow } from '@kvstore/contract';
 import type { OperationContext, Service } from '@kvstore/service';
-import { regionOf } from '../../regions/api/region-worker.ts';
+import { regionOf } from '../../regions/api/index.ts';
 
 const STANDBY = 'this store is a standby, which serves only serializable reads';
 

@@ -1,8 +1,8 @@
 /** Reading a feed needs the permissions to list and read its whole range. Keys are never filtered out silently. */
 import { type Caller, type GuardedClient, keysWithPrefix, type Stores } from '@kvstore/service';
 import type { ChangesQuery } from '@kvstore/state-machine';
-import type { FeedRange, Refusal } from '../worker/feed.ts';
-import type { Sink } from '../worker/sink.ts';
+import type { FeedRange, Refusal } from './feed.ts';
+import type { Sink } from './sink.ts';
 
 /** A query that needs the permissions for the range, and returns only the present revision. */
 export function presentQuery({ namespace, prefix }: FeedRange): ChangesQuery {

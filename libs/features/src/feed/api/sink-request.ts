@@ -11,9 +11,9 @@ import {
 } from '@kvstore/service';
 import type { FoundDefinition, Retained } from '@kvstore/state-machine';
 import { isNodeId, type Revision } from '@kvstore/std';
-import { type Cursor, parseCursor } from '../worker/cursor.ts';
-import type { FeedRange } from '../worker/feed.ts';
-import { decodeSink, encodeSink, type Sink, sinkId } from '../worker/sink.ts';
+import { type Cursor, parseCursor } from './cursor.ts';
+import type { FeedRange } from './feed.ts';
+import { decodeSink, encodeSink, type Sink, sinkId } from './sink.ts';
 import { presentQuery } from './feed-access.ts';
 
 /** Limits compare-and-set retries. The gateway that delivers a sink updates it up to twice a second. */

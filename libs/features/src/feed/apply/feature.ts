@@ -3,7 +3,7 @@ import type { ApplyFeature } from '@kvstore/state-machine';
 import { sinkKind } from './sink-kind.ts';
 import { SinkTable } from './sink-table.ts';
 
-export const sinks: ApplyFeature = {
+export const feed: ApplyFeature = {
   definitionKinds: [sinkKind],
   open(keyspace) {
     const table = new SinkTable(keyspace);

@@ -1,5 +1,5 @@
 import { APPLY_FEATURES } from '@kvstore/features/apply';
-import { SinkTable } from '@kvstore/features/sinks/apply';
+import { SinkTable } from '@kvstore/features/feed/apply';
 import { Keyspace, RejectCode, startOver, SystemState } from '@kvstore/state-machine';
 import { logTimeMs, revision } from '@kvstore/std';
 import { change } from '../../../../model/state-machine/src/definitions.test-support.ts';

@@ -21,7 +21,7 @@ import {
   type IndexSpec,
 } from '@kvstore/state-machine';
 import { equalBytes } from '@kvstore/std';
-import { warningsOfDefinition } from '../../regions/worker/source/standby-warnings.ts';
+import { warningsOfDefinition } from '../../feed/api/index.ts';
 import {
   fieldText,
   INDEX_KIND,

@@ -2,9 +2,8 @@
 import { LINEARIZABLE } from '@kvstore/cluster-client';
 import { failure, orThrow } from '@kvstore/contract';
 import { type Handler, knownNamespace, refuseField } from '@kvstore/service';
-import { presentQuery } from '../../sinks/api/feed-access.ts';
-import { SinkRequest } from '../../sinks/api/sink-request.ts';
-import { holdName, isHoldName } from '../../sinks/apply/hold-name.ts';
+import { presentQuery, SinkRequest } from '../../feed/api/index.ts';
+import { holdName, isHoldName } from '../../feed/apply/index.ts';
 import { addActive, removeActive } from '../worker/active/admin.ts';
 import { activeDocument } from '../worker/active/document.ts';
 import { readActivePage } from '../worker/active/source.ts';

@@ -5,7 +5,7 @@
  */
 import type { WatchExpiryLimit } from '@kvstore/service';
 import type { MirrorState } from '@kvstore/state-machine';
-import type { ExpiryLimit } from '../../sinks/worker/feed.ts';
+import type { ExpiryLimit } from '../../feed/api/index.ts';
 import type { RegionParts } from './region-worker.ts';
 
 /** At a demoted store, sinks get the expiries that the other region has copied. */

@@ -11,10 +11,14 @@ import {
   TimeLeft,
 } from '@kvstore/service';
 import type { MirrorState } from '@kvstore/state-machine';
-import { ownerOf, presentQuery } from '../../sinks/api/feed-access.ts';
-import { rangeOf, SinkRequest } from '../../sinks/api/sink-request.ts';
-import { destinationsOf } from '../../sinks/api/sink-worker.ts';
-import { holdName, isHoldName } from '../../sinks/apply/hold-name.ts';
+import {
+  destinationsOf,
+  ownerOf,
+  presentQuery,
+  rangeOf,
+  SinkRequest,
+} from '../../feed/api/index.ts';
+import { holdName, isHoldName } from '../../feed/apply/index.ts';
 import { mirrorDocument, withWarnings } from '../worker/mirror/document.ts';
 import { knownPeer } from '../worker/mirror/known-peer.ts';
 import type { MirrorLink } from '../worker/mirror/link.ts';

@@ -10,7 +10,7 @@ import {
   TimeLeft,
 } from '@kvstore/service';
 import type { DefinitionId, FoundDefinition } from '@kvstore/state-machine';
-import { heldCursor } from '../../regions/worker/source/hold.ts';
+import { heldCursor } from '../../feed/api/index.ts';
 import { SCHEMA_KIND } from '../apply/schema-digests.ts';
 import { type Accepted, COMPATIBILITIES, type VetTask } from '../worker/task.ts';
 import { SchemaGate } from './schema-gate.ts';

@@ -19,14 +19,31 @@ import {
   valueInOnePiece,
 } from '@kvstore/service';
 import type { Revision } from '@kvstore/std';
-import { expiryLimitOfSinks } from '../../regions/api/expiry-limit.ts';
-import { regionOf } from '../../regions/api/region-worker.ts';
-import { type Cursor, cursorAfter, cursorText, isAhead, isInSnapshot } from '../worker/cursor.ts';
-import { Feed, type FeedEvent, type FeedRange, type Page, type Refusal } from '../worker/feed.ts';
-import { decodeSink, hasGap, PULL, resynced, type Sink } from '../worker/sink.ts';
-import { presentQuery, refusalOfOwner } from './feed-access.ts';
+import {
+  compacted,
+  type Cursor,
+  cursorAfter,
+  cursorText,
+  decodeSink,
+  Feed,
+  type FeedEvent,
+  type FeedRange,
+  hasGap,
+  isAhead,
+  isInSnapshot,
+  noSink,
+  type Page,
+  presentQuery,
+  PULL,
+  rangeOf,
+  type Refusal,
+  refusalOfOwner,
+  resynced,
+  type Sink,
+  SinkRequest,
+} from '../../feed/api/index.ts';
+import { expiryLimitOfSinks, regionOf } from '../../regions/api/index.ts';
 import { recordRead } from './last-read.ts';
-import { compacted, noSink, rangeOf, SinkRequest } from './sink-request.ts';
 import { gapText } from './sink-state.ts';
 
 const LIMIT_MAX = 1_000;

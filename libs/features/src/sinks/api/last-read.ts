@@ -3,9 +3,8 @@
  * while nothing is written. So the time of a read is stored with the sink, at most once a minute.
  */
 import type { FoundDefinition } from '@kvstore/state-machine';
-import { isHoldName } from '../apply/hold-name.ts';
-import { decodeSink, encodeSink, PULL, type Sink } from '../worker/sink.ts';
-import type { SinkRequest } from './sink-request.ts';
+import { decodeSink, encodeSink, PULL, type Sink, type SinkRequest } from '../../feed/api/index.ts';
+import { isHoldName } from '../../feed/apply/index.ts';
 
 const RECORD_EVERY_MS = 60_000;
 /** Allows for the age of the stored read time, a reader's longest `wait`, and a minute of processing. */

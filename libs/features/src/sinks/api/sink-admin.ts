@@ -7,24 +7,29 @@ import type { RequestOf } from '@kvstore/api';
 import { failure, FailureException, isFailure, orThrow } from '@kvstore/contract';
 import { type Handler, type OperationContext, refuseField } from '@kvstore/service';
 import type { FoundDefinition } from '@kvstore/state-machine';
-import { SINK_KIND } from '../apply/sink-body.ts';
-import { type Cursor, cursorAfter } from '../worker/cursor.ts';
 import {
+  compacted,
+  type Cursor,
+  cursorAfter,
   decodeSink,
+  destinationsOf,
   encodeSink,
   fromSnapshot,
   hasGap,
   isPausedByRollback,
   movedTo,
+  noSink,
+  ownerOf,
   PULL,
+  rangeOf,
   resynced,
   type Sink,
   sinkId,
-} from '../worker/sink.ts';
-import { ownerOf } from './feed-access.ts';
-import { compacted, noSink, rangeOf, sinkName, SinkRequest } from './sink-request.ts';
+  sinkName,
+  SinkRequest,
+} from '../../feed/api/index.ts';
+import { SINK_KIND } from '../../feed/apply/index.ts';
 import { gapText, rollbackText, sinkDocument } from './sink-state.ts';
-import { destinationsOf } from './sink-worker.ts';
 
 /** Sinks are limited because each one reads all changes. */
 const SINKS_MAX = 100;

@@ -5,11 +5,17 @@
 import type { Draft, Sink as Shown } from '@kvstore/api';
 import type { Stores } from '@kvstore/service';
 import type { FoundDefinition, Retained } from '@kvstore/state-machine';
-import { isHoldName } from '../apply/hold-name.ts';
-import { isInSnapshot } from '../worker/cursor.ts';
-import { decodeSink, hasGap, isPausedByRollback, PULL, type Sink } from '../worker/sink.ts';
-import { silentStandbyText } from '../worker/standby-contact.ts';
-import { refusalOfOwner } from './feed-access.ts';
+import {
+  decodeSink,
+  hasGap,
+  isInSnapshot,
+  isPausedByRollback,
+  PULL,
+  refusalOfOwner,
+  silentStandbyText,
+  type Sink,
+} from '../../feed/api/index.ts';
+import { isHoldName } from '../../feed/apply/index.ts';
 import { unreadText } from './last-read.ts';
 
 type State = Pick<Draft<Shown>, 'state' | 'detail'>;

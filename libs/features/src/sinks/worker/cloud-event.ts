@@ -1,7 +1,7 @@
 /** An event of the feed as a CloudEvent 1.0 in JSON. Its `data` is the event of a watch. */
 import { encodeJson, isoTime, type MessageSchema, operationOf } from '@kvstore/api';
+import type { FeedEvent } from '../../feed/api/index.ts';
 import type { SinkEvent } from './destinations/destination.ts';
-import type { FeedEvent } from './feed.ts';
 
 const CHANGE = operationOf('Changes').reply.byName.get('changes')?.type as MessageSchema;
 

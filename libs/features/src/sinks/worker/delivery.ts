@@ -18,12 +18,18 @@ import type { Definitions } from '@kvstore/cluster-client';
 import { type Failure, isFailure } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import type { DefinitionChangedOutcome } from '@kvstore/state-machine';
-import { SINK_CLAIM_MS } from '../apply/sink-body.ts';
-import type { Cursor } from './cursor.ts';
-import type { Feed, Page } from './feed.ts';
+import {
+  type Cursor,
+  encodeSink,
+  type Feed,
+  type Page,
+  type Problem,
+  type Sink,
+  sinkId,
+} from '../../feed/api/index.ts';
+import { SINK_CLAIM_MS } from '../../feed/apply/index.ts';
 import { PageMemory, type SinkPools } from './page-memory.ts';
 import { Sender, type SenderParts } from './sender.ts';
-import { encodeSink, type Problem, type Sink, sinkId } from './sink.ts';
 import { sleep } from './sleep.ts';
 
 export interface DeliveryParts extends Pick<SenderParts, 'cluster' | 'destination' | 'timers'> {

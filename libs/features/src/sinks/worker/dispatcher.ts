@@ -10,12 +10,20 @@ import type { MetricRegistry } from '@kvstore/metrics';
 import type { AnswerBudget } from '@kvstore/service';
 import type { FoundDefinition, Retained } from '@kvstore/state-machine';
 import { crashIfInvariant } from '@kvstore/std';
-import { SINK_CLAIM_MS, SINK_KIND } from '../apply/sink-body.ts';
+import {
+  decodeSink,
+  encodeSink,
+  Feed,
+  type FeedParts,
+  hasGap,
+  type Refusal,
+  resynced,
+  type Sink,
+} from '../../feed/api/index.ts';
+import { SINK_CLAIM_MS, SINK_KIND } from '../../feed/apply/index.ts';
 import { Delivery, type DeliveryParts, WRITE_MS } from './delivery.ts';
 import type { Destination } from './destinations/destination.ts';
-import { Feed, type FeedParts, type Refusal } from './feed.ts';
 import { type SinkPools, sinkPoolsOf } from './page-memory.ts';
-import { decodeSink, encodeSink, hasGap, resynced, type Sink } from './sink.ts';
 import { sleep } from './sleep.ts';
 
 export interface DispatcherParts extends FeedParts {

@@ -3,20 +3,15 @@
  * take parts of batches, and history is compacted as far as the holds allow.
  */
 import { setImmediate as turn } from 'node:timers/promises';
-import { SinkTable } from '@kvstore/features/sinks/apply';
+import { SinkTable } from '@kvstore/features/feed/apply';
 import { MetricRegistry } from '@kvstore/metrics';
 import { RefusedError } from '@kvstore/outbound';
 import { AnswerBudget } from '@kvstore/service';
 import { type Change, putOperation } from '@kvstore/state-machine';
 import { assert, crash, decodeUtf8, encodeUtf8, revision } from '@kvstore/std';
 import { amount, type Dice, forSeeds } from '@kvstore/testing';
-import { SinkCopy } from '../../../../../clients/typescript/examples/sink-copy.ts';
-import { SINK_KIND, SINKS_LEVEL } from '../apply/sink-body.ts';
-import { cursorAfter } from './cursor.ts';
-import type { Destination } from './destinations/destination.ts';
-import { Dispatcher } from './dispatcher.ts';
-import { type Life, SimulatedStore } from './simulated-store.test-support.ts';
 import {
+  cursorAfter,
   decodeSink,
   encodeSink,
   fromSnapshot,
@@ -24,7 +19,12 @@ import {
   type Sink,
   sinkId,
   type SinkSettings,
-} from './sink.ts';
+} from '../../feed/api/index.ts';
+import { SINK_KIND, SINKS_LEVEL } from '../../feed/apply/index.ts';
+import { SinkCopy } from '../../../../../clients/typescript/examples/sink-copy.ts';
+import type { Destination } from './destinations/destination.ts';
+import { Dispatcher } from './dispatcher.ts';
+import { type Life, SimulatedStore } from './simulated-store.test-support.ts';
 
 interface Received {
   readonly id: string;

@@ -3,10 +3,8 @@ import type { ClusterClient, ClusterClientOptions } from '@kvstore/cluster-clien
 import type { MetricRegistry } from '@kvstore/metrics';
 import type { PlainTraffic, ServiceStart } from '@kvstore/process';
 import { eventOf } from '@kvstore/service';
-import { expiryLimitOfSinks } from '../../regions/api/expiry-limit.ts';
-import { regionOf } from '../../regions/api/region-worker.ts';
-import { refusalOfOwner } from '../api/feed-access.ts';
-import { SinkWorker } from '../api/sink-worker.ts';
+import { refusalOfOwner, SinkWorker } from '../../feed/api/index.ts';
+import { expiryLimitOfSinks, regionOf } from '../../regions/api/index.ts';
 import { configuredDestinations } from './destinations/configured.ts';
 import { Dispatcher } from './dispatcher.ts';
 

@@ -1,7 +1,6 @@
 import { AnswerBudget } from '@kvstore/service';
 import { revision } from '@kvstore/std';
-import { cursorAfter } from './cursor.ts';
-import type { Page } from './feed.ts';
+import { cursorAfter, type Page } from '../../feed/api/index.ts';
 import { PageMemory, sinkPoolsOf } from './page-memory.ts';
 
 const PAGE: Page = {

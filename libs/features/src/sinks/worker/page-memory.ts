@@ -4,7 +4,7 @@
  * others.
  */
 import { type AnswerBudget, type Hold, jsonLengthOf, MemoryPool } from '@kvstore/service';
-import type { Page } from './feed.ts';
+import type { Page } from '../../feed/api/index.ts';
 
 export interface SinkPools {
   readonly working: MemoryPool;

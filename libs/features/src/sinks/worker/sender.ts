@@ -4,11 +4,9 @@
  */
 import { type Batch, BATCH_RETRY, type BatchFailure, BatchSender } from '@kvstore/outbound';
 import { backoffMs, type Timers } from '@kvstore/std';
+import { type FeedEvent, isCursor, type Problem, type Refusal } from '../../feed/api/index.ts';
 import { cloudEventOf, withoutValue } from './cloud-event.ts';
-import { isCursor } from './cursor.ts';
 import type { Connection, Destination, SinkEvent } from './destinations/destination.ts';
-import type { FeedEvent, Refusal } from './feed.ts';
-import type { Problem } from './sink.ts';
 import { sleep } from './sleep.ts';
 
 export interface SenderParts {

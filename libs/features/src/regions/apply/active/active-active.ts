@@ -17,7 +17,7 @@ import {
   RejectCode,
   rejected,
 } from '@kvstore/state-machine';
-import { IndexTable } from '../../../indexes/apply/index-table.ts';
+import { IndexTable } from '../../../indexes/apply/index.ts';
 import { discardUpload } from '../mirror/apply-changes.ts';
 import { MirrorTable } from '../mirror/mirror-table.ts';
 import { ActiveTable } from './active-table.ts';

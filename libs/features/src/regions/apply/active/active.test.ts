@@ -2,6 +2,7 @@ import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { encodeQuotaLimits, quotaId } from '@kvstore/features/quotas/apply';
 import { type Command, RejectCode, startOver } from '@kvstore/state-machine';
 import { encodeUtf8, revision } from '@kvstore/std';
+import { SCHEMA_KIND } from '../../../schemas/apply/index.ts';
 import { change } from '../../../../../model/state-machine/src/definitions.test-support.ts';
 import {
   addIndex,
@@ -9,7 +10,6 @@ import {
   indexQuery,
 } from '../../../../../model/state-machine/src/indexes.test-support.ts';
 import { del, put, write } from '../../../../../model/state-machine/src/machine.test-support.ts';
-import { SCHEMA_KIND } from '../../../schemas/apply/schema-digests.ts';
 import { active, Side, sides, sync } from './regions.test-support.ts';
 
 const REFUSED = { code: RejectCode.activeActive };

@@ -11,6 +11,7 @@ import {
   writeMirrorItem,
 } from '@kvstore/state-machine';
 import { assert, ByteWriter, encodeUtf8, logTimeMs, revision } from '@kvstore/std';
+import { encodeSinkBody, HOLD_MAX, holdName, SINK_KIND } from '../../../feed/apply/index.ts';
 import { change, quota } from '../../../../../model/state-machine/src/definitions.test-support.ts';
 import {
   addIndex,
@@ -33,8 +34,6 @@ import {
   runAll,
   TOO_MANY,
 } from '../../../../../model/state-machine/src/work/heavy.test-support.ts';
-import { holdName } from '../../../sinks/apply/hold-name.ts';
-import { encodeSinkBody, HOLD_MAX, SINK_KIND } from '../../../sinks/apply/sink-body.ts';
 import { MIRROR_CLAIM_MS } from './mirror-table.ts';
 
 const BASE = revision(2 ** 44);

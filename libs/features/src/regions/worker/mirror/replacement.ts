@@ -6,8 +6,8 @@ import type { ReplyOf } from '@kvstore/api';
 import { type Failure, orThrow } from '@kvstore/contract';
 import { clusterOf } from '@kvstore/service';
 import type { MirrorState } from '@kvstore/state-machine';
-import { holdName, isHoldName } from '../../../sinks/apply/hold-name.ts';
-import { holdsByName } from '../source/hold.ts';
+import { holdsByName } from '../../../feed/api/index.ts';
+import { holdName, isHoldName } from '../../../feed/apply/index.ts';
 import type { Status } from './status.ts';
 import { ask, type MirrorClient } from './store.ts';
 

@@ -1,5 +1,5 @@
 import type { MirrorState } from '@kvstore/state-machine';
-import { heldCursor } from '../source/hold.ts';
+import { heldCursor } from '../../../feed/api/index.ts';
 import { commonRevisionOf } from './divergence.ts';
 import type { MirrorClient } from './store.ts';
 

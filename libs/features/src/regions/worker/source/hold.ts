@@ -6,11 +6,18 @@ import { isDeepStrictEqual } from 'node:util';
 import { Definitions } from '@kvstore/cluster-client';
 import { orThrow } from '@kvstore/contract';
 import type { Revision } from '@kvstore/std';
-import { holdName, isHoldName } from '../../../sinks/apply/hold-name.ts';
-import { SINK_KIND } from '../../../sinks/apply/sink-body.ts';
-import { cursorAfter } from '../../../sinks/worker/cursor.ts';
-import { decodeSink, encodeSink, PULL, type Sink, sinkId } from '../../../sinks/worker/sink.ts';
-import { isContactDue } from '../../../sinks/worker/standby-contact.ts';
+import {
+  type Contact,
+  cursorAfter,
+  decodeSink,
+  encodeSink,
+  type Hold,
+  isContactDue,
+  PULL,
+  type Sink,
+  sinkId,
+} from '../../../feed/api/index.ts';
+import { holdName } from '../../../feed/apply/index.ts';
 import { caught, type MirrorClient, ORIGIN, TIMEOUT_MS } from '../mirror/store.ts';
 
 const SETTINGS: Sink['settings'] = {
@@ -22,21 +29,6 @@ const SETTINGS: Sink['settings'] = {
   snapshot: false,
   after: '',
 };
-
-/** The sink of a standby. Gateways of earlier releases ignore `contact`, and drop it when they move the cursor. */
-interface Hold extends Sink {
-  readonly contact?: Contact;
-}
-
-/** What the source has learned from the last request of a standby. */
-export interface Contact {
-  /** The lineage of the source. A contact of an earlier lineage no longer counts. */
-  readonly lineage: number;
-  /** The feature level of the standby. */
-  readonly level: number;
-  /** The standby has writes that the source has lost, and the sinks were paused for that. */
-  readonly provedRollback?: true;
-}
 
 export interface Standby {
   readonly cluster: string;
@@ -62,19 +54,6 @@ export async function hold(
     mode: 'active',
     cursor: isHeld ? before.cursor : cursorAfter(revision),
   });
-}
-
-/** Returns the last revision that every standby has acknowledged, or undefined if there is no standby. */
-export async function heldCursor(client: MirrorClient): Promise<number | undefined> {
-  const holds = [...(await holdsByName(client)).values()];
-  const cursors = holds.flatMap(({ mode, cursor }) => (mode === 'restored' ? [] : cursor.revision));
-  return cursors.length === 0 ? undefined : Math.min(...cursors);
-}
-
-export async function holdsByName(client: MirrorClient): Promise<Map<string, Hold>> {
-  const sinks = orThrow(await definitionsOf(client).list(SINK_KIND, TIMEOUT_MS));
-  const holds = sinks.filter(({ id }) => isHoldName(id.name));
-  return new Map(holds.map((found) => [found.id.name, decodeSink(found)]));
 }
 
 export async function findHold(

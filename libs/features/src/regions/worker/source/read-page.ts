@@ -20,8 +20,8 @@ import {
   REGION_CHECKS_LEVEL,
 } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
+import { phaseOf, type Sink } from '../../../feed/api/index.ts';
 import { DEFINITION_KINDS } from '../../../apply.ts';
-import type { Sink } from '../../../sinks/worker/sink.ts';
 import { historyId, knownPeer } from '../mirror/known-peer.ts';
 import { partsOf } from '../mirror/parts.ts';
 import { parsePosition, positionText, START } from '../mirror/position.ts';
@@ -31,7 +31,7 @@ import { hold } from './hold.ts';
 import { PageReader, type Range } from './page-reader.ts';
 import type { PageRoom } from './page-room.ts';
 import { recordRollback } from './rollback.ts';
-import { phaseOf, settingItems } from './settings.ts';
+import { settingItems } from './settings.ts';
 
 type Request = RequestOf<'MirrorRead'>;
 type Page = Draft<MirrorReadResponse>;

@@ -9,10 +9,13 @@
 import { Definitions } from '@kvstore/cluster-client';
 import { orThrow } from '@kvstore/contract';
 import type { Revision } from '@kvstore/std';
-import { isHoldName } from '../../../sinks/apply/hold-name.ts';
-import { SINK_KIND } from '../../../sinks/apply/sink-body.ts';
-import { cursorAfter } from '../../../sinks/worker/cursor.ts';
-import { decodeSink, encodeSink, isPausedByRollback } from '../../../sinks/worker/sink.ts';
+import {
+  cursorAfter,
+  decodeSink,
+  encodeSink,
+  isPausedByRollback,
+} from '../../../feed/api/index.ts';
+import { isHoldName, SINK_KIND } from '../../../feed/apply/index.ts';
 import { REVISIONS_APART } from '../../apply/generations.ts';
 import { generationOf } from '../mirror/roles.ts';
 import { type MirrorClient, ORIGIN, TIMEOUT_MS } from '../mirror/store.ts';

@@ -1,10 +1,8 @@
 /** The history retention rule and the definitions, in the form that is sent to a standby. */
 import type { FoundDefinition, MirrorItem } from '@kvstore/state-machine';
 import { revision } from '@kvstore/std';
-import { DEFINITION_KINDS } from '../../../apply.ts';
-import { SINK_KIND } from '../../../sinks/apply/sink-body.ts';
-import { cursorAfter } from '../../../sinks/worker/cursor.ts';
-import { decodeSink, encodeSink, type Sink } from '../../../sinks/worker/sink.ts';
+import { cursorAfter, decodeSink, encodeSink, type Sink } from '../../../feed/api/index.ts';
+import { SINK_KIND } from '../../../feed/apply/index.ts';
 import { ask, type MirrorClient } from '../mirror/store.ts';
 
 /** Throws `FailureException`. */
@@ -14,10 +12,6 @@ export async function settingItems(
 ): Promise<MirrorItem[]> {
   const { ageMs, revisions } = await ask(client, { kind: 'retention' });
   return [{ kind: 'retention', rule: { ageMs, revisions } }, ...definitions.map(itemOf)];
-}
-
-export function phaseOf({ id, state }: FoundDefinition): 'building' | 'ready' | 'failed' {
-  return DEFINITION_KINDS.of(id.kind).mirror.phase?.(state) ?? 'ready';
 }
 
 /** A sink is copied paused and without its cursor, which means nothing in the other region. */

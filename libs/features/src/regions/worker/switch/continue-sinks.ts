@@ -7,8 +7,7 @@ import { Definitions } from '@kvstore/cluster-client';
 import { orThrow } from '@kvstore/contract';
 import { writtenAt } from '@kvstore/state-machine';
 import { revision, type Revision } from '@kvstore/std';
-import { cursorAfter } from '../../../sinks/worker/cursor.ts';
-import { decodeSink, encodeSink, sinkId } from '../../../sinks/worker/sink.ts';
+import { cursorAfter, decodeSink, encodeSink, sinkId } from '../../../feed/api/index.ts';
 import { ask, type MirrorClient, NOTHING, ORIGIN, TIMEOUT_MS } from '../mirror/store.ts';
 
 const ALL_KEYS = { namespace: '', from: NOTHING, to: undefined };

@@ -6,10 +6,10 @@
 import type { IndexListResponse, Sink, SinkListResponse } from '@kvstore/api';
 import { orThrow } from '@kvstore/contract';
 import { INDEX_KIND } from '@kvstore/features/indexes/apply';
-import { isHoldName } from '../../../sinks/apply/hold-name.ts';
+import { phaseOf } from '../../../feed/api/index.ts';
+import { isHoldName } from '../../../feed/apply/index.ts';
 import type { Peer } from '../mirror/peer.ts';
 import { type MirrorClient, sharedDefinitions, TIMEOUT_MS } from '../mirror/store.ts';
-import { phaseOf } from '../source/settings.ts';
 
 /** A sentence for each index of the primary that is not ready in both regions. */
 export async function unfinishedIndexes(client: MirrorClient, peer: Peer): Promise<string[]> {

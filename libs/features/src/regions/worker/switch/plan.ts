@@ -1,8 +1,8 @@
 /** Dry runs of a promotion. They change nothing, and throw the `FailureException` that would refuse it at once. */
 import type { MirrorPlan } from '@kvstore/api';
 import type { MirrorState } from '@kvstore/state-machine';
-import { SINK_KIND } from '../../../sinks/apply/sink-body.ts';
-import { decodeSink, PULL } from '../../../sinks/worker/sink.ts';
+import { decodeSink, PULL } from '../../../feed/api/index.ts';
+import { SINK_KIND } from '../../../feed/apply/index.ts';
 import { commonRevisionOf } from '../mirror/divergence.ts';
 import { ageMsOf, lagOf } from '../mirror/document.ts';
 import type { Peer } from '../mirror/peer.ts';

@@ -1,0 +1,54 @@
+/** Reads the holds: the pull sinks by which a source retains history for its standbys. All functions throw `FailureException`. */
+import { Definitions, type KvClient } from '@kvstore/cluster-client';
+import { orThrow } from '@kvstore/contract';
+import { isHoldName } from '../apply/hold-name.ts';
+import { SINK_KIND } from '../apply/sink-body.ts';
+import { decodeSink, type Sink } from './sink.ts';
+import { silentStandbyText } from './standby-contact.ts';
+
+export type HoldClient = Pick<KvClient, 'query' | 'write' | 'featureLevel' | 'logTimeMs'>;
+
+export const TIMEOUT_MS = 5_000;
+
+/** The sink of a standby. Gateways of earlier releases ignore `contact`, and drop it when they move the cursor. */
+export interface Hold extends Sink {
+  readonly contact?: Contact;
+}
+
+/** What the source has learned from the last request of a standby. */
+export interface Contact {
+  /** The lineage of the source. A contact of an earlier lineage no longer counts. */
+  readonly lineage: number;
+  /** The feature level of the standby. */
+  readonly level: number;
+  /** The standby has writes that the source has lost, and the sinks were paused for that. */
+  readonly provedRollback?: true;
+}
+
+export interface NamedContact extends Contact {
+  /** The name of the standby's sink. */
+  readonly name: string;
+  readonly silence: string | undefined;
+}
+
+/** Returns the last revision that every standby has acknowledged, or undefined if there is no standby. */
+export async function heldCursor(client: HoldClient): Promise<number | undefined> {
+  const holds = [...(await holdsByName(client)).values()];
+  const cursors = holds.flatMap(({ mode, cursor }) => (mode === 'restored' ? [] : cursor.revision));
+  return cursors.length === 0 ? undefined : Math.min(...cursors);
+}
+
+export async function contactsOf(client: HoldClient, lineage: number): Promise<NamedContact[]> {
+  const holds = [...(await holdsByName(client))];
+  return holds.flatMap(([name, hold]) =>
+    hold.contact?.lineage === lineage
+      ? { ...hold.contact, name, silence: silentStandbyText(name, hold, client.logTimeMs) }
+      : [],
+  );
+}
+
+export async function holdsByName(client: HoldClient): Promise<Map<string, Hold>> {
+  const sinks = orThrow(await new Definitions(client, 'mirror').list(SINK_KIND, TIMEOUT_MS));
+  const holds = sinks.filter(({ id }) => isHoldName(id.name));
+  return new Map(holds.map((found) => [found.id.name, decodeSink(found)]));
+}

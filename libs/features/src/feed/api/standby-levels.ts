@@ -1,0 +1,44 @@
+/** Warnings about definitions that need a higher feature level than a standby has. */
+import { LINEARIZABLE } from '@kvstore/cluster-client';
+import { FailureException, orThrow } from '@kvstore/contract';
+import { type FoundDefinition, MIRRORS_LEVEL } from '@kvstore/state-machine';
+import { DEFINITION_KINDS } from '../../apply.ts';
+import { contactsOf, type HoldClient, type NamedContact, TIMEOUT_MS } from './holds.ts';
+
+/**
+ * Returns a warning for each standby that this definition stops from copying, or none if the
+ * standbys cannot be read.
+ */
+export async function warningsOfDefinition(
+  client: HoldClient,
+  definition: FoundDefinition,
+): Promise<string[]> {
+  if (levelOf(definition) <= MIRRORS_LEVEL) return [];
+  try {
+    const { result } = orThrow(await client.query({ kind: 'mirror' }, LINEARIZABLE, TIMEOUT_MS));
+    const contacts = await contactsOf(client, result.lineage);
+    return contacts.flatMap((contact) => levelWarning(contact, [definition]) ?? []);
+  } catch (error) {
+    if (error instanceof FailureException) return [];
+    throw error;
+  }
+}
+
+export function levelWarning(
+  { name, level }: NamedContact,
+  definitions: readonly FoundDefinition[],
+): string | undefined {
+  const unknown = definitions.find((each) => phaseOf(each) !== 'failed' && levelOf(each) > level);
+  if (unknown === undefined) return undefined;
+  const { id } = unknown;
+  const what = `${DEFINITION_KINDS.of(id.kind).describe(id)} in the namespace ${id.namespace}`;
+  return `The standby ${name} stops copying: it has feature level ${level}, and ${what} needs ${levelOf(unknown)}. Upgrade the standby, or remove that definition.`;
+}
+
+export function phaseOf({ id, state }: FoundDefinition): 'building' | 'ready' | 'failed' {
+  return DEFINITION_KINDS.of(id.kind).mirror.phase?.(state) ?? 'ready';
+}
+
+function levelOf({ id, body }: FoundDefinition): number {
+  return DEFINITION_KINDS.of(id.kind).level(body);
+}
