@@ -15,7 +15,10 @@ import { Authority } from '@kvstore/tls/authority';
 import { observeTls } from '../apps/gateway/src/tls/tls-metrics.ts';
 import { observeFailover } from '../libs/features/src/regions/worker/failover/metrics.ts';
 import { ClusterProcess } from '../test/support/cluster-process.ts';
-import { optionalFeatures, useOptionalFeatures } from '../test/support/optional-features.ts';
+import {
+  optionalFeatures,
+  useOptionalFeatures,
+} from '../test/support/clusters/optional-features.ts';
 import { temporaryDirectory } from '../test/support/temporary-directory.ts';
 
 export interface ServedMetric {

@@ -1,4 +1,4 @@
-"""The data source in a local Spark, on real nodes. test/e2e/spark.verify.test.ts starts them, and sets the variables."""
+"""The data source in a local Spark, on real nodes. test/data/spark.verify.test.ts starts them, and sets the variables."""
 
 import base64
 import gzip

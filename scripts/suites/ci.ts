@@ -7,38 +7,45 @@ export const CI_SUITES = [
   'test/sim/sim',
   'libs/consensus/raft/src/cluster',
   'libs/storage/sqlite/src/snapshot',
-  'test/integration/forced-faults',
-  'test/e2e/{disk-full,durability,older-copy,transfers}',
+  'test/safety/in-process/forced-faults',
+  'test/safety/{disk-full,durability,older-copy,transfers}',
   'test/chaos/short',
   // Heavy requests against a capped node.
   'test/heavy/factors',
   // Members, backups and recovery.
-  'test/e2e/{membership,second-store,backup-damage,recover,restore}',
+  'test/cluster/members/{membership,second-store}',
+  'test/backups/{backup-damage,recover,restore}',
   // Access and encryption.
-  'test/e2e/{access,encryption}',
+  'test/access/access',
+  'test/access/encryption/encryption',
   // The stored data of every release, and an upgrade from the newest one.
-  'test/releases/{stored-*,upgrade-from-newest}',
+  'test/releases/stored-*',
+  'test/releases/upgrades/upgrade-from-newest',
   // Gateway threads, and a health signal with the installed package.
   'test/threads/node',
   'test/signals/lost-key-file',
   // The package.
-  'test/e2e/{loaded-code,package}',
+  'test/resources/loaded-code',
+  'test/package/package',
   // Protocols and clients.
-  'test/e2e/{interfaces-of-nodes,client-python,etcd-differential}',
+  'test/interfaces/interfaces-of-nodes',
+  'test/clients/client-python',
+  'test/etcd/etcd-differential',
   // Change delivery and regions, each while processes are killed.
-  'test/e2e/{watches,sinks,failover-secured}',
+  'test/data/changes/{watches,sinks}',
+  'test/regions/failover/failover-secured',
 ];
 
 /** Quick suites that CI leaves out, because a suite above proves the same property. */
 export const COVERED_IN_CI = [
   // Covered by interfaces-of-nodes.
-  'test/e2e/interfaces-of-one-node',
+  'test/interfaces/interfaces-of-one-node',
   // Covered by chaos/short and watches.
-  'test/e2e/nodes-layout',
+  'test/cluster/nodes-layout',
   // Covered by second-store and membership.
-  'test/life/founding/founding',
+  'test/cluster/founding/founding',
   // Covered by restore and stored-data.
-  'test/e2e/backups',
+  'test/backups/backups',
 ];
 
 /** Suites that need a Docker engine. The workflow runs them in a separate job. */

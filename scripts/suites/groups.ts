@@ -17,13 +17,13 @@ export const GROUPS: ReadonlyMap<string, readonly string[]> = new Map(
       'apps/supervisor/**',
       'test/e2e/{adopt,advice,bad-input,extreme-fields,faults,gateways,join,links,membership}',
       'test/e2e/{nodes-layout,observed,operating,otel-variables,several-machines,start-errors}',
-      'test/e2e/second-store',
+      'test/cluster/members/second-store',
     ],
     backups: [
       'libs/backup/**',
       'apps/recover/**',
       'test/{e2e,integration}/{backup*,recover,restore*,export-import}',
-      'test/life/**',
+      'test/backups/life/**',
     ],
     access: [
       'libs/*/{audit,bus}/**',

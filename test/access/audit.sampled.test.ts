@@ -7,11 +7,11 @@ import { eventually, longTest } from '@kvstore/testing';
 import { isAlive } from '../../apps/supervisor/src/cli/cluster-command.test-support.ts';
 import { linesIn } from '../../libs/gateway/audit/src/audit.test-support.ts';
 import { ClusterProcess, EACH_LAYOUT } from '../support/cluster-process.ts';
-import { kvstore } from '../support/encrypted-data.ts';
+import { kvstore } from '../support/stored/encrypted-data.ts';
 import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
-import { hasRsyslog, startRsyslog } from '../support/rsyslog.ts';
+import { hasRsyslog, startRsyslog } from '../support/peers/rsyslog.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
-import { fillDisk, mountTmpfs } from '../support/tmpfs.ts';
+import { fillDisk, mountTmpfs } from '../support/host/tmpfs.ts';
 
 const ends: (() => unknown)[] = [];
 let folder: string;

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
 import { ClusterProcess } from '../support/cluster-process.ts';
-import { NumberedWriters } from '../support/numbered-writers.ts';
+import { NumberedWriters } from '../support/workloads/numbered-writers.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
 const directory = directoryForEachTest();

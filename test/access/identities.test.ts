@@ -9,7 +9,7 @@ import { promisify } from 'node:util';
 import { exportJWK, generateKeyPair, SignJWT } from 'jose';
 import { Authority, withOpenssl } from '../support/certificates.ts';
 import { killLeftovers, NodeProcess } from '../support/node-process.ts';
-import { hasSlapd, PEOPLE, type Slapd, startSlapd } from '../support/slapd.ts';
+import { hasSlapd, PEOPLE, type Slapd, startSlapd } from '../support/peers/slapd.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const run = promisify(execFile);

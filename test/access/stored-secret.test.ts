@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { encryptionOf } from '../support/encrypted-data.ts';
+import { encryptionOf } from '../support/stored/encrypted-data.ts';
 import { NodeProcess } from '../support/node-process.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 

@@ -7,7 +7,7 @@ import { build } from 'esbuild';
 import { Browser, browserPath } from '../../apps/gateway/test-support/browser.ts';
 import { Authority, withOpenssl } from '../support/certificates.ts';
 import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
-import { pythonWith } from '../support/python.ts';
+import { pythonWith } from '../support/peers/python.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const run = promisify(execFile);

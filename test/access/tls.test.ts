@@ -7,7 +7,7 @@ import { eventually } from '@kvstore/testing';
 import { Authority, withOpenssl } from '../support/certificates.ts';
 import { ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
 import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
-import { pythonWith } from '../support/python.ts';
+import { pythonWith } from '../support/peers/python.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const run = promisify(execFile);

@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { KvClient } from '@kvstore/client';
 import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
-import { pythonWith } from '../support/python.ts';
+import { pythonWith } from '../support/peers/python.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const run = promisify(execFile);

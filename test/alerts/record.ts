@@ -1,5 +1,5 @@
 /**
- * `npm run alerts [-- NAME…]`: records the scenarios into `testdata/alerts`, concurrently and in
+ * `npm run alerts [-- NAME…]`: records the scenarios into `test/alerts/testdata`, concurrently and in
  * real time. Requires root on Linux.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';

@@ -18,7 +18,7 @@ export interface Recording {
   readonly series: Readonly<Record<string, string>>;
 }
 
-export const fileOf = (name: string): string => join(root, 'testdata/alerts', `${name}.json`);
+export const fileOf = (name: string): string => join(root, 'test/alerts/testdata', `${name}.json`);
 
 export class Recorder {
   readonly #cluster: Pick<ClusterProcess, 'file'>;

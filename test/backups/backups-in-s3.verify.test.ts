@@ -11,10 +11,10 @@ import { eventually, TcpProxy } from '@kvstore/testing';
 import { listed } from '../../libs/backup/src/target/target-conformance.test-support.ts';
 import { ClusterProcess, killLeftoverClusters, LAYOUTS } from '../support/cluster-process.ts';
 import { root } from '../support/node-process.ts';
-import { RecordedWriters } from '../support/recorded-writers.ts';
-import { hasSwift, startSwiftIn, type Swift, SWIFT_ADMIN } from '../support/swift-server.ts';
+import { RecordedWriters } from '../support/workloads/recorded-writers.ts';
+import { hasSwift, startSwiftIn, type Swift, SWIFT_ADMIN } from '../support/peers/swift-server.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
-import { fillDisk, mountTmpfs } from '../support/tmpfs.ts';
+import { fillDisk, mountTmpfs } from '../support/host/tmpfs.ts';
 
 const BUCKET = 'backups';
 const MIB = 1024 * 1024;

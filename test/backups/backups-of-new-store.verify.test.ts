@@ -2,7 +2,7 @@
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually, NatsServer } from '@kvstore/testing';
-import { kvstore } from '../support/encrypted-data.ts';
+import { kvstore } from '../support/stored/encrypted-data.ts';
 import { freePort } from '../support/free-port.ts';
 import { killLeftoverServices, ServiceProcess } from '../support/service-process.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';

@@ -5,7 +5,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSy
 import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
-import { untilArchived } from '../releases/backups.ts';
+import { untilArchived } from '../releases/records/backups.ts';
 import { ClusterProcess } from '../support/cluster-process.ts';
 import {
   expectMarkers,
@@ -13,7 +13,7 @@ import {
   kvstore,
   newKeyFile,
   writeMarkers,
-} from '../support/encrypted-data.ts';
+} from '../support/stored/encrypted-data.ts';
 import { NodeProcess, root } from '../support/node-process.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 

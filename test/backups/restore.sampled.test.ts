@@ -6,7 +6,7 @@ import { KvClient } from '@kvstore/client';
 import { eventually, longTest } from '@kvstore/testing';
 import { ClusterProcess, eachLayout, killLeftoverClusters } from '../support/cluster-process.ts';
 import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
-import { webhookReceiver } from '../support/sink-receiver.ts';
+import { webhookReceiver } from '../support/peers/sink-receiver.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const KEY = Buffer.alloc(32, 7).toString('base64');

@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { NodeProcess, root } from '../support/node-process.ts';
-import { pythonWith } from '../support/python.ts';
+import { pythonWith } from '../support/peers/python.ts';
 import { blocksOf } from '../support/quick-start.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 

@@ -18,16 +18,16 @@ import {
 import { encodeUtf8, SeededRandom } from '@kvstore/std';
 import { eventually, NatsServer } from '@kvstore/testing';
 import { ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
-import { Counter } from '../support/counter.ts';
-import { forgedFrame } from '../support/forged-frame.ts';
-import { ADMIN, becomeAdmin } from '../support/nats-admin.ts';
+import { Counter } from '../support/workloads/counter.ts';
+import { forgedFrame } from '../support/bus/forged-frame.ts';
+import { ADMIN, becomeAdmin } from '../support/bus/nats-admin.ts';
 import {
   killLeftoverServices,
   type ServiceApp,
   serviceEnvironment,
   ServiceProcess,
 } from '../support/service-process.ts';
-import { foundApart } from '../support/found-apart.ts';
+import { foundApart } from '../support/stored/found-apart.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 let directory: ReturnType<typeof temporaryDirectory>;

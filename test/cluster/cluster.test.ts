@@ -5,7 +5,7 @@
 import { existsSync, statSync, truncateSync } from 'node:fs';
 import { eventually } from '@kvstore/testing';
 import { ClusterProcess } from '../support/cluster-process.ts';
-import { Counter } from '../support/counter.ts';
+import { Counter } from '../support/workloads/counter.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
 const directory = directoryForEachTest();

@@ -1,7 +1,7 @@
 /** A cluster whose consensus processes have direct links: what they take over from NATS, and what happens without them. */
 import { eventually } from '@kvstore/testing';
 import { ClusterProcess, EACH_LAYOUT } from '../support/cluster-process.ts';
-import { Counter } from '../support/counter.ts';
+import { Counter } from '../support/workloads/counter.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
 const SENT = 'kvstore_raft_messages_sent_total';

@@ -6,9 +6,9 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually, longTest, some } from '@kvstore/testing';
 import { ClusterProcess } from '../support/cluster-process.ts';
-import { Counter } from '../support/counter.ts';
+import { Counter } from '../support/workloads/counter.ts';
 import { root } from '../support/node-process.ts';
-import { optionalFeatures, useOptionalFeatures } from '../support/optional-features.ts';
+import { optionalFeatures, useOptionalFeatures } from '../support/clusters/optional-features.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
 const NODES = ['--layout', 'nodes'];

@@ -4,7 +4,7 @@ import { readFileSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { eventually } from '@kvstore/testing';
-import { Machines } from '../support/machines.ts';
+import { Machines } from '../support/clusters/machines.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const ADDRESSES = [2, 3, 4].map((i) => `127.0.0.${i}`);

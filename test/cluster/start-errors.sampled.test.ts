@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { eventually, longTest } from '@kvstore/testing';
 import { killLeftovers, NodeProcess } from '../support/node-process.ts';
-import { mountTmpfs } from '../support/tmpfs.ts';
+import { mountTmpfs } from '../support/host/tmpfs.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 describe('a node that cannot start', () => {

@@ -27,7 +27,7 @@ export const KEYS = 'http://127.0.0.1:8080/api/v1/keys';
 const DEFAULT_PORTS = { HTTP: 8080, GRPC: 9090, METRICS: 2112 };
 const GATEWAY_PREFIXES = ['KVSTORE', 'KVSTORE_GATEWAY_2', 'KVSTORE_GATEWAY_3'];
 /** No build reads these folders. */
-const NOT_COPIED = ['test', 'testdata', 'bench'];
+const NOT_COPIED = ['test', 'bench'];
 
 export class Project {
   readonly name: string;

@@ -4,8 +4,8 @@
  */
 import { eventually } from '@kvstore/testing';
 import { ClusterProcess, EACH_LAYOUT } from '../support/cluster-process.ts';
-import { manyKey, putMany } from '../support/many-keys.ts';
-import { NumberedWriters } from '../support/numbered-writers.ts';
+import { manyKey, putMany } from '../support/workloads/many-keys.ts';
+import { NumberedWriters } from '../support/workloads/numbered-writers.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
 const KEYS = 100_000;

@@ -7,9 +7,9 @@ import { mkdirSync, mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
 import { KvClient, type KvError } from '@kvstore/client';
 import { type Dice, eventually, forSeeds, TcpProxy } from '@kvstore/testing';
-import { kvstore } from '../support/encrypted-data.ts';
+import { kvstore } from '../support/stored/encrypted-data.ts';
 import { killLeftovers, NodeProcess } from '../support/node-process.ts';
-import { startRegions } from '../support/regions.ts';
+import { startRegions } from '../support/clusters/regions.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
 const NAMES = ['mails', 'labels'] as const;

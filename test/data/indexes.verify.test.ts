@@ -6,7 +6,7 @@
 import { KvClient, KvError } from '@kvstore/client';
 import { Dice, eventually, runSeed } from '@kvstore/testing';
 import { ClusterProcess, EACH_LAYOUT } from '../support/cluster-process.ts';
-import { putMany } from '../support/many-keys.ts';
+import { putMany } from '../support/workloads/many-keys.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
 /**

@@ -1,6 +1,6 @@
 /** Values of 16 MiB through a real cluster, also while its leader dies. */
 import { ClusterProcess, EACH_LAYOUT } from '../support/cluster-process.ts';
-import { largeValue, MIB, sumOf } from '../support/large-value.ts';
+import { largeValue, MIB, sumOf } from '../support/workloads/large-value.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
 const directory = directoryForEachTest();

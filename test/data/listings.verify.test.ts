@@ -5,7 +5,7 @@
  */
 import { eventually } from '@kvstore/testing';
 import { GrpcTestClient } from '../../apps/gateway/test-support/grpc-client.ts';
-import { ChangingKeys, type Listed, type ListedEntry } from '../support/changing-keys.ts';
+import { ChangingKeys, type Listed, type ListedEntry } from '../support/workloads/changing-keys.ts';
 import { ClusterProcess, EACH_LAYOUT, killLeftoverClusters } from '../support/cluster-process.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 

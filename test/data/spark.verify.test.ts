@@ -9,7 +9,7 @@ import { promisify } from 'node:util';
 import { KvClient } from '@kvstore/client';
 import { Authority, withOpenssl } from '../support/certificates.ts';
 import { NodeProcess, root } from '../support/node-process.ts';
-import { pythonWith } from '../support/python.ts';
+import { pythonWith } from '../support/peers/python.ts';
 import { blocksOf } from '../support/quick-start.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
-import { NumberedWriters } from '../support/numbered-writers.ts';
+import { NumberedWriters } from '../support/workloads/numbered-writers.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 import { CHART } from './chart.ts';
 import { hasControlPlane, NEEDS } from './control-plane.ts';

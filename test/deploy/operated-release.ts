@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { KvClient, type KvClientOptions } from '@kvstore/client';
 import type { KvStoreCluster } from '../../apps/operator/src/status.ts';
 import { root } from '../support/node-process.ts';
-import { NumberedWriters } from '../support/numbered-writers.ts';
+import { NumberedWriters } from '../support/workloads/numbered-writers.ts';
 import { CHART } from './chart.ts';
 import type { Files, PodProcess } from './pods.ts';
 import { TestKubernetes } from './test-kubernetes.ts';

@@ -8,10 +8,10 @@ import { text } from 'node:stream/consumers';
 import { eventually, longTest } from '@kvstore/testing';
 import { exportJWK, generateKeyPair, SignJWT } from 'jose';
 import { Authority, withOpenssl } from '../support/certificates.ts';
-import { CLOSED_RESOLVER } from '../support/closed-resolver.ts';
-import { startForwardProxy } from '../support/forward-proxy.ts';
+import { CLOSED_RESOLVER } from '../support/host/closed-resolver.ts';
+import { startForwardProxy } from '../support/peers/forward-proxy.ts';
 import { killLeftovers, NodeProcess } from '../support/node-process.ts';
-import { startGrpcReceiver, startReceiver } from '../support/otlp-receiver.ts';
+import { startGrpcReceiver, startReceiver } from '../support/peers/otlp-receiver.ts';
 import { codeOf } from '../support/quick-start.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 

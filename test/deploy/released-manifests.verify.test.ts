@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
 import { RELEASED_LEVELS, releasedPackage } from '../releases/fixtures.ts';
 import { root } from '../support/node-process.ts';
-import { NumberedWriters } from '../support/numbered-writers.ts';
+import { NumberedWriters } from '../support/workloads/numbered-writers.ts';
 import { CHART } from './chart.ts';
 import { hasControlPlane, NEEDS } from './control-plane.ts';
 import { rollingUpdateOf, TestKubernetes } from './test-kubernetes.ts';
@@ -34,7 +34,7 @@ import { rollingUpdateOf, TestKubernetes } from './test-kubernetes.ts';
   test('are upgraded by the rendered ones, then taken over by the chart, and nothing is lost', async () => {
     const { plane, pods, kubelet, token } = kube;
     pods.images.set('kvstore:540eda48', releasedPackage('540eda48'));
-    await apply('testdata/release-540eda48/kubernetes', 'kvstore:540eda48');
+    await apply('test/releases/testdata/release-540eda48/kubernetes', 'kvstore:540eda48');
     await kube.createSecrets('kvstore', 'kvstore');
     await kube.untilRolledOut('kvstore', 'kvstore');
     const before = await objects();

@@ -4,8 +4,8 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually, TcpProxy } from '@kvstore/testing';
 import { NodeProcess, root } from '../support/node-process.ts';
-import { startRegions } from '../support/regions.ts';
-import { webhookReceiver } from '../support/sink-receiver.ts';
+import { startRegions } from '../support/clusters/regions.ts';
+import { webhookReceiver } from '../support/peers/sink-receiver.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 import { Program } from './programs/programs.ts';
 

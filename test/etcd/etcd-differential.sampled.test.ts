@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { amount, type Dice, eventually, forSeeds } from '@kvstore/testing';
 import { type EtcdAnswer, EtcdClient } from '../../apps/gateway/test-support/etcd-client.ts';
-import { EtcdRequests } from '../support/etcd-requests.ts';
+import { EtcdRequests } from '../support/workloads/etcd-requests.ts';
 import { freePort } from '../support/free-port.ts';
 import { NodeProcess } from '../support/node-process.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';

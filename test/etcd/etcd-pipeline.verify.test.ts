@@ -8,7 +8,7 @@ import { EtcdClient } from '../../apps/gateway/test-support/etcd-client.ts';
 import { Authority, type Issued, withOpenssl } from '../support/certificates.ts';
 import { NodeProcess } from '../support/node-process.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
-import { WitnessedRegions } from '../support/witnessed-regions.ts';
+import { WitnessedRegions } from '../support/clusters/witnessed-regions.ts';
 
 const directory = directoryForEachTest();
 const clients: EtcdClient[] = [];

@@ -2,7 +2,7 @@
  * An entry of the catalogue: one fault, how it is injected and repaired, and what is expected of
  * it. Each expectation has a runner, which skips the faults that lack it:
  *
- *   symptom   test/e2e/faults.verify.test.ts; also a row of docs/operate/faults.md
+ *   symptom   test/faults/faults.verify.test.ts; also a row of docs/operate/faults.md
  *   chaos     `npm run chaos`, and the suites of test/chaos
  *   alerts    `npm run alerts` records a cluster, and test/alerts/alerts.test.ts applies the rules to it
  *
@@ -110,7 +110,7 @@ export interface Bounds {
 
 /** A recording of metrics. The fault is injected after half a minute, and never repaired. */
 export interface AlertRun {
-  /** The name of its file in testdata/alerts. Default: the name of the fault. */
+  /** The name of its file in test/alerts/testdata. Default: the name of the fault. */
   readonly name?: string;
   /** The alerts that have to fire, without the prefix `KVStore`. If there is none, no alert may fire. */
   readonly fires: readonly string[];

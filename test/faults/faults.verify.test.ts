@@ -4,10 +4,10 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { eventually, needsLinux } from '@kvstore/testing';
-import { faults } from '../faults/catalogue.ts';
-import { type Fault, targetOf, withFault } from '../faults/fault.ts';
-import { groupedBySetup, SharedSite } from '../faults/shared-site.ts';
-import type { Setup } from '../faults/site.ts';
+import { faults } from './catalogue.ts';
+import { type Fault, targetOf, withFault } from './fault.ts';
+import { groupedBySetup, SharedSite } from './shared-site.ts';
+import type { Setup } from './site.ts';
 import { type ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
 
 /**

@@ -1,6 +1,6 @@
 /** A cluster of three members, with a memory cgroup for each process. */
 import { ClusterProcess, type Layout } from '../support/cluster-process.ts';
-import type { MemoryCgroup } from '../support/memory-cgroup.ts';
+import type { MemoryCgroup } from '../support/host/memory-cgroup.ts';
 import { type Addresses, type CappedStore, cgroupOf, LOG_TAIL_CHARS } from './capped-store.ts';
 
 const APPS = ['node', 'consensus', 'storage', 'gateway', 'nats'];

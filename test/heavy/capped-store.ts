@@ -1,7 +1,7 @@
 /** A store whose processes each run in a memory cgroup, where the kernel kills one that needs more. */
 import { mkdirSync } from 'node:fs';
 import { needs } from '@kvstore/testing';
-import { MemoryCgroup } from '../support/memory-cgroup.ts';
+import { MemoryCgroup } from '../support/host/memory-cgroup.ts';
 import { type NodeOptions, NodeProcess } from '../support/node-process.ts';
 
 export interface Addresses {

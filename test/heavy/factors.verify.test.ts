@@ -10,7 +10,7 @@ import { operationNames, operationOf } from '@kvstore/api';
 import { amount, eventually, forSeeds, IS_CI, TcpProxy } from '@kvstore/testing';
 import { rows } from '../../apps/gateway/test/access/operations.ts';
 import { root } from '../support/node-process.ts';
-import { webhookReceiver } from '../support/sink-receiver.ts';
+import { webhookReceiver } from '../support/peers/sink-receiver.ts';
 import { Clients, PROTOCOLS } from './clients.ts';
 import { CONTENTS, PREFIX, times } from './contents.ts';
 import { BURSTS } from './bursts.ts';

@@ -2,7 +2,7 @@
 import type { OperationName } from '@kvstore/api';
 import { getNamedType, type GraphQLType, isInputObjectType } from 'graphql';
 import { fields } from '../../apps/gateway/test/access/operations.ts';
-import { documentOf, type Input, schema } from '../support/graphql-documents.ts';
+import { documentOf, type Input, schema } from '../support/workloads/graphql-documents.ts';
 import type { HttpRequest } from './http-request.ts';
 import { type Fields, TIMEOUT } from './rest-request.ts';
 

@@ -9,7 +9,7 @@ import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { KvClient } from '@kvstore/client';
 import { longTest } from '@kvstore/testing';
 import { freePort } from '../support/free-port.ts';
-import { largeValue, MIB } from '../support/large-value.ts';
+import { largeValue, MIB } from '../support/workloads/large-value.ts';
 import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 

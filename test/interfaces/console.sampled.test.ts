@@ -6,7 +6,7 @@ import { amount, eventually, longTest, some } from '@kvstore/testing';
 import { Browser, browserPath } from '../../apps/gateway/test-support/browser.ts';
 import { ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
 import { ConsolePage } from '../support/console-page.ts';
-import { NumberedWriters } from '../support/numbered-writers.ts';
+import { NumberedWriters } from '../support/workloads/numbered-writers.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const describeInBrowser = browserPath === undefined ? describe.skip : describe;

@@ -6,8 +6,8 @@ import { KvClient } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
 import { Browser, browserPath } from '../../apps/gateway/test-support/browser.ts';
 import { ConsolePage } from '../support/console-page.ts';
-import { kvstore } from '../support/encrypted-data.ts';
-import { putMany } from '../support/many-keys.ts';
+import { kvstore } from '../support/stored/encrypted-data.ts';
+import { putMany } from '../support/workloads/many-keys.ts';
 import { killLeftovers, NodeProcess } from '../support/node-process.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 

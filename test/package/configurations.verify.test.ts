@@ -14,12 +14,12 @@ import { promtool } from '../alerts/rules.ts';
 import { composeConfig, copyProject, needsCompose } from '../compose/compose-config.ts';
 import { hasHelm, render } from '../deploy/chart.ts';
 import { Authority, withOpenssl } from '../support/certificates.ts';
-import { CLOSED_RESOLVER } from '../support/closed-resolver.ts';
+import { CLOSED_RESOLVER } from '../support/host/closed-resolver.ts';
 import { freePort } from '../support/free-port.ts';
 import { NodeProcess, root } from '../support/node-process.ts';
 import { codeOf, everyCodeOf } from '../support/quick-start.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
-import { hasVault, Vault } from '../support/vault.ts';
+import { hasVault, Vault } from '../support/peers/vault.ts';
 import { readPages } from './pages.ts';
 
 const SECRET = btoa('0123456789abcdef'.repeat(2));

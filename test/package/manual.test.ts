@@ -1,5 +1,5 @@
 /**
- * Checks the manual against the `files` of package.json. `e2e/package.verify.test.ts` checks the
+ * Checks the manual against the `files` of package.json. `package/package.verify.test.ts` checks the
  * same in an installed package.
  */
 import { globSync, readFileSync } from 'node:fs';

@@ -14,16 +14,7 @@ const nest = async (...words: readonly string[]): Promise<string> =>
 beforeAll(async () => {
   // The clone is on the same disk, so that the installed packages can be hard links.
   clone = mkdtempSync(join(root, 'dist/clone-'));
-  const list = [
-    'ls-files',
-    '-z',
-    '-co',
-    '--exclude-standard',
-    ':!*.test.ts',
-    ':!test',
-    ':!testdata',
-    ':!docs',
-  ];
+  const list = ['ls-files', '-z', '-co', '--exclude-standard', ':!*.test.ts', ':!test', ':!docs'];
   const { stdout } = await execute('git', list, { cwd: root });
   for (const file of stdout.split('\0').filter(Boolean)) {
     if (existsSync(join(root, file))) cpSync(join(root, file), join(clone, file));

@@ -9,7 +9,7 @@ import { Browser, browserPath } from '../../apps/gateway/test-support/browser.ts
 import { ConsolePage } from '../support/console-page.ts';
 import { killLeftovers, type NodeProcess, root } from '../support/node-process.ts';
 import { blocksOf } from '../support/quick-start.ts';
-import { type Region, startRegions } from '../support/regions.ts';
+import { type Region, startRegions } from '../support/clusters/regions.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 type Fields = Record<string, unknown>;

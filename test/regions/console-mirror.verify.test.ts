@@ -4,7 +4,7 @@ import { TcpProxy } from '@kvstore/testing';
 import { Browser, browserPath } from '../../apps/gateway/test-support/browser.ts';
 import { ConsolePage } from '../support/console-page.ts';
 import { killLeftovers } from '../support/node-process.ts';
-import { startRegions } from '../support/regions.ts';
+import { startRegions } from '../support/clusters/regions.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 (browserPath === undefined ? describe.skip : describe)(

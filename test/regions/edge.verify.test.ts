@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually, TcpProxy } from '@kvstore/testing';
-import { MemoryCgroup } from '../support/memory-cgroup.ts';
+import { MemoryCgroup } from '../support/host/memory-cgroup.ts';
 import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 

@@ -10,7 +10,7 @@ import { Authority, withOpenssl } from '../support/certificates.ts';
 import { freePort } from '../support/free-port.ts';
 import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
 import { blocksOf, codeOf } from '../support/quick-start.ts';
-import { type Region, startRegions } from '../support/regions.ts';
+import { type Region, startRegions } from '../support/clusters/regions.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const PAGE = 'docs/operate/regions.md';

@@ -6,7 +6,7 @@ import { SeededRandom } from '@kvstore/std';
 import { eventually, TcpProxy } from '@kvstore/testing';
 import { type ClusterProcess, killLeftoverClusters, LAYOUTS } from '../support/cluster-process.ts';
 import { killLeftovers } from '../support/node-process.ts';
-import { type Region, startRegions } from '../support/regions.ts';
+import { type Region, startRegions } from '../support/clusters/regions.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 let directory: ReturnType<typeof temporaryDirectory>;

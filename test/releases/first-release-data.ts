@@ -1,5 +1,5 @@
 /**
- * Data directories that the first release, 66b2b92, has written: `testdata/release-66b2b92`. Every later version opens
+ * Data directories that the first release, 66b2b92, has written: `test/releases/testdata/release-66b2b92`. Every later version opens
  * them whole.
  *
  * Both hold what `expectReleasedData` reads. One node was stopped, started again, and killed after

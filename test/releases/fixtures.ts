@@ -1,4 +1,4 @@
-/** The build and the stored data of each release: `testdata/release-COMMIT`, made by `make-fixtures.ts`. */
+/** The build and the stored data of each release: `test/releases/testdata/release-COMMIT`, made by `make-fixtures.ts`. */
 import { execFileSync } from 'node:child_process';
 import {
   cpSync,
@@ -12,7 +12,7 @@ import {
 import { dirname, join } from 'node:path';
 import { gunzipSync, zstdDecompressSync } from 'node:zlib';
 import { root } from '../support/node-process.ts';
-import type { Answers } from './every-record.ts';
+import type { Answers } from './records/every-record.ts';
 import { shortenSessions } from './short-sessions.ts';
 
 /** The highest feature level of each release. */
@@ -73,7 +73,11 @@ export function fixturePath(
   name: string,
   kind: ReleasedStore['kind'] = 'plain',
 ): string {
-  return join(root, `testdata/release-${release}`, kind === 'plain' ? name : `${kind}-${name}`);
+  return join(
+    root,
+    `test/releases/testdata/release-${release}`,
+    kind === 'plain' ? name : `${kind}-${name}`,
+  );
 }
 
 export function recording({ release, kind }: ReleasedStore): Recording {

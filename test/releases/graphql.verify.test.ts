@@ -12,7 +12,7 @@ import {
 import { createClient } from 'graphql-ws';
 import { NodeProcess } from '../support/node-process.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
-import { writeEveryDefinition } from './every-definition.ts';
+import { writeEveryDefinition } from './records/every-definition.ts';
 import { fixturePath, releasedNode, RELEASES_WITH_DEFINITIONS } from './fixtures.ts';
 
 const directory = directoryForEachTest();

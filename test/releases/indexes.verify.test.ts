@@ -4,9 +4,9 @@
  */
 import { KvClient } from '@kvstore/client';
 import { eventually, TcpProxy } from '@kvstore/testing';
-import { kvstore } from '../support/encrypted-data.ts';
+import { kvstore } from '../support/stored/encrypted-data.ts';
 import { killLeftovers, NodeProcess } from '../support/node-process.ts';
-import { startRegions } from '../support/regions.ts';
+import { startRegions } from '../support/clusters/regions.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 import { releasedMain, releasedNode } from './fixtures.ts';
 

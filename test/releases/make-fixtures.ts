@@ -1,5 +1,5 @@
 /**
- * `node --conditions=kvstore-source test/releases/make-fixtures.ts CHECKOUT` writes `testdata/release-COMMIT`.
+ * `node --conditions=kvstore-source test/releases/make-fixtures.ts CHECKOUT` writes `test/releases/testdata/release-COMMIT`.
  * CHECKOUT is at the released commit, after `npm ci && npm run bundle`. Only its code writes the fixtures.
  */
 import { execFileSync } from 'node:child_process';
@@ -9,8 +9,8 @@ import { constants, zstdCompressSync } from 'node:zlib';
 import { killLeftovers } from '../support/node-process.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 import { ADDONS, fixturePath, type ReleasedStore } from './fixtures.ts';
-import { recordPromotedStore } from './promoted-store.ts';
-import { recordStore } from './record-store.ts';
+import { recordPromotedStore } from './records/promoted-store.ts';
+import { recordStore } from './records/record-store.ts';
 
 if (process.argv[2] === undefined) throw new Error('usage: CHECKOUT');
 const checkout = resolve(process.argv[2]);

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { eventually, TcpProxy } from '@kvstore/testing';
 import { killLeftovers, root } from '../support/node-process.ts';
-import { type Region, startRegions } from '../support/regions.ts';
-import { webhookReceiver } from '../support/sink-receiver.ts';
+import { type Region, startRegions } from '../support/clusters/regions.ts';
+import { webhookReceiver } from '../support/peers/sink-receiver.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 import { type Release, releasedMain, RELEASES_WITH_DEFINITIONS } from './fixtures.ts';
 

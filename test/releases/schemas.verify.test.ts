@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
 import { eventually, TcpProxy } from '@kvstore/testing';
 import { type NodeOptions, NodeProcess } from '../support/node-process.ts';
-import { startRegions } from '../support/regions.ts';
+import { startRegions } from '../support/clusters/regions.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
-import { restore } from './backups.ts';
+import { restore } from './records/backups.ts';
 import { releasedMain, releasedNode } from './fixtures.ts';
 
 const OF_BOTH = { type: 'integer' };

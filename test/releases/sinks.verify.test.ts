@@ -2,9 +2,9 @@
 import { KvClient } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
 import type { CloudEvent } from '../../clients/typescript/examples/sink-copy.ts';
-import { jetstreamReceiver } from '../support/broker-receivers.ts';
+import { jetstreamReceiver } from '../support/peers/broker-receivers.ts';
 import { NodeProcess } from '../support/node-process.ts';
-import { type Receiver, webhookReceiver } from '../support/sink-receiver.ts';
+import { type Receiver, webhookReceiver } from '../support/peers/sink-receiver.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 import { releasedNode, RELEASES_WITH_DEFINITIONS } from './fixtures.ts';
 

@@ -9,9 +9,9 @@ import { definitionBounds } from '../../libs/model/state-machine/src/ordered-key
 import { SystemState } from '../../libs/model/state-machine/src/system-state.ts';
 import { NodeProcess, root } from '../support/node-process.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
-import { backUp, restore, untilArchived } from './backups.ts';
-import { ADVANCED_REVISION, readEtcdRecords, readImportedLeases } from './etcd-records.ts';
-import { readEveryDefinition, untilIndexed, withoutFields } from './every-definition.ts';
+import { backUp, restore, untilArchived } from './records/backups.ts';
+import { ADVANCED_REVISION, readEtcdRecords, readImportedLeases } from './records/etcd-records.ts';
+import { readEveryDefinition, untilIndexed, withoutFields } from './records/every-definition.ts';
 import {
   ADMIN,
   type Answer,
@@ -23,14 +23,14 @@ import {
   readKeys,
   REMOVED_KEYS,
   senderTo,
-} from './every-record.ts';
+} from './records/every-record.ts';
 import { clockAt, recording, STORES, storeSettings, unpackStore } from './fixtures.ts';
 import {
   LATER_KEY_COUNT,
   LATER_KEYS,
   readLaterDefinitions,
   untilLaterIndexed,
-} from './later-records.ts';
+} from './records/later-records.ts';
 import { openStore } from './open-store.ts';
 
 const CLI = join(root, 'dist/cli/main.js');

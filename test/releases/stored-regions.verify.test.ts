@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { decodeIndexState } from '../../libs/features/src/indexes/apply/index-state.ts';
 import { Space, System } from '../../libs/model/state-machine/src/ordered-keys.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
-import { withoutFields } from './every-definition.ts';
-import { type Answers, senderTo } from './every-record.ts';
+import { withoutFields } from './records/every-definition.ts';
+import { type Answers, senderTo } from './records/every-record.ts';
 import {
   clockAt,
   fixturePath,
@@ -17,7 +17,7 @@ import {
   unpackStore,
 } from './fixtures.ts';
 import { openStore } from './open-store.ts';
-import { PROMOTED, readPromotedStore } from './promoted-store.ts';
+import { PROMOTED, readPromotedStore } from './records/promoted-store.ts';
 import {
   agreedFailover,
   type RegionOptions,
@@ -25,7 +25,7 @@ import {
   startRegion,
   startWithFailover,
   untilCopied,
-} from './regions.ts';
+} from './records/regions.ts';
 
 const directory = directoryForEachTest();
 

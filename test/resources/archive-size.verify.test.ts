@@ -6,7 +6,7 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
 import { ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
-import { Overwriting } from '../support/overwriting.ts';
+import { Overwriting } from '../support/workloads/overwriting.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const MB = 1024 ** 2;

@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import { request } from 'node:http';
 import { eventually, needsLinux } from '@kvstore/testing';
 import { ClusterProcess } from '../support/cluster-process.ts';
-import { largeValue, MIB, sumOf } from '../support/large-value.ts';
+import { largeValue, MIB, sumOf } from '../support/workloads/large-value.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
 const SMALL_WRITES = 200;

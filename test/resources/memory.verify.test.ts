@@ -4,7 +4,7 @@
  * test.
  */
 import { join } from 'node:path';
-import { MemoryCgroup } from '../support/memory-cgroup.ts';
+import { MemoryCgroup } from '../support/host/memory-cgroup.ts';
 import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 

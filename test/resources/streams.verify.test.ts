@@ -8,7 +8,7 @@ import { get, type IncomingMessage } from 'node:http';
 import { createInterface } from 'node:readline';
 import { eventually, needsLinux } from '@kvstore/testing';
 import { ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
-import { manyKey, putMany } from '../support/many-keys.ts';
+import { manyKey, putMany } from '../support/workloads/many-keys.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const KEYS = 1_000_000;

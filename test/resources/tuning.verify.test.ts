@@ -5,7 +5,7 @@
 import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
-import { MemoryCgroup } from '../support/memory-cgroup.ts';
+import { MemoryCgroup } from '../support/host/memory-cgroup.ts';
 import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 

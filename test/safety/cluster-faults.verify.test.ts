@@ -11,9 +11,9 @@ import { encodeUtf8, type NodeId } from '@kvstore/std';
 import { eventually, Stopwatch } from '@kvstore/testing';
 import { errorDetails, GrpcTestClient } from '../../apps/gateway/test-support/grpc-client.ts';
 import { ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
-import { Counter } from '../support/counter.ts';
-import { becomeAdmin } from '../support/nats-admin.ts';
-import { RawGateway } from '../support/raw-gateway.ts';
+import { Counter } from '../support/workloads/counter.ts';
+import { becomeAdmin } from '../support/bus/nats-admin.ts';
+import { RawGateway } from '../support/bus/raw-gateway.ts';
 import { put } from '../support/requests.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 

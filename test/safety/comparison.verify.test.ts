@@ -5,9 +5,9 @@
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
-import { changeStored } from '../support/changed-value.ts';
+import { changeStored } from '../support/stored/changed-value.ts';
 import { ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
-import { Counter } from '../support/counter.ts';
+import { Counter } from '../support/workloads/counter.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const FOUND_MS = 120_000;

@@ -4,9 +4,9 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
 import { ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
-import { MixedCluster } from '../releases/mixed-cluster.ts';
+import { MixedCluster } from '../releases/upgrades/mixed-cluster.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
-import { mountTmpfs } from '../support/tmpfs.ts';
+import { mountTmpfs } from '../support/host/tmpfs.ts';
 
 const VALUE = Buffer.alloc(100_000, 1);
 

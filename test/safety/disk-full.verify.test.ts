@@ -5,7 +5,7 @@
 import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
-import { fillDisk, mountTmpfs } from '../support/tmpfs.ts';
+import { fillDisk, mountTmpfs } from '../support/host/tmpfs.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const VALUE_BYTES = 200_000;

@@ -6,10 +6,10 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { logStreamName } from '@kvstore/contract';
 import { eventually } from '@kvstore/testing';
-import { BigValues } from '../support/big-values.ts';
+import { BigValues } from '../support/workloads/big-values.ts';
 import { ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
-import { Counter } from '../support/counter.ts';
-import { becomeAdmin } from '../support/nats-admin.ts';
+import { Counter } from '../support/workloads/counter.ts';
+import { becomeAdmin } from '../support/bus/nats-admin.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 /** Enough values to fill several files of each log. */

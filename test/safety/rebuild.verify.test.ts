@@ -5,9 +5,9 @@
 import { readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
-import { BigValues } from '../support/big-values.ts';
+import { BigValues } from '../support/workloads/big-values.ts';
 import { ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
-import { Counter } from '../support/counter.ts';
+import { Counter } from '../support/workloads/counter.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const VALUES = 60;

@@ -1,6 +1,6 @@
 /** Transfers through many faults: leaders, storages, gateways and the nats-server die in turn, and all at once. */
 import { checkSerializability, describeSerialCheck } from '@kvstore/testing';
-import { Bank, TOTAL } from '../support/bank.ts';
+import { Bank, TOTAL } from '../support/workloads/bank.ts';
 import { ClusterProcess, eachLayout } from '../support/cluster-process.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 

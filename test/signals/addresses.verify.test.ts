@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { type Program, stopPrograms } from '../etcd/programs/programs.ts';
 import { installedPackage, runInstalled } from '../support/installed-package.ts';
-import { PrivateNetwork, type Shell } from '../support/private-network.ts';
+import { PrivateNetwork, type Shell } from '../support/host/private-network.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const TEST_MS = 300_000;

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
 import { killLeftovers, type NodeProcess } from '../support/node-process.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
-import { fillDisk, mountTmpfs } from '../support/tmpfs.ts';
+import { fillDisk, mountTmpfs } from '../support/host/tmpfs.ts';
 import { run, startNode, succeed } from './backup-steps.ts';
 
 afterEach(killLeftovers);

@@ -9,7 +9,7 @@ import { NEWEST_RELEASE, releasedMain } from '../releases/fixtures.ts';
 import { askSupervisor } from '../../apps/supervisor/src/cluster/control-socket.ts';
 import { type ClusterProcess, EACH_LAYOUT, LAYOUTS } from '../support/cluster-process.ts';
 import { installedPackage, runInstalled } from '../support/installed-package.ts';
-import { LoopDisk } from '../support/loop-disk.ts';
+import { LoopDisk } from '../support/host/loop-disk.ts';
 import { NodeProcess, root } from '../support/node-process.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 import { periodsOf, succeed, untilPrinted } from './backup-steps.ts';

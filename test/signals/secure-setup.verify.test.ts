@@ -8,7 +8,7 @@ import { eventually, needsRootOnLinux } from '@kvstore/testing';
 import { type Program, stopPrograms } from '../etcd/programs/programs.ts';
 import { installedPackage } from '../support/installed-package.ts';
 import { OFFLINE_AWS } from '../support/offline-aws.ts';
-import { PrivateNetwork, type Shell } from '../support/private-network.ts';
+import { PrivateNetwork, type Shell } from '../support/host/private-network.ts';
 import { codeOf } from '../support/quick-start.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 

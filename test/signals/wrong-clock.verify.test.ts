@@ -11,7 +11,7 @@ import { SharedSite } from '../faults/shared-site.ts';
 import { aimedAt } from '../faults/victims.ts';
 import { releasedNode } from '../releases/fixtures.ts';
 import { EACH_LAYOUT } from '../support/cluster-process.ts';
-import { fakeClock, setFakeClock } from '../support/faketime.ts';
+import { fakeClock, setFakeClock } from '../support/host/faketime.ts';
 import { installedPackage, runInstalled } from '../support/installed-package.ts';
 import { killLeftovers, NodeProcess } from '../support/node-process.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';

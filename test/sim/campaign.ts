@@ -14,7 +14,7 @@ import { withoutRealTime } from './poison.ts';
 import { runSeed, type SeedReport } from './run-seed.ts';
 import { seedLog } from './seed-log.ts';
 import { shrink } from './shrink.ts';
-import { FaultClass } from './world/fault-atlas.ts';
+import { FaultClass } from './world/faults/fault-atlas.ts';
 
 const REPEATED_EVERY = 100;
 

@@ -10,12 +10,12 @@ import { InvariantViolation, Ledger } from './invariants/ledger.ts';
 import { LeaseLife } from './invariants/lease-life.ts';
 import { LockInvariants } from './invariants/lock-invariants.ts';
 import { isQuorum, replicasOf } from './invariants/quorums.ts';
-import { FaultAtlas, FaultClass } from './world/fault-atlas.ts';
-import { Nemesis } from './world/nemesis.ts';
+import { FaultAtlas, FaultClass } from './world/faults/fault-atlas.ts';
+import { Nemesis } from './world/faults/nemesis.ts';
 import { Scheduler } from './world/scheduler.ts';
 import { SimCluster, type SimNode } from './world/sim-cluster.ts';
 import { NO_REDUCTION, optionsOf, type Reduction, type SimOptions } from './world/sim-options.ts';
-import { WorkloadRunner } from './world/workload.ts';
+import { WorkloadRunner } from './world/clients/workload.ts';
 import { FEATURE_LEVEL } from '@kvstore/state-machine';
 import type { NodeId } from '@kvstore/std';
 

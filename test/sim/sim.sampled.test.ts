@@ -8,7 +8,7 @@ import { MUTANTS } from './mutants/catalogue.ts';
 import { applyEdit, StaleMutantError } from './mutants/mutant.ts';
 import { caughtAt } from './mutants/mutation-gate.ts';
 import { turnOf } from './mutants/rotation.ts';
-import { FaultClass } from './world/fault-atlas.ts';
+import { FaultClass } from './world/faults/fault-atlas.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 const SEEDS = amount(6, 500, 100);

@@ -1,4 +1,4 @@
-/** One pass through a real node and a real cluster, for `npm test`. `test/e2e` has every feature, and the layout `services`. */
+/** One pass through a real node and a real cluster, for `npm test`. `npm run test:e2e` has every feature, and the layout `services`. */
 import { KvClient } from '@kvstore/client';
 import { storeForTests } from '../support/store.ts';
 

@@ -1,4 +1,4 @@
 /** The limits of connections, with four gateway threads. */
 import { repeatWithThreads } from '../support/gateway-threads.ts';
 
-await repeatWithThreads('test/e2e/connections.verify.test.ts');
+await repeatWithThreads('test/interfaces/connections.verify.test.ts');

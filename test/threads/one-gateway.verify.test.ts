@@ -11,8 +11,8 @@ import { SignJWT } from 'jose';
 import { Authority, withOpenssl } from '../support/certificates.ts';
 import { HeldConnection } from '../support/held-connection.ts';
 import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
-import { startReceiver } from '../support/otlp-receiver.ts';
-import { hasSlapd, PEOPLE, startSlapd } from '../support/slapd.ts';
+import { startReceiver } from '../support/peers/otlp-receiver.ts';
+import { hasSlapd, PEOPLE, startSlapd } from '../support/peers/slapd.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
 type Threads = readonly [HeldConnection, HeldConnection, HeldConnection, HeldConnection];

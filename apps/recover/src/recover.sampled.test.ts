@@ -18,7 +18,7 @@ import { acquireDirectoryLock } from '@kvstore/sqlite';
 import { longTest } from '@kvstore/testing';
 import { killLeftovers, NodeProcess } from '../../../test/support/node-process.ts';
 import { temporaryDirectory } from '../../../test/support/temporary-directory.ts';
-import { mountTmpfs } from '../../../test/support/tmpfs.ts';
+import { mountTmpfs } from '../../../test/support/host/tmpfs.ts';
 import { recover } from './recover.ts';
 import type { RecoverOptions } from './recover-options.ts';
 

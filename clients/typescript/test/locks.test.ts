@@ -1,4 +1,4 @@
-/** A holder notices that its key is gone. `test/e2e/suites/client.ts` has the cases with a real store. */
+/** A holder notices that its key is gone. `test/interfaces/suites/client.ts` has the cases with a real store. */
 import { once } from 'node:events';
 import { KvClient } from '@kvstore/client';
 import { ScriptedStore } from './scripted-store.ts';

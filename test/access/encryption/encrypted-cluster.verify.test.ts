@@ -6,8 +6,12 @@ import { randomBytes } from 'node:crypto';
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
-import { releasedPackage } from '../releases/fixtures.ts';
-import { ClusterProcess, EACH_LAYOUT, killLeftoverClusters } from '../support/cluster-process.ts';
+import { releasedPackage } from '../../releases/fixtures.ts';
+import {
+  ClusterProcess,
+  EACH_LAYOUT,
+  killLeftoverClusters,
+} from '../../support/cluster-process.ts';
 import {
   encryptionOf,
   expectMarkers,
@@ -17,9 +21,9 @@ import {
   newKeyFile,
   reseal,
   writeMarkers,
-} from '../support/encrypted-data.ts';
-import { NumberedWriters } from '../support/numbered-writers.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
+} from '../../support/stored/encrypted-data.ts';
+import { NumberedWriters } from '../../support/workloads/numbered-writers.ts';
+import { temporaryDirectory } from '../../support/temporary-directory.ts';
 
 const TEST_MS = 300_000;
 const STEP_MS = 90_000;

@@ -12,13 +12,18 @@ import { systemClock } from '@kvstore/lifecycle';
 import { openKeyring } from '@kvstore/process';
 import { assert, crash } from '@kvstore/std';
 import { eventually } from '@kvstore/testing';
-import { Authority } from '../support/certificates.ts';
-import { expectMarkers, keysInUse, reseal, writeMarkers } from '../support/encrypted-data.ts';
-import { freePort } from '../support/free-port.ts';
-import { killLeftovers, NodeProcess } from '../support/node-process.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
-import { hasVault, Vault } from '../support/vault.ts';
-import { codeOf } from '../support/quick-start.ts';
+import { Authority } from '../../support/certificates.ts';
+import {
+  expectMarkers,
+  keysInUse,
+  reseal,
+  writeMarkers,
+} from '../../support/stored/encrypted-data.ts';
+import { freePort } from '../../support/free-port.ts';
+import { killLeftovers, NodeProcess } from '../../support/node-process.ts';
+import { temporaryDirectory } from '../../support/temporary-directory.ts';
+import { hasVault, Vault } from '../../support/peers/vault.ts';
+import { codeOf } from '../../support/quick-start.ts';
 
 const TEST_MS = 120_000;
 const directory = temporaryDirectory();

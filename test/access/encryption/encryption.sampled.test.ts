@@ -12,9 +12,9 @@ import {
   newKeyFile,
   reseal,
   writeMarkers,
-} from '../support/encrypted-data.ts';
-import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
+} from '../../support/stored/encrypted-data.ts';
+import { killLeftovers, NodeProcess, root } from '../../support/node-process.ts';
+import { temporaryDirectory } from '../../support/temporary-directory.ts';
 
 let directory: ReturnType<typeof temporaryDirectory>;
 let data: string;

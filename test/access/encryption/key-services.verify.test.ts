@@ -7,7 +7,11 @@ import { existsSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
-import { ClusterProcess, EACH_LAYOUT, killLeftoverClusters } from '../support/cluster-process.ts';
+import {
+  ClusterProcess,
+  EACH_LAYOUT,
+  killLeftoverClusters,
+} from '../../support/cluster-process.ts';
 import {
   encryptionOf,
   expectMarkers,
@@ -17,12 +21,12 @@ import {
   newKeyFile,
   reseal,
   writeMarkers,
-} from '../support/encrypted-data.ts';
-import { hasMoto, Kms } from '../support/kms.ts';
-import { killLeftovers, NodeProcess } from '../support/node-process.ts';
-import { NumberedWriters } from '../support/numbered-writers.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
-import { hasVault, Vault } from '../support/vault.ts';
+} from '../../support/stored/encrypted-data.ts';
+import { hasMoto, Kms } from '../../support/peers/kms.ts';
+import { killLeftovers, NodeProcess } from '../../support/node-process.ts';
+import { NumberedWriters } from '../../support/workloads/numbered-writers.ts';
+import { temporaryDirectory } from '../../support/temporary-directory.ts';
+import { hasVault, Vault } from '../../support/peers/vault.ts';
 
 const TEST_MS = 300_000;
 const STEP_MS = 90_000;

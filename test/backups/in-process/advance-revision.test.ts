@@ -2,8 +2,8 @@
 import type { ClusterClient } from '@kvstore/cluster-client';
 import { type NodeId, revision } from '@kvstore/std';
 import { eventually, LocalCluster } from '@kvstore/testing';
-import { lastingStores } from '../support/lasting-stores.ts';
-import { del, get, put } from '../support/requests.ts';
+import { lastingStores } from '../../support/clusters/lasting-stores.ts';
+import { del, get, put } from '../../support/requests.ts';
 
 const TO = revision(1_000_000_000);
 const WAIT_MS = 10_000;

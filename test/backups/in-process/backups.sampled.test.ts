@@ -31,8 +31,8 @@ import {
   realClock,
   realTimers,
 } from '@kvstore/testing';
-import { del, put } from '../support/requests.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { del, put } from '../../support/requests.ts';
+import { temporaryDirectory } from '../../support/temporary-directory.ts';
 
 const CLUSTER_ID = '7e57c1a5-0000-4000-8000-000000000000';
 const KEYS = 200;

@@ -25,9 +25,9 @@ import {
   term,
 } from '@kvstore/std';
 import { realClock, realTimers, some } from '@kvstore/testing';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { temporaryDirectory } from '../../support/temporary-directory.ts';
 
-const LOGS = join(import.meta.dirname, '../../testdata/feature-levels');
+const LOGS = join(import.meta.dirname, '../../releases/testdata/feature-levels');
 const NAMESPACES = ['default', 'other'];
 const KEYS = ['a', 'a/b', 'ä\u0000', 'n', 'x', ...Array.from({ length: 30 }, (_, n) => `k${n}`)];
 const BACKUPS_AFTER = [40, 130, 220];

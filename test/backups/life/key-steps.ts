@@ -1,7 +1,7 @@
 /** The steps that change the master key. If a reseal reports success, the configured key alone opens the store. */
 import { copyFileSync } from 'node:fs';
 import { eventually } from '@kvstore/testing';
-import type { Encryption } from '../support/encrypted-data.ts';
+import type { Encryption } from '../../support/stored/encrypted-data.ts';
 import type { Life } from './life.ts';
 import { restart } from './operations.ts';
 import { beSingle } from './restore-steps.ts';

@@ -8,7 +8,7 @@
  */
 import { SeededRandom } from '@kvstore/std';
 import { amount } from '@kvstore/testing';
-import { directoryForEachTest } from '../support/test-directory.ts';
+import { directoryForEachTest } from '../../support/test-directory.ts';
 import { Life } from './life.ts';
 import { Site } from './site.ts';
 import { STEPS } from './steps.ts';

@@ -2,8 +2,8 @@
 import { renameSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { SeededRandom } from '@kvstore/std';
-import { killLeftovers } from '../support/node-process.ts';
-import { directoryForEachTest } from '../support/test-directory.ts';
+import { killLeftovers } from '../../support/node-process.ts';
+import { directoryForEachTest } from '../../support/test-directory.ts';
 import { changeMasterKey, reseal } from './key-steps.ts';
 import { Life } from './life.ts';
 import { restoreElsewhere } from './restore-steps.ts';

@@ -5,11 +5,11 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
-import { RELEASED_LEVELS, releasedPackage } from '../releases/fixtures.ts';
-import { killLeftoverServices } from '../support/service-process.ts';
-import { directoryForEachTest } from '../support/test-directory.ts';
-import { SETTLE_MS } from './founding/cluster-model.ts';
-import { Machine } from './founding/machine.ts';
+import { RELEASED_LEVELS, releasedPackage } from '../../releases/fixtures.ts';
+import { killLeftoverServices } from '../../support/service-process.ts';
+import { directoryForEachTest } from '../../support/test-directory.ts';
+import { SETTLE_MS } from '../../cluster/founding/cluster-model.ts';
+import { Machine } from '../../cluster/founding/machine.ts';
 import { Issued } from './issued.ts';
 import { StoreApi } from './store-api.ts';
 

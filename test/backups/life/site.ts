@@ -11,8 +11,8 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { newKeyFile } from '../support/encrypted-data.ts';
-import { NodeProcess, root as checkout } from '../support/node-process.ts';
+import { newKeyFile } from '../../support/stored/encrypted-data.ts';
+import { NodeProcess, root as checkout } from '../../support/node-process.ts';
 import { loginOf, StoreApi, TOKEN } from './store-api.ts';
 
 export interface Node {

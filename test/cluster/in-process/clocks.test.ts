@@ -4,8 +4,8 @@ import type { SequencerNotice } from '@kvstore/sequencer';
 import type { NodeId } from '@kvstore/std';
 import type { Outcome } from '@kvstore/state-machine';
 import { eventually, LocalCluster, realClock } from '@kvstore/testing';
-import { lastingStores } from '../support/lasting-stores.ts';
-import { get, put } from '../support/requests.ts';
+import { lastingStores } from '../../support/clusters/lasting-stores.ts';
+import { get, put } from '../../support/requests.ts';
 
 const HOUR = 3_600_000;
 const MINUTE = 60_000;

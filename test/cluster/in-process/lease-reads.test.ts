@@ -2,8 +2,8 @@
 import type { ClusterClient } from '@kvstore/cluster-client';
 import type { NodeId } from '@kvstore/std';
 import { eventually, LocalCluster } from '@kvstore/testing';
-import { lastingStores } from '../support/lasting-stores.ts';
-import { get, put } from '../support/requests.ts';
+import { lastingStores } from '../../support/clusters/lasting-stores.ts';
+import { get, put } from '../../support/requests.ts';
 
 describe('a read by the lease of a leader', () => {
   const cluster = new LocalCluster({ members: 3, openStores: lastingStores() });

@@ -3,8 +3,8 @@ import { LinkedBus, LinkListener } from '@kvstore/bus';
 import { ConsensusOperation, type Lanes, Subjects } from '@kvstore/contract';
 import type { NodeId } from '@kvstore/std';
 import { eventually, LocalCluster, type ProxyDirection, TcpProxy } from '@kvstore/testing';
-import { lastingStores } from '../support/lasting-stores.ts';
-import { put } from '../support/requests.ts';
+import { lastingStores } from '../../support/clusters/lasting-stores.ts';
+import { put } from '../../support/requests.ts';
 
 const HOST = '127.0.0.1';
 const OPERATIONS = { data: ConsensusOperation.raft, control: ConsensusOperation.vote };

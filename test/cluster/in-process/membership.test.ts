@@ -17,7 +17,7 @@ import {
   MemoryLogStore,
   MemoryReplicaStore,
 } from '@kvstore/testing';
-import { get, put } from '../support/requests.ts';
+import { get, put } from '../../support/requests.ts';
 
 const [n1, n2, n3, n4, n5] = [1, 2, 3, 4, 5].map((i) => nodeId(`node-${i}`)) as [
   NodeId,

@@ -12,9 +12,9 @@ import {
   type MemoryReplicaStore,
   type MemberStores,
 } from '@kvstore/testing';
-import { lastingStores } from '../support/lasting-stores.ts';
-import { RawGateway } from '../support/raw-gateway.ts';
-import { del, get, put } from '../support/requests.ts';
+import { lastingStores } from '../../support/clusters/lasting-stores.ts';
+import { RawGateway } from '../../support/bus/raw-gateway.ts';
+import { del, get, put } from '../../support/requests.ts';
 
 /** Stores that survive restarts, and expose their current replica store to the test. */
 function storesToLookInto() {

@@ -5,8 +5,8 @@
  */
 import type { ClusterClient } from '@kvstore/cluster-client';
 import { eventually, LocalCluster } from '@kvstore/testing';
-import { lastingStores } from '../support/lasting-stores.ts';
-import { get, put } from '../support/requests.ts';
+import { lastingStores } from '../../support/clusters/lasting-stores.ts';
+import { get, put } from '../../support/requests.ts';
 
 const SAMPLES_MAX = 200;
 const VALUE = 'v'.repeat(128);

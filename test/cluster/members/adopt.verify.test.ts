@@ -1,8 +1,8 @@
 /** One node with its data becomes a cluster, by the commands in the reference. */
 import { join } from 'node:path';
-import { ClusterProcess } from '../support/cluster-process.ts';
-import { NodeProcess } from '../support/node-process.ts';
-import { directoryForEachTest } from '../support/test-directory.ts';
+import { ClusterProcess } from '../../support/cluster-process.ts';
+import { NodeProcess } from '../../support/node-process.ts';
+import { directoryForEachTest } from '../../support/test-directory.ts';
 
 const directory = directoryForEachTest();
 

@@ -2,9 +2,9 @@
 import { mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually, longTest } from '@kvstore/testing';
-import { anyFreePorts } from '../../apps/supervisor/src/cluster/port-plan.ts';
-import { NodeProcess } from '../support/node-process.ts';
-import { directoryForEachTest } from '../support/test-directory.ts';
+import { anyFreePorts } from '../../../apps/supervisor/src/cluster/port-plan.ts';
+import { NodeProcess } from '../../support/node-process.ts';
+import { directoryForEachTest } from '../../support/test-directory.ts';
 
 interface Members {
   readonly leader: string;

@@ -6,9 +6,9 @@
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
-import { ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
-import { Counter } from '../support/counter.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { ClusterProcess, killLeftoverClusters } from '../../support/cluster-process.ts';
+import { Counter } from '../../support/workloads/counter.ts';
+import { temporaryDirectory } from '../../support/temporary-directory.ts';
 
 let directory: ReturnType<typeof temporaryDirectory>;
 let cluster: ClusterProcess;

@@ -1,9 +1,9 @@
 /** A sole founder that has lost its disk, while the cluster that it once founded still exists. */
 import { NatsServer } from '@kvstore/testing';
-import { eachLayout } from '../support/cluster-process.ts';
-import { killLeftoverServices } from '../support/service-process.ts';
-import { SingleFounderCluster } from '../support/single-founder-cluster.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { eachLayout } from '../../support/cluster-process.ts';
+import { killLeftoverServices } from '../../support/service-process.ts';
+import { SingleFounderCluster } from '../../support/clusters/single-founder-cluster.ts';
+import { temporaryDirectory } from '../../support/temporary-directory.ts';
 
 const TEST_MS = 240_000;
 

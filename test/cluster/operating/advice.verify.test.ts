@@ -7,11 +7,11 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { KvClient } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
-import { ClusterProcess, EACH_LAYOUT } from '../support/cluster-process.ts';
-import { manyKey, putMany } from '../support/many-keys.ts';
-import { NodeProcess, root } from '../support/node-process.ts';
-import { MixedCluster } from '../releases/mixed-cluster.ts';
-import { directoryForEachTest } from '../support/test-directory.ts';
+import { ClusterProcess, EACH_LAYOUT } from '../../support/cluster-process.ts';
+import { manyKey, putMany } from '../../support/workloads/many-keys.ts';
+import { NodeProcess, root } from '../../support/node-process.ts';
+import { MixedCluster } from '../../releases/upgrades/mixed-cluster.ts';
+import { directoryForEachTest } from '../../support/test-directory.ts';
 
 const KEYS = 10_000;
 const directory = directoryForEachTest();

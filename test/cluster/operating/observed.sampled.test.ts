@@ -2,10 +2,14 @@
 import { randomBytes } from 'node:crypto';
 import { KvClient } from '@kvstore/client';
 import { eventually, longTest, some } from '@kvstore/testing';
-import { ClusterProcess, killLeftoverClusters, LAYOUTS } from '../support/cluster-process.ts';
-import { killLeftovers, NodeProcess } from '../support/node-process.ts';
-import { type ReceivedSpan, startGrpcReceiver, startReceiver } from '../support/otlp-receiver.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { ClusterProcess, killLeftoverClusters, LAYOUTS } from '../../support/cluster-process.ts';
+import { killLeftovers, NodeProcess } from '../../support/node-process.ts';
+import {
+  type ReceivedSpan,
+  startGrpcReceiver,
+  startReceiver,
+} from '../../support/peers/otlp-receiver.ts';
+import { temporaryDirectory } from '../../support/temporary-directory.ts';
 
 const CALLER = '00f067aa0ba902b7';
 /** Each span of a write, with its parent. */

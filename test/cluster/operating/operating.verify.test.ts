@@ -8,11 +8,11 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { eventually } from '@kvstore/testing';
-import type { ClusterFile } from '../support/cluster-process.ts';
-import { root } from '../support/node-process.ts';
-import { OFFLINE_AWS } from '../support/offline-aws.ts';
-import { blocksOf } from '../support/quick-start.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
+import type { ClusterFile } from '../../support/cluster-process.ts';
+import { root } from '../../support/node-process.ts';
+import { OFFLINE_AWS } from '../../support/offline-aws.ts';
+import { blocksOf } from '../../support/quick-start.ts';
+import { temporaryDirectory } from '../../support/temporary-directory.ts';
 
 const directory = temporaryDirectory();
 const cwd = directory.path;

@@ -2,9 +2,9 @@
 import { join } from 'node:path';
 import { eventually, longTest, some } from '@kvstore/testing';
 import { Authority } from '@kvstore/tls/authority';
-import { killLeftovers, NodeProcess } from '../support/node-process.ts';
-import { startGrpcReceiver, startReceiver } from '../support/otlp-receiver.ts';
-import { directoryForEachTest } from '../support/test-directory.ts';
+import { killLeftovers, NodeProcess } from '../../support/node-process.ts';
+import { startGrpcReceiver, startReceiver } from '../../support/peers/otlp-receiver.ts';
+import { directoryForEachTest } from '../../support/test-directory.ts';
 
 const NOT_SAMPLED = '00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-00';
 

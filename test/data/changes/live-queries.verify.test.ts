@@ -4,12 +4,12 @@ import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
 import { HISTORY_AGE_MS_MIN } from '@kvstore/state-machine';
 import { Dice, eventually, runSeed } from '@kvstore/testing';
-import { LiveQueryModel } from '../../apps/gateway/test/watch/live-query-model.test-support.ts';
-import { preloaded } from '../faults/preloaded/preloaded.ts';
-import { writeSetting } from '../faults/preloaded/settings.ts';
-import { ClusterProcess, eachLayout, killLeftoverClusters } from '../support/cluster-process.ts';
-import { kvstore } from '../support/encrypted-data.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { LiveQueryModel } from '../../../apps/gateway/test/watch/live-query-model.test-support.ts';
+import { preloaded } from '../../faults/preloaded/preloaded.ts';
+import { writeSetting } from '../../faults/preloaded/settings.ts';
+import { ClusterProcess, eachLayout, killLeftoverClusters } from '../../support/cluster-process.ts';
+import { kvstore } from '../../support/stored/encrypted-data.ts';
+import { temporaryDirectory } from '../../support/temporary-directory.ts';
 
 const SEED = runSeed();
 const WAIT_MS = 120_000;

@@ -7,11 +7,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { KvClient } from '@kvstore/client';
 import { HISTORY_AGE_MS_MIN } from '@kvstore/state-machine';
 import { Dice, eventually, runSeed } from '@kvstore/testing';
-import { preloaded } from '../faults/preloaded/preloaded.ts';
-import { writeSetting } from '../faults/preloaded/settings.ts';
-import { ClusterProcess, EACH_LAYOUT, killLeftoverClusters } from '../support/cluster-process.ts';
-import { LiveViewer, PREFIX, type Transport } from '../support/live-viewers.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { preloaded } from '../../faults/preloaded/preloaded.ts';
+import { writeSetting } from '../../faults/preloaded/settings.ts';
+import { ClusterProcess, EACH_LAYOUT, killLeftoverClusters } from '../../support/cluster-process.ts';
+import { LiveViewer, PREFIX, type Transport } from '../../support/workloads/live-viewers.ts';
+import { temporaryDirectory } from '../../support/temporary-directory.ts';
 
 /** A snapshot has five pages of about 64 KiB. */
 const KEYS = 150;

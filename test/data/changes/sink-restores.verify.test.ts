@@ -7,12 +7,12 @@ import {
   type CloudEvent,
   readValue,
   SinkCopy,
-} from '../../clients/typescript/examples/sink-copy.ts';
-import { backUp, restore } from '../releases/backups.ts';
-import { kvstore } from '../support/encrypted-data.ts';
-import { NodeProcess } from '../support/node-process.ts';
-import { type Receiver, webhookReceiver } from '../support/sink-receiver.ts';
-import { directoryForEachTest } from '../support/test-directory.ts';
+} from '../../../clients/typescript/examples/sink-copy.ts';
+import { backUp, restore } from '../../releases/records/backups.ts';
+import { kvstore } from '../../support/stored/encrypted-data.ts';
+import { NodeProcess } from '../../support/node-process.ts';
+import { type Receiver, webhookReceiver } from '../../support/peers/sink-receiver.ts';
+import { directoryForEachTest } from '../../support/test-directory.ts';
 
 const LARGE = 'x'.repeat(400_000);
 const directory = directoryForEachTest();

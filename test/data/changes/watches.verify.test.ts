@@ -1,9 +1,9 @@
 /** A thousand watchers of their own keys and ten of all, while the processes that serve them are killed in turn. */
 import { eventually } from '@kvstore/testing';
-import { BusyWriters } from '../support/busy-writers.ts';
-import { ClusterProcess, eachLayout, killLeftoverClusters } from '../support/cluster-process.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
-import { closeLeftoverWatchers, Watchers } from '../support/watchers.ts';
+import { BusyWriters } from '../../support/workloads/busy-writers.ts';
+import { ClusterProcess, eachLayout, killLeftoverClusters } from '../../support/cluster-process.ts';
+import { temporaryDirectory } from '../../support/temporary-directory.ts';
+import { closeLeftoverWatchers, Watchers } from '../../support/workloads/watchers.ts';
 
 const KILLS = 12;
 const WRITES_BETWEEN = 500;

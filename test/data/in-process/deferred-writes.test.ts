@@ -8,7 +8,7 @@ import {
   MemoryLogStore,
   MemoryReplicaStore,
 } from '@kvstore/testing';
-import { del, put } from '../../libs/model/state-machine/src/machine.test-support.ts';
+import { del, put } from '../../../libs/model/state-machine/src/machine.test-support.ts';
 
 const TIMEOUT_MS = 60_000;
 const cluster = new LocalCluster({

@@ -4,8 +4,8 @@ import { decodeIndexState, indexId } from '@kvstore/features/indexes/apply';
 import { encodeIndexSpec, INDEXES_LEVEL, type IndexQuery } from '@kvstore/state-machine';
 import { decodeUtf8, type NodeId, revision } from '@kvstore/std';
 import { amount, Dice, eventually, LocalCluster, range } from '@kvstore/testing';
-import { lastingStores } from '../support/lasting-stores.ts';
-import { del, put } from '../support/requests.ts';
+import { lastingStores } from '../../support/clusters/lasting-stores.ts';
+import { del, put } from '../../support/requests.ts';
 
 const TIMEOUT_MS = 60_000;
 const KEYS = amount(1_500, 6_000);

@@ -6,8 +6,8 @@ import type { ClusterClient } from '@kvstore/cluster-client';
 import type { NodeId } from '@kvstore/std';
 import type { Outcome, UploadOutcome, WriteRequest } from '@kvstore/state-machine';
 import { eventually, LocalCluster, realClock } from '@kvstore/testing';
-import { lastingStores } from '../support/lasting-stores.ts';
-import { del, get, put } from '../support/requests.ts';
+import { lastingStores } from '../../support/clusters/lasting-stores.ts';
+import { del, get, put } from '../../support/requests.ts';
 
 const HOUR = 3_600_000;
 const CHUNK = new Uint8Array(256 * 1024).fill(7);

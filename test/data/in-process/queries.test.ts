@@ -3,8 +3,8 @@ import type { ClusterClient, KvEntry, QueryAnswer } from '@kvstore/cluster-clien
 import { decodeUtf8, encodeUtf8, type LogTimeMs, SeededRandom } from '@kvstore/std';
 import type { Query, RangeQuery, RangeResult, ReadPoint, ResultOf } from '@kvstore/state-machine';
 import { eventually, history, LocalCluster, range } from '@kvstore/testing';
-import { lastingStores } from '../support/lasting-stores.ts';
-import { del, get, put } from '../support/requests.ts';
+import { lastingStores } from '../../support/clusters/lasting-stores.ts';
+import { del, get, put } from '../../support/requests.ts';
 
 const KEYS = 200;
 const LINEARIZABLE = { consistency: { kind: 'linearizable' }, minRevision: undefined } as const;

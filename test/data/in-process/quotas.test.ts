@@ -17,7 +17,7 @@ import {
   MemoryLogStore,
   MemoryReplicaStore,
 } from '@kvstore/testing';
-import { put } from '../support/requests.ts';
+import { put } from '../../support/requests.ts';
 
 const TIMEOUT_MS = 60_000;
 

@@ -12,7 +12,7 @@ import {
 } from '@kvstore/testing';
 import { SCHEMA_KIND } from '@kvstore/features/schemas/apply';
 import { SchemaGate } from '@kvstore/features/schemas/api';
-import { put } from '../support/requests.ts';
+import { put } from '../../support/requests.ts';
 
 const TIMEOUT_MS = 60_000;
 

@@ -3,9 +3,9 @@ import { mkdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { CreateBucketCommand, S3Client } from '@aws-sdk/client-s3';
 import { needs, TcpProxy } from '@kvstore/testing';
-import { LoopDisk } from '../../support/loop-disk.ts';
-import { hasSwift, startSwift, type Swift, SWIFT_ADMIN } from '../../support/swift-server.ts';
-import { mountTmpfs } from '../../support/tmpfs.ts';
+import { LoopDisk } from '../../support/host/loop-disk.ts';
+import { hasSwift, startSwift, type Swift, SWIFT_ADMIN } from '../../support/peers/swift-server.ts';
+import { mountTmpfs } from '../../support/host/tmpfs.ts';
 import type { Fault, Injector } from '../fault.ts';
 import type { Need } from '../site.ts';
 

@@ -2,8 +2,8 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
-import { changeStored } from '../../support/changed-value.ts';
-import { foundApart } from '../../support/found-apart.ts';
+import { changeStored } from '../../support/stored/changed-value.ts';
+import { foundApart } from '../../support/stored/found-apart.ts';
 import type { Fault, Log, Metric, Observers, Victims } from '../fault.ts';
 import { THREE_NODES } from '../flags.ts';
 import {

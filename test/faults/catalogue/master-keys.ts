@@ -3,8 +3,8 @@ import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { needs } from '@kvstore/testing';
-import { hasMoto, Kms } from '../../support/kms.ts';
-import { hasVault, Vault } from '../../support/vault.ts';
+import { hasMoto, Kms } from '../../support/peers/kms.ts';
+import { hasVault, Vault } from '../../support/peers/vault.ts';
 import type { Fault } from '../fault.ts';
 import { ONE_NODE } from '../flags.ts';
 import {

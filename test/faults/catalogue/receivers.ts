@@ -4,7 +4,7 @@ import {
   hasKcat,
   KafkaMock,
 } from '../../../libs/features/src/sinks/worker/destinations/kafka-mock.test-support.ts';
-import { webhookReceiver } from '../../support/sink-receiver.ts';
+import { webhookReceiver } from '../../support/peers/sink-receiver.ts';
 import type { Fault, Target } from '../fault.ts';
 import {
   clockFault,

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Authority } from '@kvstore/tls/authority';
-import { Vault } from '../../support/vault.ts';
+import { Vault } from '../../support/peers/vault.ts';
 import { type Fault, withFault } from '../fault.ts';
 import { ONE_NODE, THREE_NODES } from '../flags.ts';
 import { DAY_MS } from '../inject/clocks.ts';

@@ -1,7 +1,7 @@
 /** Injectors that freeze a file system, or take a data directory away from running processes. */
 import { cpSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { LoopDisk } from '../../support/loop-disk.ts';
+import { LoopDisk } from '../../support/host/loop-disk.ts';
 import type { Injector, Repair, Target } from '../fault.ts';
 import type { Need } from '../site.ts';
 import { dataOf } from './files.ts';

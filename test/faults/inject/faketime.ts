@@ -1,6 +1,6 @@
 /** Sets the clocks of single processes with libfaketime, which also reaches OpenSSL and `new Date()`. */
 import { join } from 'node:path';
-import { fakeClock, setFakeClock } from '../../support/faketime.ts';
+import { fakeClock, setFakeClock } from '../../support/host/faketime.ts';
 import type { Injector } from '../fault.ts';
 import type { Need } from '../site.ts';
 

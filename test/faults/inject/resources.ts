@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fillDisk, mountTmpfs } from '../../support/tmpfs.ts';
+import { fillDisk, mountTmpfs } from '../../support/host/tmpfs.ts';
 import type { Injector, Repair, Target } from '../fault.ts';
 import { writeSetting } from '../preloaded/settings.ts';
 import type { Need } from '../site.ts';

@@ -19,11 +19,11 @@ import { methods } from '@kvstore/features/etcd/api';
 import { encodeCursor } from '@kvstore/service';
 import { ByteWriter } from '@kvstore/std';
 import { some } from '@kvstore/testing';
-import { NodeProcess } from '../support/node-process.ts';
-import { directoryForEachTest } from '../support/test-directory.ts';
-import { jsonOf, protobufOf, restRequestOf, withBase64 } from './extreme-fields/encoding.ts';
-import { rootFields } from './extreme-fields/graphql-fields.ts';
-import { type Answer, sendGrpc, sendHttp } from './extreme-fields/transports.ts';
+import { NodeProcess } from '../../support/node-process.ts';
+import { directoryForEachTest } from '../../support/test-directory.ts';
+import { jsonOf, protobufOf, restRequestOf, withBase64 } from './encoding.ts';
+import { rootFields } from './graphql-fields.ts';
+import { type Answer, sendGrpc, sendHttp } from './transports.ts';
 import {
   etcdFieldsOf,
   fieldsOf,
@@ -31,7 +31,7 @@ import {
   type Message,
   mutationsOf,
   variantsOf,
-} from './extreme-fields/variants.ts';
+} from './variants.ts';
 
 type Examples = Readonly<Record<string, readonly Message[]>>;
 

@@ -13,7 +13,7 @@ import {
   valueFromASTUntyped,
 } from 'graphql';
 import { fields as samples } from '../../../apps/gateway/test/access/operations.ts';
-import { documentOf, type Input, schema } from '../../support/graphql-documents.ts';
+import { documentOf, type Input, schema } from '../../support/workloads/graphql-documents.ts';
 import { type HttpRequest, jsonOf, withBase64 } from './encoding.ts';
 import type { Field, Message } from './variants.ts';
 

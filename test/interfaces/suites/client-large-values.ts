@@ -10,7 +10,7 @@ import { sessionStore } from '@kvstore/client/sessions';
 import kvstore from '@kvstore/client/unstorage';
 import { Keyv } from 'keyv';
 import { createStorage } from 'unstorage';
-import { largeValue, MIB } from '../../support/large-value.ts';
+import { largeValue, MIB } from '../../support/workloads/large-value.ts';
 import type { Store } from '../../support/store.ts';
 
 /** `toEqual` is too slow, because it compares byte by byte. */

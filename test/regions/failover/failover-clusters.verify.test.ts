@@ -1,10 +1,14 @@
 /** Failover between two clusters of three nodes. */
 import { KvClient } from '@kvstore/client';
 import { eventually, TcpProxy } from '@kvstore/testing';
-import { type ClusterProcess, killLeftoverClusters, LAYOUTS } from '../support/cluster-process.ts';
-import { killLeftovers } from '../support/node-process.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
-import { WitnessedRegions } from '../support/witnessed-regions.ts';
+import {
+  type ClusterProcess,
+  killLeftoverClusters,
+  LAYOUTS,
+} from '../../support/cluster-process.ts';
+import { killLeftovers } from '../../support/node-process.ts';
+import { temporaryDirectory } from '../../support/temporary-directory.ts';
+import { WitnessedRegions } from '../../support/clusters/witnessed-regions.ts';
 
 const LEASE_MS = 12_000;
 const WAIT_MS = 15_000;

@@ -9,13 +9,13 @@
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { eventually, TcpProxy } from '@kvstore/testing';
-import { preloaded } from '../faults/preloaded/preloaded.ts';
-import { writeSetting } from '../faults/preloaded/settings.ts';
-import { killLeftoverClusters, LAYOUTS } from '../support/cluster-process.ts';
-import { killLeftovers } from '../support/node-process.ts';
-import type { Region } from '../support/regions.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
-import { failoverOf, WitnessedRegions } from '../support/witnessed-regions.ts';
+import { preloaded } from '../../faults/preloaded/preloaded.ts';
+import { writeSetting } from '../../faults/preloaded/settings.ts';
+import { killLeftoverClusters, LAYOUTS } from '../../support/cluster-process.ts';
+import { killLeftovers } from '../../support/node-process.ts';
+import type { Region } from '../../support/clusters/regions.ts';
+import { temporaryDirectory } from '../../support/temporary-directory.ts';
+import { failoverOf, WitnessedRegions } from '../../support/clusters/witnessed-regions.ts';
 
 interface Ack {
   readonly region: Region;

@@ -2,11 +2,11 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually, TcpProxy } from '@kvstore/testing';
-import { freePort } from '../support/free-port.ts';
-import { killLeftovers } from '../support/node-process.ts';
-import { startRegions } from '../support/regions.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
-import { failoverOf, WitnessedRegions } from '../support/witnessed-regions.ts';
+import { freePort } from '../../support/free-port.ts';
+import { killLeftovers } from '../../support/node-process.ts';
+import { startRegions } from '../../support/clusters/regions.ts';
+import { temporaryDirectory } from '../../support/temporary-directory.ts';
+import { failoverOf, WitnessedRegions } from '../../support/clusters/witnessed-regions.ts';
 
 const directory = temporaryDirectory();
 

@@ -6,11 +6,11 @@ import type { Readable } from 'node:stream';
 import { promisify } from 'node:util';
 import { type Fetch, KvClient } from '@kvstore/client';
 import { eventually, longTest, TcpProxy } from '@kvstore/testing';
-import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
-import { pythonWith } from '../support/python.ts';
-import type { Region } from '../support/regions.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
-import { failoverOf, WitnessedRegions } from '../support/witnessed-regions.ts';
+import { killLeftovers, NodeProcess, root } from '../../support/node-process.ts';
+import { pythonWith } from '../../support/peers/python.ts';
+import type { Region } from '../../support/clusters/regions.ts';
+import { temporaryDirectory } from '../../support/temporary-directory.ts';
+import { failoverOf, WitnessedRegions } from '../../support/clusters/witnessed-regions.ts';
 
 /** Long enough for a busy machine to cause no failover. */
 const TIMES = { KVSTORE_FAILOVER_PROMISE: '12s', KVSTORE_FAILOVER_WAIT: '15s' };

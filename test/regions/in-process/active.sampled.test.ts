@@ -10,8 +10,8 @@ import {
 } from '@kvstore/state-machine';
 import { decodeUtf8, type NodeId, revision } from '@kvstore/std';
 import { Dice, eventually, LocalCluster, range } from '@kvstore/testing';
-import { lastingStores } from '../support/lasting-stores.ts';
-import { del, put } from '../support/requests.ts';
+import { lastingStores } from '../../support/clusters/lasting-stores.ts';
+import { del, put } from '../../support/requests.ts';
 
 const TIMEOUT_MS = 60_000;
 const ORIGIN = { namespace: 'default', principal: 'test', idempotencyKey: undefined } as const;

@@ -1,6 +1,6 @@
 /**
  * What a log of an earlier feature level means never changes: two builds that apply one command differently lose
- * data. `testdata/feature-levels` has a log of each level, and what it leaves in the store.
+ * data. `test/releases/testdata/feature-levels` has a log of each level, and what it leaves in the store.
  */
 import { createHash } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -65,7 +65,7 @@ import {
 } from '@kvstore/std';
 import { MemoryOrderedStore } from '@kvstore/testing';
 
-const DIRECTORY = join(import.meta.dirname, '../../testdata/feature-levels');
+const DIRECTORY = join(import.meta.dirname, '../testdata/feature-levels');
 const HOUR_MS = 3_600_000;
 const FIELDS_WITH_OPTIONS: readonly IndexSpec['fields'][] = [
   [{ type: 'string', path: '/a', isArray: true, ignoresCase: true }],

@@ -4,8 +4,8 @@ import type { ClusterClient } from '@kvstore/cluster-client';
 import { FEATURE_LEVEL, Subjects } from '@kvstore/contract';
 import type { NodeId } from '@kvstore/std';
 import { eventually, LocalCluster } from '@kvstore/testing';
-import { lastingStores } from '../support/lasting-stores.ts';
-import { put } from '../support/requests.ts';
+import { lastingStores } from '../../support/clusters/lasting-stores.ts';
+import { put } from '../../support/requests.ts';
 
 let cluster: LocalCluster;
 let isLost: (subject: string) => boolean;

@@ -2,11 +2,11 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import type { Options } from '@kvstore/config';
-import { allClientCommands } from '../../apps/cli/src/client/client-commands.ts';
-import { ExitCode } from '../../apps/cli/src/client/exit-codes.ts';
-import { SESSION_OPTIONS } from '../../apps/cli/src/client/session.ts';
-import { commands } from '../../apps/cli/src/commands.ts';
-import { root } from '../support/node-process.ts';
+import { allClientCommands } from '../../../apps/cli/src/client/client-commands.ts';
+import { ExitCode } from '../../../apps/cli/src/client/exit-codes.ts';
+import { SESSION_OPTIONS } from '../../../apps/cli/src/client/session.ts';
+import { commands } from '../../../apps/cli/src/commands.ts';
+import { root } from '../../support/node-process.ts';
 
 /** The flags of these commands are not in the table of options, so they are read from the help. */
 const WITH_OWN_FLAGS = ['cluster', 'restore', 'recover', 'operator', 'configure', 'certificates'];

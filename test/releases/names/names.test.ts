@@ -5,11 +5,11 @@
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { root } from '../support/node-process.ts';
+import { root } from '../../support/node-process.ts';
 import { clientNames } from './client-names.ts';
 import { commandNames } from './command-names.ts';
 
-const RELEASED = join(root, 'testdata/released-names.txt');
+const RELEASED = join(root, 'test/releases/testdata/released-names.txt');
 
 /** For each page, the columns of its tables that programs depend on. */
 const COLUMNS = {

@@ -5,7 +5,7 @@
 import { cpSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
-import type { NodeOptions, NodeProcess } from '../support/node-process.ts';
+import type { NodeOptions, NodeProcess } from '../../support/node-process.ts';
 import { withoutFields } from './every-definition.ts';
 import { type Answer, answerOf, type Answers, call, senderTo } from './every-record.ts';
 import { startPair, untilAccepted, untilCopied, WITH_TOKEN } from './regions.ts';

@@ -8,7 +8,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { eventually } from '@kvstore/testing';
-import { NodeProcess } from '../support/node-process.ts';
+import { NodeProcess } from '../../support/node-process.ts';
 import { backUp, untilArchived } from './backups.ts';
 import {
   advanceRevision,
@@ -27,7 +27,7 @@ import {
   senderTo,
   writeEveryRecord,
 } from './every-record.ts';
-import { type Recording, type ReleasedStore, storeSettings } from './fixtures.ts';
+import { type Recording, type ReleasedStore, storeSettings } from '../fixtures.ts';
 import {
   LATER_KEYS,
   readLaterDefinitions,

@@ -2,8 +2,8 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
-import { freePort } from '../support/free-port.ts';
-import { type NodeOptions, NodeProcess } from '../support/node-process.ts';
+import { freePort } from '../../support/free-port.ts';
+import { type NodeOptions, NodeProcess } from '../../support/node-process.ts';
 import { withoutFields } from './every-definition.ts';
 import { call, senderTo } from './every-record.ts';
 

@@ -2,9 +2,9 @@
 import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
-import { NodeProcess } from '../support/node-process.ts';
-import { directoryForEachTest } from '../support/test-directory.ts';
-import { releasedNode } from './fixtures.ts';
+import { NodeProcess } from '../../support/node-process.ts';
+import { directoryForEachTest } from '../../support/test-directory.ts';
+import { releasedNode } from '../fixtures.ts';
 
 interface Status {
   readonly plain_traffic?: readonly string[];

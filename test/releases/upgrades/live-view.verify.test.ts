@@ -5,9 +5,9 @@ import { resuming } from '@kvstore/client/graphql';
 import { eventually } from '@kvstore/testing';
 import { createClient as createSseClient } from 'graphql-sse';
 import { createClient } from 'graphql-ws';
-import { NodeProcess } from '../support/node-process.ts';
-import { directoryForEachTest } from '../support/test-directory.ts';
-import { releasedNode } from './fixtures.ts';
+import { NodeProcess } from '../../support/node-process.ts';
+import { directoryForEachTest } from '../../support/test-directory.ts';
+import { releasedNode } from '../fixtures.ts';
 
 const directory = directoryForEachTest();
 const query = `subscription ($from: BigInt) {

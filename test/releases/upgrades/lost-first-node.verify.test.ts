@@ -1,10 +1,10 @@
 /** A cluster that 2176e1d4 has set up with `--join` is upgraded, keeps its command lines, and loses the disk of its first node. */
 import { eventually } from '@kvstore/testing';
-import { SETTLE_MS } from '../life/founding/cluster-model.ts';
-import { type Command, Machine } from '../life/founding/machine.ts';
-import { killLeftoverServices } from '../support/service-process.ts';
-import { directoryForEachTest } from '../support/test-directory.ts';
-import { releasedPackage } from './fixtures.ts';
+import { SETTLE_MS } from '../../cluster/founding/cluster-model.ts';
+import { type Command, Machine } from '../../cluster/founding/machine.ts';
+import { killLeftoverServices } from '../../support/service-process.ts';
+import { directoryForEachTest } from '../../support/test-directory.ts';
+import { releasedPackage } from '../fixtures.ts';
 
 afterEach(killLeftoverServices);
 const directory = directoryForEachTest();

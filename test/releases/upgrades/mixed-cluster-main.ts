@@ -3,9 +3,9 @@
  * `builds/<process>` in the data directory names the build's folder, with `builds/default` as the
  * fallback.
  */
-import { parseCommand } from '../../apps/supervisor/src/cli/arguments.ts';
-import { runCluster } from '../../apps/supervisor/src/cluster/run-cluster.ts';
-import type { Program } from '../../apps/supervisor/src/processes/supervised-process.ts';
+import { parseCommand } from '../../../apps/supervisor/src/cli/arguments.ts';
+import { runCluster } from '../../../apps/supervisor/src/cluster/run-cluster.ts';
+import type { Program } from '../../../apps/supervisor/src/processes/supervised-process.ts';
 
 const SCRIPT = `
 # The release does not know it.

@@ -2,11 +2,11 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
-import { askSupervisor } from '../../apps/supervisor/src/cluster/control-socket.ts';
-import { ClusterProcess } from '../support/cluster-process.ts';
-import { root } from '../support/node-process.ts';
-import { type StoredState, storedState } from '../support/stored-state.ts';
-import { releasedPackage } from './fixtures.ts';
+import { askSupervisor } from '../../../apps/supervisor/src/cluster/control-socket.ts';
+import { ClusterProcess } from '../../support/cluster-process.ts';
+import { root } from '../../support/node-process.ts';
+import { type StoredState, storedState } from '../../support/stored/stored-state.ts';
+import { releasedPackage } from '../fixtures.ts';
 
 const MAIN = join(import.meta.dirname, 'mixed-cluster-main.ts');
 

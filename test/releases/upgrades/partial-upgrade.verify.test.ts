@@ -1,9 +1,9 @@
 /** Processes of 66b2b92 and of this build are one cluster: upgraded one by one, and rolled back. */
 import { FEATURE_LEVEL } from '@kvstore/state-machine';
 import { eventually } from '@kvstore/testing';
-import { NumberedWriters } from '../support/numbered-writers.ts';
+import { NumberedWriters } from '../../support/workloads/numbered-writers.ts';
 import { MixedCluster } from './mixed-cluster.ts';
-import { directoryForEachTest } from '../support/test-directory.ts';
+import { directoryForEachTest } from '../../support/test-directory.ts';
 
 const directory = directoryForEachTest();
 

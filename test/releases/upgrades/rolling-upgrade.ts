@@ -3,11 +3,11 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { DEFINITIONS_LEVEL, FEATURE_LEVEL } from '@kvstore/state-machine';
 import { eventually } from '@kvstore/testing';
-import { ClusterProcess, type Layout } from '../support/cluster-process.ts';
-import { NodeProcess } from '../support/node-process.ts';
-import { NumberedWriters } from '../support/numbered-writers.ts';
-import { backUp, restore } from './backups.ts';
-import { readEveryDefinition, writeEveryDefinition } from './every-definition.ts';
+import { ClusterProcess, type Layout } from '../../support/cluster-process.ts';
+import { NodeProcess } from '../../support/node-process.ts';
+import { NumberedWriters } from '../../support/workloads/numbered-writers.ts';
+import { backUp, restore } from '../records/backups.ts';
+import { readEveryDefinition, writeEveryDefinition } from '../records/every-definition.ts';
 import {
   ADMIN,
   call,
@@ -15,15 +15,15 @@ import {
   readEveryRecord,
   readKeys,
   writeEveryRecord,
-} from './every-record.ts';
-import { type Release, RELEASED_LEVELS, releasedMain } from './fixtures.ts';
+} from '../records/every-record.ts';
+import { type Release, RELEASED_LEVELS, releasedMain } from '../fixtures.ts';
 import {
   LATER_KEYS,
   LATER_RECORDS_LEVEL,
   readLaterDefinitions,
   writeLaterDefinitions,
   writeLaterKeys,
-} from './later-records.ts';
+} from '../records/later-records.ts';
 
 /**
  * A session that no gateway claims holds the feature level back until it expires (`short-sessions.ts`). An upgrade leaves such

@@ -4,15 +4,15 @@
  */
 import { join } from 'node:path';
 import { FEATURE_LEVEL } from '@kvstore/state-machine';
-import { NodeProcess } from '../support/node-process.ts';
-import { directoryForEachTest } from '../support/test-directory.ts';
-import { call, readEveryRecord, senderTo } from './every-record.ts';
+import { NodeProcess } from '../../support/node-process.ts';
+import { directoryForEachTest } from '../../support/test-directory.ts';
+import { call, readEveryRecord, senderTo } from '../records/every-record.ts';
 import {
   expectCounterWrite,
   expectReleasedData,
   unpackReleasedData,
-} from './first-release-data.ts';
-import { clockAt, NEWEST_RELEASE, recording, releasedNode, unpackStore } from './fixtures.ts';
+} from '../first-release-data.ts';
+import { clockAt, NEWEST_RELEASE, recording, releasedNode, unpackStore } from '../fixtures.ts';
 
 const directory = directoryForEachTest();
 

@@ -4,11 +4,11 @@ import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { FEATURE_LEVEL } from '@kvstore/state-machine';
 import { eventually } from '@kvstore/testing';
-import { ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
-import { root } from '../support/node-process.ts';
-import { NumberedWriters } from '../support/numbered-writers.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
-import { fixturePath, releasedPackage, unpack } from './fixtures.ts';
+import { ClusterProcess, killLeftoverClusters } from '../../support/cluster-process.ts';
+import { root } from '../../support/node-process.ts';
+import { NumberedWriters } from '../../support/workloads/numbered-writers.ts';
+import { temporaryDirectory } from '../../support/temporary-directory.ts';
+import { fixturePath, releasedPackage, unpack } from '../fixtures.ts';
 
 const directory = temporaryDirectory();
 /** A checkout below `dist`, so that it can resolve the project's packages. */

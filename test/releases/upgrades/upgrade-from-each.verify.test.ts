@@ -1,6 +1,6 @@
 /** The rolling upgrades that `upgrade-from-newest` leaves out. `upgrade-command` and `upgrade-order` have those from 66b2b92. */
-import { directoryForEachTest } from '../support/test-directory.ts';
-import { NEWEST_RELEASE } from './fixtures.ts';
+import { directoryForEachTest } from '../../support/test-directory.ts';
+import { NEWEST_RELEASE } from '../fixtures.ts';
 import { expectRollingUpgrade } from './rolling-upgrade.ts';
 
 const directory = directoryForEachTest();

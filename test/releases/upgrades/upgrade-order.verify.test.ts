@@ -4,10 +4,10 @@
  */
 import { FEATURE_LEVEL } from '@kvstore/state-machine';
 import { eventually } from '@kvstore/testing';
-import { type ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
-import { NumberedWriters } from '../support/numbered-writers.ts';
+import { type ClusterProcess, killLeftoverClusters } from '../../support/cluster-process.ts';
+import { NumberedWriters } from '../../support/workloads/numbered-writers.ts';
 import { MixedCluster } from './mixed-cluster.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { temporaryDirectory } from '../../support/temporary-directory.ts';
 
 const SESSION_MS = 60_000;
 const CLIENTS = 6;

@@ -6,9 +6,9 @@ import type { ClusterClient } from '@kvstore/cluster-client';
 import { keptPairs } from '@kvstore/state-machine';
 import { type NodeId, nodeId } from '@kvstore/std';
 import { eventually, LocalCluster, longTest, type MemoryReplicaStore } from '@kvstore/testing';
-import { hashOf } from '../sim/invariants/state-hash.ts';
-import { lastingStores } from '../support/lasting-stores.ts';
-import { get, put } from '../support/requests.ts';
+import { hashOf } from '../../sim/invariants/state-hash.ts';
+import { lastingStores } from '../../support/clusters/lasting-stores.ts';
+import { get, put } from '../../support/requests.ts';
 
 const nodes = ['node-1', 'node-2', 'node-3'].map(nodeId) as [NodeId, NodeId, NodeId];
 const IDEMPOTENCY_KEYS = '00 04';

@@ -14,9 +14,9 @@ import {
   realClock,
   realTimers,
 } from '@kvstore/testing';
-import { RawGateway } from '../support/raw-gateway.ts';
-import { put } from '../support/requests.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { RawGateway } from '../../support/bus/raw-gateway.ts';
+import { put } from '../../support/requests.ts';
+import { temporaryDirectory } from '../../support/temporary-directory.ts';
 
 async function openFiles(root: string): Promise<MemberStores> {
   mkdirSync(root, { recursive: true });

@@ -22,9 +22,9 @@ import {
   TcpProxy,
   Stopwatch,
 } from '@kvstore/testing';
-import { NatsCluster, type NatsClusterOptions } from '../support/nats-cluster.ts';
-import { RawGateway } from '../support/raw-gateway.ts';
-import { get, put } from '../support/requests.ts';
+import { NatsCluster, type NatsClusterOptions } from '../../support/clusters/nats-cluster.ts';
+import { RawGateway } from '../../support/bus/raw-gateway.ts';
+import { get, put } from '../../support/requests.ts';
 
 /** Several election timeouts. */
 const ALONE_MS = 2_500;

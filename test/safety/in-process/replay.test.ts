@@ -13,7 +13,7 @@ import {
   MemoryLogStore,
   realTimers,
 } from '@kvstore/testing';
-import { get, put } from '../support/requests.ts';
+import { get, put } from '../../support/requests.ts';
 
 const KIB = 1024;
 const VALUE = 'v'.repeat(20 * KIB);

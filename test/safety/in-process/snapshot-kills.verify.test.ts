@@ -3,8 +3,8 @@ import { decodeSnapshotRequest, FrameCodec, FrameKind } from '@kvstore/contract'
 import type { ClusterClient } from '@kvstore/cluster-client';
 import type { NodeId } from '@kvstore/std';
 import { eventually, NatsServer } from '@kvstore/testing';
-import { NatsCluster } from '../support/nats-cluster.ts';
-import { put } from '../support/requests.ts';
+import { NatsCluster } from '../../support/clusters/nats-cluster.ts';
+import { put } from '../../support/requests.ts';
 
 const VALUE_BYTES = 60_000;
 const VALUES = 40;

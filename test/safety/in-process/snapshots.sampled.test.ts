@@ -25,8 +25,8 @@ import {
   realClock,
   realTimers,
 } from '@kvstore/testing';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
-import { get, put } from '../support/requests.ts';
+import { temporaryDirectory } from '../../support/temporary-directory.ts';
+import { get, put } from '../../support/requests.ts';
 
 const [n1, n2, n3] = ['node-1', 'node-2', 'node-3'].map(nodeId) as [NodeId, NodeId, NodeId];
 const VALUE_BYTES = 20_000;

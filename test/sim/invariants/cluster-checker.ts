@@ -8,7 +8,7 @@ import { configurationOf, type Entry } from '@kvstore/raft';
 import { LogError, type Sequencer } from '@kvstore/sequencer';
 import { DiskError, type LogPosition, type NodeId, term } from '@kvstore/std';
 import { decodeMessage } from '../../../libs/consensus/sequencer/src/wire/raft-codec.ts';
-import { type FaultAtlas, FaultClass } from '../world/fault-atlas.ts';
+import { type FaultAtlas, FaultClass } from '../world/faults/fault-atlas.ts';
 import type { Scheduler } from '../world/scheduler.ts';
 import type { SimCluster } from '../world/sim-cluster.ts';
 import type { NetworkTap } from '../world/sim-network.ts';

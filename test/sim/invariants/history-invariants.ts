@@ -29,10 +29,10 @@ import {
   setRevision,
   versionPrefixLength,
 } from '../../../libs/model/state-machine/src/ordered-keys.ts';
-import { NAMESPACE } from '../world/client-requests.ts';
-import type { PastRead } from '../world/history-clients.ts';
-import type { Watched } from '../world/watching-clients.ts';
-import type { StampedWrite, WeakRead } from '../world/workload.ts';
+import { NAMESPACE } from '../world/clients/client-requests.ts';
+import type { PastRead } from '../world/clients/history-clients.ts';
+import type { Watched } from '../world/clients/watching-clients.ts';
+import type { StampedWrite, WeakRead } from '../world/clients/workload.ts';
 import type { LeaseLife } from './lease-life.ts';
 import type { Ledger } from './ledger.ts';
 import { hashOf } from './state-hash.ts';

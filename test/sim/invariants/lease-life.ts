@@ -13,7 +13,7 @@ import {
   type StateMachine,
 } from '@kvstore/state-machine';
 import type { LogTimeMs, Revision } from '@kvstore/std';
-import { NAMESPACE } from '../world/client-requests.ts';
+import { NAMESPACE } from '../world/clients/client-requests.ts';
 import type { Ledger } from './ledger.ts';
 
 const NEW_LEADER_MS_MAX = 5_000;

@@ -63,7 +63,7 @@ export type InvariantId = keyof typeof INVARIANTS;
 
 /** Invariants of parts that the simulator does not run. */
 export const NOT_APPLICABLE: Readonly<Record<string, string>> = {
-  I34: 'backup and point-in-time recovery: checked by the model in test/life',
+  I34: 'backup and point-in-time recovery: checked by the model in test/backups/life',
 };
 
 export class InvariantViolation extends Error {

@@ -4,7 +4,7 @@
  */
 import type { Change, TombstoneRecord, ValueRecord } from '@kvstore/state-machine';
 import { decodeUtf8 } from '@kvstore/std';
-import { NAMESPACE } from '../world/client-requests.ts';
+import { NAMESPACE } from '../world/clients/client-requests.ts';
 import {
   type FencedWrite,
   GUARDED,
@@ -12,7 +12,7 @@ import {
   LOCK,
   type LockHistory,
   type LockTold,
-} from '../world/locking-clients.ts';
+} from '../world/clients/locking-clients.ts';
 import type { LeaseLife } from './lease-life.ts';
 import type { Ledger } from './ledger.ts';
 

@@ -4,7 +4,7 @@
  */
 import type { Entry, HardState, LogBase } from '@kvstore/raft';
 import { LOG_START, type LogPosition, type NodeId, term as asTerm } from '@kvstore/std';
-import { type FaultAtlas, FaultClass } from '../world/fault-atlas.ts';
+import { type FaultAtlas, FaultClass } from '../world/faults/fault-atlas.ts';
 import type { StoreWitness } from '../world/watched-stores.ts';
 import { type Ghost, type NodeLog, reaches } from './ghost.ts';
 import type { Ledger } from './ledger.ts';

@@ -17,7 +17,7 @@ import {
 } from '../../../libs/model/state-machine/src/ordered-keys.ts';
 import { isValueRecord } from '../../../libs/model/state-machine/src/stored-record.ts';
 import { SystemState } from '../../../libs/model/state-machine/src/system-state.ts';
-import { type FaultAtlas, FaultClass } from '../world/fault-atlas.ts';
+import { type FaultAtlas, FaultClass } from '../world/faults/fault-atlas.ts';
 import type { Ledger } from './ledger.ts';
 
 interface Version {

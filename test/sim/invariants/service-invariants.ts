@@ -14,7 +14,7 @@ import {
   RefusalReason,
 } from '@kvstore/contract';
 import type { NodeId } from '@kvstore/std';
-import { type FaultAtlas, FaultClass } from '../world/fault-atlas.ts';
+import { type FaultAtlas, FaultClass } from '../world/faults/fault-atlas.ts';
 import type { SimProcess } from '../world/sim-process.ts';
 import type { PeekedFrame } from './frame-bytes.ts';
 import type { Ghost } from './ghost.ts';

@@ -7,7 +7,7 @@ import type { MemberRequest } from '@kvstore/contract';
 import { type Configuration, NO_CONFIGURATION, replicasOf } from '@kvstore/raft';
 import type { NodeId } from '@kvstore/std';
 import type { Dice } from './dice.ts';
-import { type FaultAtlas, FaultClass } from './fault-atlas.ts';
+import { type FaultAtlas, FaultClass } from './faults/fault-atlas.ts';
 import type { Scheduler } from './scheduler.ts';
 import type { SimCluster } from './sim-cluster.ts';
 import type { SimProcess } from './sim-process.ts';

@@ -11,7 +11,7 @@ import type { Sequencer, SequencerNotice, StartStore } from '@kvstore/sequencer'
 import type { MemoryDisk, UnsyncedFate } from '@kvstore/testing';
 import { startConsensus } from './consensus-process.ts';
 import { Dice } from './dice.ts';
-import { type FaultAtlas, FaultClass } from './fault-atlas.ts';
+import { type FaultAtlas, FaultClass } from './faults/fault-atlas.ts';
 import { startGateway } from './gateway-process.ts';
 import type { Scheduler } from './scheduler.ts';
 import { SimDisk } from './sim-disk.ts';

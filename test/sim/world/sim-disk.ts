@@ -7,7 +7,7 @@ import type { Entry } from '@kvstore/raft';
 import { ByteWriter, type Disk, type Random } from '@kvstore/std';
 import { type DiskOperation, FaultyDisk, MemoryDisk, type UnsyncedFate } from '@kvstore/testing';
 import type { Dice } from './dice.ts';
-import { type FaultAtlas, FaultClass } from './fault-atlas.ts';
+import { type FaultAtlas, FaultClass } from './faults/fault-atlas.ts';
 import type { Scheduler } from './scheduler.ts';
 import type { SimProcess } from './sim-process.ts';
 

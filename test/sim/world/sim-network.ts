@@ -21,9 +21,9 @@ import {
 } from '@kvstore/contract';
 import type { Dice } from './dice.ts';
 import type { EventOwner, SimEvent } from './event-heap.ts';
-import { type FaultAtlas, FaultClass } from './fault-atlas.ts';
+import { type FaultAtlas, FaultClass } from './faults/fault-atlas.ts';
 import type { Scheduler } from './scheduler.ts';
-import { SentValues } from './sent-values.ts';
+import { SentValues } from './clients/sent-values.ts';
 import type { SimProcess } from './sim-process.ts';
 
 export type Lane = 'data' | 'control';

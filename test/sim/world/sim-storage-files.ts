@@ -21,7 +21,7 @@ import {
 } from '@kvstore/lsm';
 import { MemoryIncomingFiles, MemorySegmentStore } from '@kvstore/testing';
 import type { Dice } from './dice.ts';
-import { type FaultAtlas, FaultClass } from './fault-atlas.ts';
+import { type FaultAtlas, FaultClass } from './faults/fault-atlas.ts';
 import type { Scheduler } from './scheduler.ts';
 import type { SimProcess } from './sim-process.ts';
 

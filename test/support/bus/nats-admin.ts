@@ -5,7 +5,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { NatsBus } from '@kvstore/bus';
-import type { ClusterProcess } from './cluster-process.ts';
+import type { ClusterProcess } from '../cluster-process.ts';
 
 export const ADMIN = { user: 'admin', password: 'a-user-with-every-right' };
 

@@ -7,8 +7,8 @@ import { once } from 'node:events';
 import { mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually, needsNatsServer } from '@kvstore/testing';
-import { planPorts } from '../../apps/supervisor/src/cluster/port-plan.ts';
-import { root } from './node-process.ts';
+import { planPorts } from '../../../apps/supervisor/src/cluster/port-plan.ts';
+import { root } from '../node-process.ts';
 
 const PROGRAM = '/opt/kvstore/node_modules/.bin/kvstore';
 const PLACE = '/etc/kvstore/';

@@ -27,7 +27,7 @@ import {
   realClock,
   realTimers,
 } from '@kvstore/testing';
-import { FaultyBus } from './faulty-bus.ts';
+import { FaultyBus } from '../bus/faulty-bus.ts';
 
 export interface NatsClusterOptions {
   readonly jetstream?: boolean;

@@ -5,8 +5,8 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually, TcpProxy } from '@kvstore/testing';
-import { ClusterProcess } from './cluster-process.ts';
-import { NodeProcess } from './node-process.ts';
+import { ClusterProcess } from '../cluster-process.ts';
+import { NodeProcess } from '../node-process.ts';
 
 type Variables = Readonly<Record<string, string>>;
 type Fields = Record<string, unknown>;

@@ -5,9 +5,9 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually, NatsServer } from '@kvstore/testing';
-import type { Layout } from './cluster-process.ts';
-import { freePort } from './free-port.ts';
-import { type ServiceApp, ServiceProcess } from './service-process.ts';
+import type { Layout } from '../cluster-process.ts';
+import { freePort } from '../free-port.ts';
+import { type ServiceApp, ServiceProcess } from '../service-process.ts';
 
 interface Ports {
   readonly http: number;

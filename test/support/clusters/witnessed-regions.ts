@@ -5,7 +5,7 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually, TcpProxy } from '@kvstore/testing';
-import { NodeProcess } from './node-process.ts';
+import { NodeProcess } from '../node-process.ts';
 import { type Region, type RegionOptions, startRegions } from './regions.ts';
 
 type Pair<Item> = readonly [Item, Item];

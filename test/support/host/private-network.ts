@@ -5,7 +5,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { needsRootOnLinux } from '@kvstore/testing';
-import { Program } from '../etcd/programs/programs.ts';
+import { Program } from '../../etcd/programs/programs.ts';
 
 /** Starts a shell script on a machine. `stopPrograms` ends it, and the machine. */
 export type Shell = (script: string) => Program;

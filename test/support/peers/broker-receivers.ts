@@ -5,7 +5,7 @@ import { NatsServer } from '@kvstore/testing';
 import {
   KafkaMock,
   type KafkaRecord,
-} from '../../libs/features/src/sinks/worker/destinations/kafka-mock.test-support.ts';
+} from '../../../libs/features/src/sinks/worker/destinations/kafka-mock.test-support.ts';
 import type { Receiver } from './sink-receiver.ts';
 
 export async function jetstreamReceiver(): Promise<Receiver> {

@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { eventually } from '@kvstore/testing';
-import { freePort } from './free-port.ts';
+import { freePort } from '../free-port.ts';
 
 export const hasMoto = spawnSync('which', ['moto_server']).status === 0;
 

@@ -8,9 +8,9 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, connect, createServer, type Server } from 'node:net';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
-import { anyFreePorts } from '../../apps/supervisor/src/cluster/port-plan.ts';
-import type { Issued } from './certificates.ts';
-import { temporaryDirectory } from './temporary-directory.ts';
+import { anyFreePorts } from '../../../apps/supervisor/src/cluster/port-plan.ts';
+import type { Issued } from '../certificates.ts';
+import { temporaryDirectory } from '../temporary-directory.ts';
 
 const slapd = process.env['KV_SLAPD'] ?? 'slapd';
 

@@ -7,8 +7,8 @@ import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
-import { freePort } from './free-port.ts';
-import { codeOf } from './quick-start.ts';
+import { freePort } from '../free-port.ts';
+import { codeOf } from '../quick-start.ts';
 
 export const hasVault = spawnSync('which', ['vault']).status === 0;
 

@@ -7,7 +7,7 @@ import { randomBytes } from 'node:crypto';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import type { ReplyOf } from '@kvstore/client';
-import { root } from './node-process.ts';
+import { root } from '../node-process.ts';
 
 const MARKER = 'zq7marker';
 /** Values of 1 KiB and more go to value files, those above 1 MiB are stored in chunks. */

@@ -13,7 +13,7 @@ import {
   type TransactionOperation,
   type TransactionStep,
 } from '@kvstore/testing';
-import { CLIENT_TIMEOUT_MS, unanswered, undecided } from '../chaos/workload/store-client.ts';
+import { CLIENT_TIMEOUT_MS, unanswered, undecided } from '../../chaos/workload/store-client.ts';
 
 const ACCOUNTS = Array.from({ length: 8 }, (_, i) => `account/${i}`);
 const BALANCE = 100;

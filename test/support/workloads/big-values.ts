@@ -2,7 +2,7 @@
  * Values of 300 kB under keys of their own, so that memtables are flushed and logs are cut soon, and that a
  * snapshot takes its time.
  */
-import type { ClusterProcess } from './cluster-process.ts';
+import type { ClusterProcess } from '../cluster-process.ts';
 import { largeValue, sumOf } from './large-value.ts';
 
 const VALUE_BYTES = 300_000;

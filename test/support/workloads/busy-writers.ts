@@ -1,6 +1,6 @@
 /** Writers that keep a cluster busy, and ignore failed writes. */
 import { KvClient } from '@kvstore/client';
-import type { ClusterProcess } from './cluster-process.ts';
+import type { ClusterProcess } from '../cluster-process.ts';
 
 export class BusyWriters {
   readonly #kv: KvClient;

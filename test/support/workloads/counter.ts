@@ -2,7 +2,7 @@
  * A key that is only ever overwritten with the next number, every write repeated under the same
  * idempotency key until it is decided: its version shows what was lost and what was applied twice.
  */
-import type { ClusterProcess } from './cluster-process.ts';
+import type { ClusterProcess } from '../cluster-process.ts';
 
 const DECIDED_MS_MAX = 30_000;
 

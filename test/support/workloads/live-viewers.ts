@@ -6,7 +6,7 @@ import { Client as Urql, subscriptionExchange } from '@urql/core';
 import { createClient as createSseClient } from 'graphql-sse';
 import { type Client, createClient, type Sink, type SubscribePayload } from 'graphql-ws';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Detour } from '../../apps/gateway/test-support/detour.ts';
+import { Detour } from '../../../apps/gateway/test-support/detour.ts';
 
 export const PREFIX = 'live/';
 

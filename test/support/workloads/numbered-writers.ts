@@ -5,7 +5,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { KvClient, type KvClientOptions } from '@kvstore/client';
-import type { ClusterProcess } from './cluster-process.ts';
+import type { ClusterProcess } from '../cluster-process.ts';
 
 /** The pause between two writes of one writer, which leaves CPU for processes that are starting. */
 const PAUSE_MS = 5;

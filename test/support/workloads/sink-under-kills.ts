@@ -8,8 +8,8 @@ import { join } from 'node:path';
 import { getCACertificates, setDefaultCACertificates } from 'node:tls';
 import { KvClient } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
-import { ClusterProcess } from './cluster-process.ts';
-import type { Receiver } from './sink-receiver.ts';
+import { ClusterProcess } from '../cluster-process.ts';
+import type { Receiver } from '../peers/sink-receiver.ts';
 
 interface CloudEvent {
   readonly id: string;

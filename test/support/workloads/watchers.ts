@@ -9,8 +9,8 @@ import { crash } from '@kvstore/std';
 import { eventually } from '@kvstore/testing';
 import { createClient } from 'graphql-ws';
 import { WebSocket } from 'ws';
-import { GrpcTestClient } from '../../apps/gateway/test-support/grpc-client.ts';
-import type { ClusterProcess } from './cluster-process.ts';
+import { GrpcTestClient } from '../../../apps/gateway/test-support/grpc-client.ts';
+import type { ClusterProcess } from '../cluster-process.ts';
 
 const PAUSE_MS = 100;
 const PROGRESS_MS = 500;

@@ -11,7 +11,7 @@ import { Shutdown } from '@kvstore/lifecycle';
 import { encodeDocument, type Authenticator, openAuthenticator } from '@kvstore/service';
 import { SignJWT } from 'jose';
 import { Client } from 'ldapts';
-import { GROUPS, hasSlapd, PEOPLE, startSlapd } from '../../../../test/support/slapd.ts';
+import { GROUPS, hasSlapd, PEOPLE, startSlapd } from '../../../../test/support/peers/slapd.ts';
 import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
 

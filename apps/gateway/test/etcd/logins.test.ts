@@ -22,7 +22,7 @@ import {
   PEOPLE,
   type Slapd,
   startSlapd,
-} from '../../../../test/support/slapd.ts';
+} from '../../../../test/support/peers/slapd.ts';
 import { directoryForEachTest } from '../../../../test/support/test-directory.ts';
 import { EtcdClient } from '../../test-support/etcd-client.ts';
 import { EtcdHarness } from '../../test-support/etcd-harness.ts';

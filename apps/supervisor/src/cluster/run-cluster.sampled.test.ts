@@ -13,7 +13,7 @@ import {
 import { createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { eventually, longTest, needsLinux } from '@kvstore/testing';
-import { mountTmpfs } from '../../../../test/support/tmpfs.ts';
+import { mountTmpfs } from '../../../../test/support/host/tmpfs.ts';
 import { askSupervisor, type ControlRequest } from './control-socket.ts';
 import {
   ClusterHarness,

@@ -13,7 +13,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { mountTmpfs } from '../../../../test/support/tmpfs.ts';
+import { mountTmpfs } from '../../../../test/support/host/tmpfs.ts';
 
 const FILES = [
   'dist/node/main.js',

@@ -12,7 +12,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
-import { mountTmpfs } from '../../../../test/support/tmpfs.ts';
+import { mountTmpfs } from '../../../../test/support/host/tmpfs.ts';
 import type { BackupTarget } from './backup-target.ts';
 import { anHourLater } from './hour-later.test-support.ts';
 import { killedWhileItPuts } from './killed-upload.test-support.ts';

@@ -8,7 +8,7 @@ import {
   type Swift,
   SWIFT_ADMIN,
   SWIFT_GUEST,
-} from '../../../../test/support/swift-server.ts';
+} from '../../../../test/support/peers/swift-server.ts';
 import type { BackupTarget } from './backup-target.ts';
 import { killedWhileItPuts } from './killed-upload.test-support.ts';
 import { S3_LIMITS, type S3Limits, type S3Settings } from './s3-client.ts';

@@ -8,7 +8,7 @@ import {
   PEOPLE,
   type Slapd,
   startSlapd,
-} from '../../../../test/support/slapd.ts';
+} from '../../../../test/support/peers/slapd.ts';
 import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
 import { type LdapOptions, LdapLogin } from './ldap-login.ts';
 import { escapeDn } from './ldap-names.ts';

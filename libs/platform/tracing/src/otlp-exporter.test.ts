@@ -2,7 +2,7 @@
 import { copyFileSync, writeFileSync } from 'node:fs';
 import { eventually } from '@kvstore/testing';
 import { Authority, withOpenssl } from '../../../../test/support/certificates.ts';
-import { startGrpcReceiver, startReceiver } from '../../../../test/support/otlp-receiver.ts';
+import { startGrpcReceiver, startReceiver } from '../../../../test/support/peers/otlp-receiver.ts';
 import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
 import { otlpExporter } from './otlp-exporter.ts';
 

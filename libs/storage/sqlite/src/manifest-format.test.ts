@@ -141,7 +141,10 @@ test('the manifest keeps the released format until an edit raises it', async () 
 
 test('the manifest of a data directory of the release opens, and gets levels', async () => {
   const root = temporaryRoot();
-  const archive = join(import.meta.dirname, '../../../../testdata/release-66b2b92/one-node.tar.gz');
+  const archive = join(
+    import.meta.dirname,
+    '../../../../test/releases/testdata/release-66b2b92/one-node.tar.gz',
+  );
   execFileSync('tar', ['-xzf', archive, '-C', root]);
   const found = readdirSync(root, { recursive: true, encoding: 'utf8' });
   const path = join(root, found.find((name) => name.endsWith('manifest.db')) ?? '');

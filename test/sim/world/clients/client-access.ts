@@ -1,8 +1,8 @@
 /** How simulated clients reach the cluster: each by its gateway, whose death leaves it without an answer. */
 import type { ClusterClient } from '@kvstore/cluster-client';
-import type { Scheduler } from './scheduler.ts';
-import type { SimCluster, SimGateway } from './sim-cluster.ts';
-import type { SimProcess } from './sim-process.ts';
+import type { Scheduler } from '../scheduler.ts';
+import type { SimCluster, SimGateway } from '../sim-cluster.ts';
+import type { SimProcess } from '../sim-process.ts';
 
 const NO_GATEWAY_PAUSE_MS = 20;
 /** Clients from this number on use the gateways on the nodes, in turn. */

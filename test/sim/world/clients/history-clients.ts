@@ -7,8 +7,8 @@ import type { Revision } from '@kvstore/std';
 import { HISTORY_AGE_MS_MIN, type WriteRequest } from '@kvstore/state-machine';
 import type { ClientAccess } from './client-access.ts';
 import { getRequest, NAMESPACE } from './client-requests.ts';
-import { Dice } from './dice.ts';
-import type { SimOptions } from './sim-options.ts';
+import { Dice } from '../dice.ts';
+import type { SimOptions } from '../sim-options.ts';
 
 const PAUSE_MS_MEAN = 60;
 const SKIPPED_MAX = 1_000_000;

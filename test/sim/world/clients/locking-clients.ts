@@ -9,15 +9,15 @@
  */
 import type { Failure } from '@kvstore/contract';
 import { encodeUtf8 } from '@kvstore/std';
-import { KvApi } from '../../../libs/gateway/service/src/kv/kv-api.ts';
+import { KvApi } from '../../../../libs/gateway/service/src/kv/kv-api.ts';
 import {
   type LockStep,
   releaseLock,
   takeLock,
-} from '../../../libs/gateway/service/src/kv/lock-steps.ts';
+} from '../../../../libs/gateway/service/src/kv/lock-steps.ts';
 import type { ClientAccess } from './client-access.ts';
 import { NAMESPACE } from './client-requests.ts';
-import { Dice } from './dice.ts';
+import { Dice } from '../dice.ts';
 
 /** The key prefix of locks. The key that a lock guards has the prefix `GUARDED` instead. */
 export const LOCK = 'x';

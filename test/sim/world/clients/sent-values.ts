@@ -7,7 +7,7 @@
  */
 import { type Payload, payloadBytes } from '@kvstore/contract';
 import { assert, equalBytes } from '@kvstore/std';
-import type { SimProcess } from './sim-process.ts';
+import type { SimProcess } from '../sim-process.ts';
 
 export class SentValues {
   readonly #values = new WeakMap<Uint8Array, Payload>();

@@ -15,7 +15,7 @@ import {
 } from '@kvstore/testing';
 import type { ClientAccess } from './client-access.ts';
 import { failedWrite, NAMESPACE } from './client-requests.ts';
-import { Dice } from './dice.ts';
+import { Dice } from '../dice.ts';
 
 const KEYS = ['m0', 'm1', 'm2', 'm3', 'm4'] as const;
 const PAGE = 2;

@@ -7,7 +7,7 @@ import type { Watch, WatchedRevision } from '@kvstore/cluster-client';
 import { crash, encodeUtf8, type Revision } from '@kvstore/std';
 import type { ClientAccess, LiveGateway } from './client-access.ts';
 import { NAMESPACE } from './client-requests.ts';
-import { Dice } from './dice.ts';
+import { Dice } from '../dice.ts';
 
 const PREFIXES = ['', 'k', 'm', 'k1'] as const;
 const RETRY_PAUSE_MS = 30;

@@ -16,15 +16,15 @@ import {
   type WriteResultInHistory,
   writtenResult,
 } from './client-requests.ts';
-import { Dice } from './dice.ts';
+import { Dice } from '../dice.ts';
 import { LockHistory, LockingClient } from './locking-clients.ts';
-import { type FaultAtlas, FaultClass } from './fault-atlas.ts';
+import { type FaultAtlas, FaultClass } from '../faults/fault-atlas.ts';
 import { HistoryClient, type PastRead } from './history-clients.ts';
-import type { Scheduler } from './scheduler.ts';
+import type { Scheduler } from '../scheduler.ts';
 import { SeveralKeysClients } from './several-keys-clients.ts';
-import type { SimCluster, SimNode } from './sim-cluster.ts';
-import type { SimOptions, Workload } from './sim-options.ts';
-import type { SimProcess } from './sim-process.ts';
+import type { SimCluster, SimNode } from '../sim-cluster.ts';
+import type { SimOptions, Workload } from '../sim-options.ts';
+import type { SimProcess } from '../sim-process.ts';
 import { type Watched, WatchingClients } from './watching-clients.ts';
 
 const RETRY_PAUSE_MS = 30;

@@ -1,6 +1,6 @@
 /** Simulates bit rot by corrupting some bytes of one durable file. */
 import type { MemoryDisk } from '@kvstore/testing';
-import type { Dice } from './dice.ts';
+import type { Dice } from '../dice.ts';
 
 const DIRECTORY = 'consensus/g0';
 const HEAD_SHARE = 0.3;

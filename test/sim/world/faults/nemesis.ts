@@ -7,18 +7,18 @@
  */
 import type { NodeId } from '@kvstore/std';
 import { UNSYNCED_FATES, type UnsyncedFate } from '@kvstore/testing';
-import { Dice } from './dice.ts';
+import { Dice } from '../dice.ts';
 import { type FaultAtlas, FaultClass } from './fault-atlas.ts';
 import { flipBits, flipLastRecord } from './bit-flips.ts';
-import { Operator } from './operator.ts';
+import { Operator } from '../operator.ts';
 import { Partitions } from './partitions.ts';
 import { Rewinds } from './rewinds.ts';
-import type { Scheduler } from './scheduler.ts';
-import type { SimCluster, SimGateway, SimNode } from './sim-cluster.ts';
-import { CALM } from './sim-network.ts';
-import type { FaultFamily, SimOptions } from './sim-options.ts';
-import { CALM_FLUSH } from './sim-storage-files.ts';
-import type { SimProcess } from './sim-process.ts';
+import type { Scheduler } from '../scheduler.ts';
+import type { SimCluster, SimGateway, SimNode } from '../sim-cluster.ts';
+import { CALM } from '../sim-network.ts';
+import type { FaultFamily, SimOptions } from '../sim-options.ts';
+import { CALM_FLUSH } from '../sim-storage-files.ts';
+import type { SimProcess } from '../sim-process.ts';
 
 const FATE_FAULT: Readonly<Record<UnsyncedFate, FaultClass | undefined>> = {
   lost: FaultClass.unsyncedLost,

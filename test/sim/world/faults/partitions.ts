@@ -3,11 +3,11 @@
  * or one lane.
  */
 import type { NodeId } from '@kvstore/std';
-import type { Dice } from './dice.ts';
+import type { Dice } from '../dice.ts';
 import { type FaultAtlas, FaultClass } from './fault-atlas.ts';
-import type { Scheduler } from './scheduler.ts';
-import type { SimCluster, SimNode } from './sim-cluster.ts';
-import type { Lane } from './sim-network.ts';
+import type { Scheduler } from '../scheduler.ts';
+import type { SimCluster, SimNode } from '../sim-cluster.ts';
+import type { Lane } from '../sim-network.ts';
 
 const BOTH: readonly Lane[] = ['data', 'control'];
 const LASTS_US_MAX = 2_500_000;

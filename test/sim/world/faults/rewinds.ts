@@ -3,8 +3,8 @@
  * is put back only after a later start that every other node remembers, because a rollback is
  * otherwise undetectable. Only one disk is rolled back at a time, until it has caught up.
  */
-import { Dice } from './dice.ts';
-import type { DiskCopy, SimCluster, SimNode } from './sim-cluster.ts';
+import { Dice } from '../dice.ts';
+import type { DiskCopy, SimCluster, SimNode } from '../sim-cluster.ts';
 
 const PERIOD_MS = 400;
 

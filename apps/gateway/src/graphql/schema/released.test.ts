@@ -9,7 +9,7 @@ import {
 } from 'graphql';
 import { SCHEMA } from '../schema.ts';
 
-const TESTDATA = join(import.meta.dirname, '../../../../../testdata');
+const TESTDATA = join(import.meta.dirname, '../../../../../test/releases/testdata');
 
 function breakingChanges(release: string, source: string): readonly string[] {
   const file = join(TESTDATA, `release-${release}/schema.graphql`);

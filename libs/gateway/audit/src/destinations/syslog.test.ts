@@ -4,7 +4,7 @@ import { type AddressInfo, connect, createServer } from 'node:net';
 import { crash } from '@kvstore/std';
 import { eventually } from '@kvstore/testing';
 import { Authority } from '../../../../../test/support/certificates.ts';
-import { hasRsyslog, startRsyslog } from '../../../../../test/support/rsyslog.ts';
+import { hasRsyslog, startRsyslog } from '../../../../../test/support/peers/rsyslog.ts';
 import { temporaryDirectory } from '../../../../../test/support/temporary-directory.ts';
 import { linesIn, put, startAuditLog, verify } from '../audit.test-support.ts';
 

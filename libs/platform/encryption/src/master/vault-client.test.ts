@@ -1,5 +1,5 @@
 /**
- * Tests the lifetime of tokens against a minimal fake Vault. `test/e2e/key-services.verify.test.ts`
+ * Tests the lifetime of tokens against a minimal fake Vault. `test/access/encryption/key-services.verify.test.ts`
  * has a real Vault.
  */
 import { once } from 'node:events';

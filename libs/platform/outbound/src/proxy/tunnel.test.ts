@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { Authority, withOpenssl } from '../../../../../test/support/certificates.ts';
-import { startForwardProxy } from '../../../../../test/support/forward-proxy.ts';
+import { startForwardProxy } from '../../../../../test/support/peers/forward-proxy.ts';
 import { temporaryDirectory } from '../../../../../test/support/temporary-directory.ts';
 import { type HttpRequest, textAnswer } from '../exchange.ts';
 import { HttpClient } from '../http-client.ts';
