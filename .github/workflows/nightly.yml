@@ -22,20 +22,29 @@ jobs:
       matrix:
         group:
           [
-            models,
-            safety,
-            cluster,
-            backups,
             access,
-            upgrades,
-            interfaces,
+            apps,
+            backups,
+            bench,
+            chaos,
+            clients,
+            cluster,
+            compose,
             data,
-            regions,
-            threads,
-            etcd,
             deploy,
+            etcd,
+            faults,
+            heavy,
+            interfaces,
+            libs,
+            package,
+            regions,
+            releases,
             resources,
+            safety,
             signals,
+            sim,
+            threads,
           ]
     uses: ./.github/workflows/part.yml
     with:

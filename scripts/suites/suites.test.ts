@@ -4,9 +4,10 @@ import { join } from 'node:path';
 import { parse } from 'yaml';
 import { CI_SELECTIONS, COVERED_IN_CI } from './ci.ts';
 import { ALSO_UNITS, END_TO_END } from './end-to-end.ts';
-import { GROUPS } from './groups.ts';
 import {
   endToEndSuites,
+  groupOf,
+  groups,
   longSuites,
   longSuitesNamed,
   matches,
@@ -64,9 +65,10 @@ test('the workflow has a job for every part of .ci/run', () => {
   expect([...jobs.parts.strategy.matrix.part, compose]).toEqual(parts);
 });
 
-test('every long suite is in exactly one group', () => {
-  const groupsOf = (file: string) => [...GROUPS.values()].filter((group) => matches(file, group));
-  expect(long.filter((file) => groupsOf(file).length !== 1)).toEqual([]);
+test('a group is a folder, even if its name is a part of other paths', () => {
+  const within = (folder: string) => long.filter((file) => file.startsWith(folder));
+  expect(longSuitesNamed('cluster')).toEqual(within('test/cluster/'));
+  expect(longSuitesNamed('libs')).toEqual(within('libs/'));
 });
 
 test('a suite that is renamed does not drop out of a list unnoticed', () => {
@@ -76,12 +78,17 @@ test('a suite that is renamed does not drop out of a list unnoticed', () => {
   expect(unused([...END_TO_END, ...ALSO_UNITS], files)).toEqual([]);
 });
 
-test('CI runs suites of every group, and the nightly workflow runs all groups', () => {
-  const inCi = longSuitesNamed('ci');
-  const covered = [...GROUPS].filter(([, group]) => inCi.some((file) => matches(file, group)));
-  expect(covered).toEqual([...GROUPS]);
+test('CI runs long suites of all groups but four, and the nightly workflow runs all groups', () => {
+  const all = groups();
+  const inCi = [...CI_SELECTIONS.keys()].flatMap(longSuitesNamed).map(groupOf);
+  expect(all.filter((group) => !inCi.includes(group))).toEqual([
+    'apps',
+    'bench',
+    'deploy',
+    'faults',
+  ]);
   const nightly: unknown = parse(read('.github/workflows/nightly.yml'));
-  expect(nightly).toHaveProperty('jobs.verify.strategy.matrix.group', [...GROUPS.keys()]);
+  expect(nightly).toHaveProperty('jobs.verify.strategy.matrix.group', all);
 });
 
 test('a file with long cases has a name by which the long run finds it', () => {

@@ -7,7 +7,6 @@ import { globSync } from 'node:fs';
 import { join, matchesGlob } from 'node:path';
 import { CI_SELECTIONS, COVERED_IN_CI } from './ci.ts';
 import { END_TO_END, ALSO_UNITS } from './end-to-end.ts';
-import { GROUPS } from './groups.ts';
 
 export const ROOT = join(import.meta.dirname, '../..');
 const IS_CI = process.env['KV_CI'] === '1';
@@ -40,10 +39,23 @@ export function longSuites(): string[] {
   return testFiles().filter((file) => /\.(verify|sampled)\.test\.ts$/.test(file));
 }
 
+/** The groups of `npm run verify`, sorted. */
+export function groups(): string[] {
+  return [...new Set(longSuites().map(groupOf))].sort();
+}
+
+/** The group of a suite is its folder in `test/`, or else its top folder, such as `libs`. */
+export function groupOf(file: string): string {
+  return file.replace(/^test\//, '').replace(/\/.*/, '');
+}
+
 /** `word` is a selection of CI, the name of a group, or a part of a path. */
 export function longSuitesNamed(word: string): string[] {
-  const patterns = CI_SELECTIONS.get(word) ?? GROUPS.get(word);
-  return longSuites().filter((file) => (patterns ? matches(file, patterns) : file.includes(word)));
+  const suites = longSuites();
+  const selection = CI_SELECTIONS.get(word);
+  if (selection !== undefined) return suites.filter((file) => matches(file, selection));
+  const group = suites.filter((file) => groupOf(file) === word);
+  return group.length > 0 ? group : suites.filter((file) => file.includes(word));
 }
 
 /** A suite that CI runs whole does not also run there as a sample. */

@@ -1,12 +1,11 @@
 /** `npm run verify`: builds, and runs the long suites that the arguments name. */
 import { spawnSync } from 'node:child_process';
 import { CI_SELECTIONS } from './ci.ts';
-import { GROUPS } from './groups.ts';
-import { longSuites, longSuitesNamed, ROOT } from './suites.ts';
+import { groups, longSuites, longSuitesNamed, ROOT } from './suites.ts';
 
 const USAGE = `npm run verify -- [GROUP | PART OF A PATH]… [--list] [FLAGS OF JEST]
 
-Groups: ${[...GROUPS.keys()].join(', ')}.
+Groups: ${groups().join(', ')}.
 \`ci\` and \`ci-compose\` are what CI runs, each suite in one layout.
 Without a name, all long suites run, which takes hours.
 --list prints the suites, and runs nothing.
