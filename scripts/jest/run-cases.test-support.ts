@@ -35,6 +35,7 @@ export async function runCases(source: string, variables: NodeJS.ProcessEnv = {}
   const env = {
     ...process.env,
     KV_FAIL_ON_SKIP: '',
+    KV_SUITES: undefined,
     KVSTORE_NATS_BIN: process.execPath,
     ...variables,
   };

@@ -35,8 +35,10 @@ function verify(args: readonly string[]): number {
   }
   if (names.length > 0 && names.every((name) => CI_SELECTIONS.has(name)))
     process.env['KV_CI'] = '1';
-  const config = ['--config', 'jest.verify.config.mjs', '--runTestsByPath'];
-  return npmRun('bundle') || npmRun('build') || npmRun('jest', ...config, ...files, ...flags);
+  process.env['KV_SUITES'] = 'long';
+  return (
+    npmRun('bundle') || npmRun('build') || npmRun('jest', '--runTestsByPath', ...files, ...flags)
+  );
 }
 
 function refuse(cause: string): number {
