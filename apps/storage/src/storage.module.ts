@@ -3,6 +3,7 @@
  * and its control plane. The module opens the engine and connects the parts.
  */
 import { join } from 'node:path';
+import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { crash } from '@kvstore/std';
 import { type DynamicModule, Module } from '@nestjs/common';
 import { KeyUnavailableError, type SealedData } from '@kvstore/encryption';
@@ -153,6 +154,7 @@ async function openReplica(
     entryMonitor.report(node, store.durable.index);
     const open = (): Replica =>
       new Replica({
+        features: APPLY_FEATURES,
         ...context,
         clusterTag: context.directory.clusterTag,
         consensusNodes: [node, ...nodes.filter((other) => other !== node)],

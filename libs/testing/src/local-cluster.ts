@@ -17,6 +17,7 @@ import {
   SenderRole,
   type StatusRequest,
 } from '@kvstore/contract';
+import { APPLY_FEATURES } from '@kvstore/features/apply';
 import {
   type Clock,
   type NodeId,
@@ -157,6 +158,7 @@ export class LocalCluster {
     const others = this.nodes.filter((other) => other !== node);
     const { comparisonRestMs } = this.#options;
     const replica = new Replica({
+      features: APPLY_FEATURES,
       ...shared,
       ...(comparisonRestMs !== undefined && { comparisonRestMs }),
       clusterTag: clusterTagOf(CLUSTER_ID),

@@ -1,5 +1,6 @@
 /** One incarnation of a storage: the real replica over the real engine on simulated files. */
 import { clusterTagOf, ControlOperation, type Lanes, SenderRole } from '@kvstore/contract';
+import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { lsmConfig, LsmStore } from '@kvstore/lsm';
 import { Replica } from '@kvstore/replica';
 import { KEY_RULES } from '@kvstore/state-machine';
@@ -81,6 +82,7 @@ export async function startStorage(options: StorageOptions): Promise<StorageProc
     return received;
   };
   const replica = new Replica({
+    features: APPLY_FEATURES,
     ...IDENTITY,
     node,
     lanes,

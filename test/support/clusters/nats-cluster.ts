@@ -14,6 +14,7 @@ import {
   type StatusRequest,
   Subjects,
 } from '@kvstore/contract';
+import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { type EntryArchive, Replica } from '@kvstore/replica';
 import { GatewayBoard, type LogStore, Sequencer, type SequencerConfig } from '@kvstore/sequencer';
 import { type NodeId, nodeId, SeededRandom } from '@kvstore/std';
@@ -128,6 +129,7 @@ export class NatsCluster {
     const archive = this.#options.archiveOf?.(node, lanes);
     const others = this.nodes.filter((other) => other !== node);
     const replica = new Replica({
+      features: APPLY_FEATURES,
       ...this.#shared(node, lanes),
       clusterTag: clusterTagOf(CLUSTER_ID),
       consensusNodes: [node, ...others],

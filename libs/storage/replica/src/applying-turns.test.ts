@@ -13,6 +13,7 @@ import {
   type LogEntry,
   Subjects,
 } from '@kvstore/contract';
+import { APPLY_FEATURES } from '@kvstore/features/apply';
 import {
   ByteWriter,
   encodeUtf8,
@@ -95,6 +96,7 @@ beforeEach(() => {
   store = new SlowReplicaStore(time);
   store.entryMs = 1;
   replica = new Replica({
+    features: APPLY_FEATURES,
     ...identity,
     node,
     incarnation: 1,

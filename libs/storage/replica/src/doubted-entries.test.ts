@@ -12,6 +12,7 @@ import {
   type LogEntry,
   Subjects,
 } from '@kvstore/contract';
+import { APPLY_FEATURES } from '@kvstore/features/apply';
 import {
   chain,
   LOG_START,
@@ -73,6 +74,7 @@ beforeEach(() => {
     });
   }
   replica = new Replica({
+    features: APPLY_FEATURES,
     ...identity,
     node: n1,
     incarnation: 1,

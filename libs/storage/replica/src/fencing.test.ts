@@ -11,6 +11,7 @@ import {
   ReadStatus,
   Subjects,
 } from '@kvstore/contract';
+import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { logIndex, type NodeId, nodeId, revision, term } from '@kvstore/std';
 import {
   eventually,
@@ -51,6 +52,7 @@ function create(consensusNodes: readonly NodeId[], opened = new MemoryReplicaSto
     healthy.push(gateway.receive(payload, FrameKind.beacon, decodeBeacon)!.body.healthy);
   });
   replica = new Replica({
+    features: APPLY_FEATURES,
     ...identity,
     node: n1,
     incarnation: 1,

@@ -15,6 +15,7 @@ import {
   type SenderRole,
   Subjects,
 } from '@kvstore/contract';
+import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { LOG_START, logIndex, nodeId, revision, term } from '@kvstore/std';
 import { eventually, MemoryReplicaStore, realClock, realTimers } from '@kvstore/testing';
 import { Replica } from './replica.ts';
@@ -46,6 +47,7 @@ describe('a storage', () => {
       tags.add(beacon?.clusterTag);
     });
     replica = new Replica({
+      features: APPLY_FEATURES,
       ...identity,
       node,
       incarnation: 1,

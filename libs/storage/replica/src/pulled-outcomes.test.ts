@@ -12,6 +12,7 @@ import {
   FrameKind,
   Subjects,
 } from '@kvstore/contract';
+import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { ByteWriter, LOG_START, logIndex, logTimeMs, nextChain, nodeId, term } from '@kvstore/std';
 import { decodeOutcomes, encodeCommand } from '@kvstore/state-machine';
 import { eventually, MemoryReplicaStore, realClock, realTimers } from '@kvstore/testing';
@@ -48,6 +49,7 @@ test('the waiting gateway receives the outcome once, when the live message arriv
   const commitIndex = entry.index;
   const failures: unknown[] = [];
   const replica = new Replica({
+    features: APPLY_FEATURES,
     ...identity,
     node,
     incarnation: 1,

@@ -1,5 +1,6 @@
 /** The parts that a replica is built from, and the notices that it sends to its process. */
 import type { FrameSecret, Lanes } from '@kvstore/contract';
+import type { ApplyFeature } from '@kvstore/state-machine';
 import type { Clock, LogIndex, NodeId, Timers } from '@kvstore/std';
 import type { EntryArchive } from './entry-archive.ts';
 import type { EntryMonitor } from './entry-monitor.ts';
@@ -21,6 +22,8 @@ export interface ReplicaOptions {
   readonly archive?: EntryArchive;
   readonly lanes: Lanes;
   readonly store: ReplicaStore;
+  /** The features of the state machine. Every replica must have the same list. */
+  readonly features: readonly ApplyFeature[];
   /** Bytes of entries that wait for a gap to close, or for the store. Those that do not fit are pulled again. */
   readonly aheadBytesMax?: number;
   /** The pause between two full comparisons with the other storages. `Infinity` disables them. */

@@ -40,7 +40,6 @@ import {
   type StorageStatus,
   Subjects,
 } from '@kvstore/contract';
-import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { type StagedTotals, StateMachine } from '@kvstore/state-machine';
 import { type ClassOf, DiskError, isNodeId, type LogIndex, type NodeId, term } from '@kvstore/std';
 import { Accusers } from './accusers.ts';
@@ -144,7 +143,7 @@ export class Replica {
       sender: { role: SenderRole.storage, name: options.node, incarnation },
     });
     this.#subjects = new Subjects(options.cluster, options.group);
-    this.#stateMachine = new StateMachine(store, APPLY_FEATURES);
+    this.#stateMachine = new StateMachine(store, options.features);
     this.#applier = new Applier(store, this.#stateMachine, this.#options.entryMonitor);
     this.#waiters = new Waiters(clock, timers);
     this.#pulls = new ConsensusPulls({
@@ -640,7 +639,7 @@ export class Replica {
         this.#sender.close();
       },
       renew: () => {
-        this.#stateMachine = new StateMachine(store, APPLY_FEATURES);
+        this.#stateMachine = new StateMachine(store, this.#options.features);
         this.#applier = new Applier(store, this.#stateMachine, this.#options.entryMonitor);
         this.#pulled = new PulledOutcomes();
       },
