@@ -18,6 +18,7 @@ import {
   MARKS_HEARD_MS,
 } from '@kvstore/contract';
 import { StreamArchive } from '@kvstore/event-log';
+import { DEFINITION_KINDS } from '@kvstore/features/apply';
 import { StartError, systemClock, systemTimers } from '@kvstore/lifecycle';
 import { claimName, ControlTransport, Self, ServiceApp } from '@kvstore/nest-kit';
 import {
@@ -136,7 +137,7 @@ export async function serveBackup(start: ServiceStart, options: BackupOptions): 
   const clusterId =
     options.clusterId ?? (await clusterIdFrom(connection, frames, nodes, options.clusterTag));
   const clusterTag = clusterTagOf(clusterId);
-  const client = new ClusterClient({
+  const client = new ClusterClient(DEFINITION_KINDS, {
     ...shared,
     gateway: name,
     cluster: config.cluster,

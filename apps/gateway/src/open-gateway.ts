@@ -12,6 +12,7 @@ import {
   SenderRole,
   Subjects,
 } from '@kvstore/contract';
+import { DEFINITION_KINDS } from '@kvstore/features/apply';
 import { etcdFault, regionFault } from '@kvstore/features/options';
 import { StartError } from '@kvstore/lifecycle';
 import type { MetricRegistry, MetricSource } from '@kvstore/metrics';
@@ -102,7 +103,7 @@ export async function openGateway(start: ServiceStart, host: GatewayHost): Promi
   const access = new Access(log, initialRules(config), thread);
   shutdown.add('access rules', async () => access.stop());
   const shared = thread && (await openSharedState(thread));
-  const client = new ClusterClient({
+  const client = new ClusterClient(DEFINITION_KINDS, {
     ...host.cluster,
     access,
     onOtherStore: isMain ? (detail) => OtherStoreAlarm.of(metrics, log).raise(detail) : undefined,

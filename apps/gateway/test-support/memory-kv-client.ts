@@ -27,7 +27,7 @@ import {
   type MemberList,
   type MemberRequest,
 } from '@kvstore/contract';
-import { APPLY_FEATURES } from '@kvstore/features/apply';
+import { APPLY_FEATURES, DEFINITION_KINDS } from '@kvstore/features/apply';
 import {
   type ChangePosition,
   type Command,
@@ -58,6 +58,7 @@ const EVENTUAL = { consistency: { kind: 'eventual' }, minRevision: undefined } a
 const START_MS = Date.UTC(2026, 0, 2, 3, 4, 5, 678);
 
 export class MemoryKvClient implements KvClient {
+  readonly definitionKinds = DEFINITION_KINDS;
   notReady: string | undefined;
   upgradePending: readonly string[] = [];
   featureLevel = FEATURE_LEVEL;

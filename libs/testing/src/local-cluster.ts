@@ -17,7 +17,7 @@ import {
   SenderRole,
   type StatusRequest,
 } from '@kvstore/contract';
-import { APPLY_FEATURES } from '@kvstore/features/apply';
+import { APPLY_FEATURES, DEFINITION_KINDS } from '@kvstore/features/apply';
 import {
   type Clock,
   type NodeId,
@@ -227,7 +227,7 @@ export class LocalCluster {
 
   /** If `isBeside`, the client runs in the process of its home, and reads under that node's lease. */
   client(home: NodeId = this.nodes[0] as NodeId, isBeside = false): ClusterClient {
-    const client = new ClusterClient({
+    const client = new ClusterClient(DEFINITION_KINDS, {
       ...this.identity,
       gateway: `gateway-${this.#clients.length + 1}`,
       incarnation: ++this.#incarnation,

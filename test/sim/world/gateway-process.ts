@@ -1,6 +1,7 @@
 /** One incarnation of a gateway: the real routed client. */
 import { ClusterClient } from '@kvstore/cluster-client';
 import type { Lanes } from '@kvstore/contract';
+import { DEFINITION_KINDS } from '@kvstore/features/apply';
 import { type LogIndex, type NodeId, SeededRandom } from '@kvstore/std';
 import { IDENTITY } from './identity.ts';
 import type { SimProcess } from './sim-process.ts';
@@ -20,7 +21,7 @@ export interface GatewayOptions {
 
 export function startGateway(options: GatewayOptions): ClusterClient {
   const { process, nodes, home, lanes, lease, onFatal } = options;
-  const client = new ClusterClient({
+  const client = new ClusterClient(DEFINITION_KINDS, {
     ...IDENTITY,
     nodes,
     home,

@@ -14,7 +14,7 @@ import {
   type StatusRequest,
   Subjects,
 } from '@kvstore/contract';
-import { APPLY_FEATURES } from '@kvstore/features/apply';
+import { APPLY_FEATURES, DEFINITION_KINDS } from '@kvstore/features/apply';
 import { type EntryArchive, Replica } from '@kvstore/replica';
 import { GatewayBoard, type LogStore, Sequencer, type SequencerConfig } from '@kvstore/sequencer';
 import { type NodeId, nodeId, SeededRandom } from '@kvstore/std';
@@ -209,7 +209,7 @@ export class NatsCluster {
 
   async client(name: string, home: NodeId = this.nodes[0] as NodeId): Promise<ClusterClient> {
     const lanes = await this.lanes('gateway', name);
-    const client = new ClusterClient({
+    const client = new ClusterClient(DEFINITION_KINDS, {
       ...this.#shared(home, lanes),
       gateway: name,
       nodes: this.nodes,

@@ -240,6 +240,7 @@ export class Region {
         get logTimeMs() {
           return Date.now();
         },
+        definitionKinds: client.definitionKinds,
         get featureLevel() {
           return client.featureLevel;
         },

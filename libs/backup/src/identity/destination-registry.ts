@@ -35,7 +35,7 @@ export interface DestinationRegistry {
 
 export type RegistryClient = Pick<
   ClusterClient,
-  'write' | 'query' | 'featureLevel' | 'upgradePending' | 'notReady'
+  'write' | 'query' | 'definitionKinds' | 'featureLevel' | 'upgradePending' | 'notReady'
 >;
 
 /**

@@ -1,5 +1,6 @@
 import type { ClusterClient } from '@kvstore/cluster-client';
 import { ETCD_PORT_NAMESPACE, failure } from '@kvstore/contract';
+import { DEFINITION_KINDS } from '@kvstore/features/apply';
 import {
   decodeQuota,
   encodeQuotaLimits,
@@ -200,7 +201,12 @@ test('an existing definition is kept, and a cluster that is held at an older fea
   const held = async () => failure('UNAVAILABLE', 'Upgrade node-2.');
   const calls = { write: held, query: held, get: held, advanceRevision: held };
   const older = new ClusterTarget({
-    client: { ...calls, featureLevel: 7, upgradePending: ['node-2'] },
+    client: {
+      ...calls,
+      definitionKinds: DEFINITION_KINDS,
+      featureLevel: 7,
+      upgradePending: ['node-2'],
+    },
     clock: realClock,
     retrier: new Retrier({ clock: realClock, timers: realTimers, signal: stopping.signal }),
   });

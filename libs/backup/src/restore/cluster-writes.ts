@@ -25,7 +25,7 @@ import { KeyRefusedError } from './restore-target.ts';
 
 export interface ClusterCalls extends Pick<
   KvClient,
-  'write' | 'query' | 'get' | 'featureLevel' | 'upgradePending'
+  'write' | 'query' | 'get' | 'definitionKinds' | 'featureLevel' | 'upgradePending'
 > {
   /** Fails with CONDITION_FAILED if the cluster has keys. */
   advanceRevision(to: Revision, timeoutMs: number): Promise<RetainedOutcome | Failure>;

@@ -1,6 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { failure, type RestoreState } from '@kvstore/contract';
+import { DEFINITION_KINDS } from '@kvstore/features/apply';
 import { eventually, realClock, realTimers } from '@kvstore/testing';
 import { BackupError } from '../backup-error.ts';
 import { MemoryTarget } from '../target/memory-target.test-support.ts';
@@ -38,6 +39,7 @@ function open(
       write: silent,
       query: silent,
       get: silent,
+      definitionKinds: DEFINITION_KINDS,
       advanceRevision: silent,
       featureLevel: 1,
       upgradePending: [],

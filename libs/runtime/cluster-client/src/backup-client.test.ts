@@ -7,6 +7,7 @@ import {
   FrameKind,
   Subjects,
 } from '@kvstore/contract';
+import { DEFINITION_KINDS } from '@kvstore/features/apply';
 import { crash, nodeId, SeededRandom, term } from '@kvstore/std';
 import { VirtualTime } from '@kvstore/testing';
 import { ClusterClient } from './cluster-client.ts';
@@ -24,7 +25,7 @@ beforeEach(() => {
 afterEach(() => bus.close());
 
 function start(isAlone = false, isBackupStandby = false): ClusterClient {
-  return new ClusterClient({
+  return new ClusterClient(DEFINITION_KINDS, {
     ...identity,
     gateway: 'gateway-1',
     incarnation: 1,

@@ -24,6 +24,7 @@ import {
   Subjects,
 } from '@kvstore/contract';
 import {
+  type DefinitionKinds,
   EXEMPT,
   type ChangePosition,
   levelOf,
@@ -138,6 +139,7 @@ export class ClusterClient implements KvClient, FeedSource {
   onLevel?: (level: number) => void;
   tracer?: CallTracer;
   readonly logClock: LogClock;
+  readonly definitionKinds: DefinitionKinds;
   readonly #options: ClusterClientOptions;
   readonly #frames: FrameCodec;
   readonly #subjects: Subjects;
@@ -157,8 +159,9 @@ export class ClusterClient implements KvClient, FeedSource {
   readonly #hub: WatchHub;
   readonly #access: AccessView;
 
-  constructor(options: ClusterClientOptions) {
+  constructor(definitionKinds: DefinitionKinds, options: ClusterClientOptions) {
     this.#options = options;
+    this.definitionKinds = definitionKinds;
     const { lanes, clock, timers, random, gateway, onFatal } = options;
     this.#frames = new FrameCodec({
       cluster: options.cluster,

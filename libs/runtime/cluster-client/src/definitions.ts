@@ -6,7 +6,6 @@
  * lower one, every call fails with UNAVAILABLE.
  */
 import { type Failure, failure, isFailure } from '@kvstore/contract';
-import { DEFINITION_KINDS } from '@kvstore/features/apply';
 import {
   type DefinitionChange,
   type DefinitionChangedOutcome,
@@ -23,17 +22,20 @@ import { type KvClient, LINEARIZABLE, type QueryOptions } from './kv-client.ts';
 /** A failed comparison or claim gives CONDITION_FAILED, with the current version in `extra.version`. */
 type Changed = Promise<DefinitionChangedOutcome | Failure>;
 
+export type DefinitionsClient = Pick<KvClient, 'write' | 'query' | 'definitionKinds'>;
+
 export class Definitions {
-  readonly #client: Pick<KvClient, 'write' | 'query'>;
+  readonly #client: DefinitionsClient;
   readonly #principal: string;
 
-  constructor(client: Pick<KvClient, 'write' | 'query'>, principal: string) {
+  constructor(client: DefinitionsClient, principal: string) {
     this.#client = client;
     this.#principal = principal;
   }
 
   async get(id: DefinitionId, timeoutMs: number): Promise<FoundDefinition | undefined | Failure> {
-    const invalid = invalidDefinitionChange(DEFINITION_KINDS, { id, change: { kind: 'delete' } });
+    const kinds = this.#client.definitionKinds;
+    const invalid = invalidDefinitionChange(kinds, { id, change: { kind: 'delete' } });
     if (invalid !== undefined) return failure('INVALID_ARGUMENT', invalid);
     const found = await this.#read([id.kind, id.namespace, id.name], timeoutMs, LINEARIZABLE);
     return isFailure(found) ? found : found[0];
@@ -115,10 +117,11 @@ export class Definitions {
     ifVersion: number | undefined,
     timeoutMs: number,
   ): Changed {
-    const invalid = invalidDefinitionChange(DEFINITION_KINDS, { id, change });
+    const kinds = this.#client.definitionKinds;
+    const invalid = invalidDefinitionChange(kinds, { id, change });
     if (invalid !== undefined) return failure('INVALID_ARGUMENT', invalid);
     const origin = { namespace: 'default', principal: this.#principal, idempotencyKey: undefined };
-    const level = levelOfChange(DEFINITION_KINDS, { id, change });
+    const level = levelOfChange(kinds, { id, change });
     const command = { kind: 'change-definition', ...origin, id, ifVersion, change, level } as const;
     const done = await this.#client.write(command, timeoutMs);
     if (isFailure(done)) return done;

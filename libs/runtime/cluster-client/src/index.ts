@@ -7,7 +7,7 @@ export type { CallTracer, WriteTiming } from './call-tracer.ts';
 export { ClusterChoice } from './cluster-choice.ts';
 export { ClusterClient } from './cluster-client.ts';
 export type { ClusterClientOptions } from './cluster-client.ts';
-export { Definitions } from './definitions.ts';
+export { Definitions, type DefinitionsClient } from './definitions.ts';
 export { levelRequirement, needsUpgrade } from './feature-view.ts';
 export { BUSY_READS_MIN } from './read-rounds.ts';
 export type { ChangeSource, FeedSource, NextChanges } from './watch/change-source.ts';

@@ -15,6 +15,7 @@ import type {
 import type { LogTimeMs, Revision } from '@kvstore/std';
 import type {
   Chunks,
+  DefinitionKinds,
   DeleteCommand,
   Outcome,
   PutCommand,
@@ -130,6 +131,8 @@ export type InitResult =
   | Failure;
 
 export interface KvClient {
+  /** The kinds of definition that the store's features declare. */
+  readonly definitionKinds: DefinitionKinds;
   /** Called after each write that was decided, with its times by the client's monotonic clock. */
   onDecided?: (request: WriteRequest, sentMs: number, answeredMs: number) => void;
   /** Set by a gateway that traces requests. */

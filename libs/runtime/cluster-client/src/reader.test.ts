@@ -15,6 +15,7 @@ import {
   ReadStatus,
   Subjects,
 } from '@kvstore/contract';
+import { DEFINITION_KINDS } from '@kvstore/features/apply';
 import {
   chain,
   decodeUtf8,
@@ -144,7 +145,7 @@ describe('a reader', () => {
   let leased: LogIndex | undefined;
 
   const startClient = async (batchLimits = BATCH_LIMITS): Promise<void> => {
-    client = new ClusterClient({
+    client = new ClusterClient(DEFINITION_KINDS, {
       ...identity,
       batchLimits,
       gateway: 'gateway-1',

@@ -14,6 +14,7 @@ import {
   type ProposeReply,
   Subjects,
 } from '@kvstore/contract';
+import { DEFINITION_KINDS } from '@kvstore/features/apply';
 import {
   chain,
   type Clock,
@@ -173,7 +174,7 @@ describe('a writer', () => {
   const failures: unknown[] = [];
 
   const startClient = (clock: Clock, timers: Timers, bounds = {}): void => {
-    client = new ClusterClient({
+    client = new ClusterClient(DEFINITION_KINDS, {
       ...bounds,
       ...identity,
       gateway: 'gateway-1',

@@ -14,7 +14,7 @@
  */
 import { isUtf8 } from 'node:buffer';
 import type { Change as ShownChange, Draft } from '@kvstore/api';
-import { type FeedSource, type KvClient, LINEARIZABLE } from '@kvstore/cluster-client';
+import { type DefinitionsClient, type FeedSource, LINEARIZABLE } from '@kvstore/cluster-client';
 import { failure, type Failure, FailureException, Limits, orThrow } from '@kvstore/contract';
 import { clusterOf } from '@kvstore/service';
 import {
@@ -51,7 +51,7 @@ export interface Page {
 }
 
 export interface FeedParts {
-  readonly client: FeedSource & Pick<KvClient, 'query' | 'write'>;
+  readonly client: FeedSource & DefinitionsClient;
   /** Converts a change to a watch event. */
   readonly show: (change: Change) => Draft<ShownChange>;
   readonly clock: Clock;

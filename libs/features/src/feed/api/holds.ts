@@ -6,7 +6,10 @@ import { SINK_KIND } from '../apply/sink-body.ts';
 import { decodeSink, type Sink } from './sink.ts';
 import { silentStandbyText } from './standby-contact.ts';
 
-export type HoldClient = Pick<KvClient, 'query' | 'write' | 'featureLevel' | 'logTimeMs'>;
+export type HoldClient = Pick<
+  KvClient,
+  'query' | 'write' | 'definitionKinds' | 'featureLevel' | 'logTimeMs'
+>;
 
 export const TIMEOUT_MS = 5_000;
 

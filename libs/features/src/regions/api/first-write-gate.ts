@@ -32,6 +32,7 @@ export function gateFirstWrites(
     get notReady() {
       return client.notReady;
     },
+    definitionKinds: client.definitionKinds,
     get featureLevel() {
       return client.featureLevel;
     },

@@ -2,9 +2,9 @@
  * The store for the model test: the real state machine in virtual time, behind clients that are
  * slow, fail, stall and die.
  */
-import type { FeedSource, KvClient, QueryAnswer } from '@kvstore/cluster-client';
+import type { DefinitionsClient, FeedSource, QueryAnswer } from '@kvstore/cluster-client';
 import { failure, isFailure } from '@kvstore/contract';
-import { APPLY_FEATURES } from '@kvstore/features/apply';
+import { APPLY_FEATURES, DEFINITION_KINDS } from '@kvstore/features/apply';
 import {
   type Change,
   type Command,
@@ -83,10 +83,11 @@ export class SimulatedStore {
     await new Promise<void>((resolve) => this.time.after(waitMs, () => life.isDead || resolve()));
   }
 
-  clientOf(life: Life): FeedSource & Pick<KvClient, 'query' | 'write'> {
+  clientOf(life: Life): FeedSource & DefinitionsClient {
     const dice = this.#dice;
     const fails = (): boolean => this.isFaulty && dice.oneIn(40);
     return {
+      definitionKinds: DEFINITION_KINDS,
       clusterTag: 0xc1,
       write: async (request) => {
         await this.travel(life);

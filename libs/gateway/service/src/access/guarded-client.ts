@@ -33,6 +33,7 @@ import {
   type MemberRequest,
 } from '@kvstore/contract';
 import {
+  type DefinitionKinds,
   type IndexResult,
   type LeaseResult,
   type NamespacesResult,
@@ -135,6 +136,10 @@ export class GuardedClient implements KvClient {
 
   get notReady(): string | undefined {
     return this.#client.notReady;
+  }
+
+  get definitionKinds(): DefinitionKinds {
+    return this.#client.definitionKinds;
   }
 
   get featureLevel(): number {

@@ -8,7 +8,7 @@
  */
 import type { KvClient, Watch, WatchRequest, WatchSink } from '@kvstore/cluster-client';
 import { type Failure, failure, isFailure } from '@kvstore/contract';
-import type { Query } from '@kvstore/state-machine';
+import type { DefinitionKinds, Query } from '@kvstore/state-machine';
 
 const UNFENCED: ReadonlySet<Query['kind']> = new Set([
   'access',
@@ -48,6 +48,10 @@ export class FencedClient implements KvClient {
 
   get notReady(): string | undefined {
     return this.#client.notReady;
+  }
+
+  get definitionKinds(): DefinitionKinds {
+    return this.#client.definitionKinds;
   }
 
   get featureLevel(): number {

@@ -3,7 +3,7 @@
  * definition in JSON. There is one state per cluster, generation and lock key, so a store that
  * starts over has no state.
  */
-import { Definitions, type KvClient, LINEARIZABLE } from '@kvstore/cluster-client';
+import { Definitions, type DefinitionsClient, LINEARIZABLE } from '@kvstore/cluster-client';
 import { type Failure, isFailure } from '@kvstore/contract';
 import type { DefinitionId } from '@kvstore/state-machine';
 import { decodeUtf8, encodeUtf8 } from '@kvstore/std';
@@ -11,17 +11,15 @@ import { FAILOVER_KIND } from '../../apply/local-kinds.ts';
 import { advance, demote, generationOf, isIncomplete, promote } from '../mirror/roles.ts';
 import { BLANK, type FailoverState, type Region } from './facts.ts';
 
-type Client = Pick<KvClient, 'query' | 'write'>;
-
 export class Home {
-  readonly #client: Client;
+  readonly #client: DefinitionsClient;
   readonly #definitions: Definitions;
   readonly #cluster: () => string;
   readonly #key: string;
   readonly #timeoutMs: number;
 
   /** `cluster` is called only after the cluster has answered. */
-  constructor(client: Client, cluster: () => string, key: string, timeoutMs: number) {
+  constructor(client: DefinitionsClient, cluster: () => string, key: string, timeoutMs: number) {
     this.#client = client;
     this.#definitions = new Definitions(client, 'failover');
     this.#cluster = cluster;

@@ -1,10 +1,16 @@
 /** The calls that a mirror makes to its own cluster. They throw `FailureException`. */
-import { type FeedSource, type KvClient, LINEARIZABLE } from '@kvstore/cluster-client';
+import {
+  type DefinitionsClient,
+  type FeedSource,
+  type KvClient,
+  LINEARIZABLE,
+} from '@kvstore/cluster-client';
 import { type Failure, failure, FailureException, orThrow } from '@kvstore/contract';
 import { DEFINITION_KINDS } from '../../../apply.ts';
 import type { FoundDefinition, Query, ResultOf } from '@kvstore/state-machine';
 
-export type MirrorClient = Pick<KvClient, 'query' | 'write' | 'featureLevel' | 'logTimeMs'> &
+export type MirrorClient = DefinitionsClient &
+  Pick<KvClient, 'featureLevel' | 'logTimeMs'> &
   FeedSource;
 
 export const TIMEOUT_MS = 5_000;
