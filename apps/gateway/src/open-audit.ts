@@ -20,7 +20,7 @@ export async function openAudit(
   { client, access, health, metrics }: Parts,
 ): Promise<RequestAudit> {
   if (thread !== undefined && thread.index > 0) {
-    return new RequestAudit(await AuditRelay.open(thread), access);
+    return new RequestAudit(await AuditRelay.open(thread), access, client.definitionKinds);
   }
   const clusterSecret = secret instanceof Uint8Array ? secret : secret[0];
   const store = anchorStore(client);
@@ -35,5 +35,5 @@ export async function openAudit(
   if (thread !== undefined) serveAuditRelays(thread, audit);
   onReopenSignal(() => audit.reopen());
   health.addNote('audit', () => audit.failing);
-  return new RequestAudit(audit, access);
+  return new RequestAudit(audit, access, client.definitionKinds);
 }

@@ -7,6 +7,7 @@ import { connect, type ConnectionOptions } from 'node:tls';
 import { text } from 'node:stream/consumers';
 import { credentials } from '@grpc/grpc-js';
 import type { AuditLog } from '@kvstore/audit';
+import { DEFINITION_KINDS } from '@kvstore/features/apply';
 import { Shutdown } from '@kvstore/lifecycle';
 import { RequestAudit } from '@kvstore/service';
 import { eventually } from '@kvstore/testing';
@@ -42,7 +43,7 @@ async function start(
   const { metrics, health, log } = gateway;
   const shutdown = new Shutdown({ log });
   jest.spyOn(shutdown, 'add').mockImplementation((_name, close) => void stops.push(close));
-  const audit = auditLog && new RequestAudit(auditLog, gateway.access);
+  const audit = auditLog && new RequestAudit(auditLog, gateway.access, DEFINITION_KINDS);
   const parts = { metrics, health, log, shutdown, audit, lookMs: 5 };
   gateway.tls = await GatewayTls.open({ ...config, ...more }, parts);
   await gateway.start();

@@ -7,6 +7,7 @@ import { Metadata } from '@grpc/grpc-js';
 import { type OperationName, operationNames } from '@kvstore/api';
 import { type AuditEvent, openAuditLog } from '@kvstore/audit';
 import { KvClient } from '@kvstore/client';
+import { DEFINITION_KINDS } from '@kvstore/features/apply';
 import { anchorStore, encodeDocument, RequestAudit, type User } from '@kvstore/service';
 import { eventually } from '@kvstore/testing';
 import { createClient } from 'graphql-ws';
@@ -53,7 +54,7 @@ async function start(auditEvents: readonly AuditEvent[]): Promise<void> {
   // counts as a failure here.
   const recordNow = audit.recordNow.bind(audit);
   audit.recordNow = async (entry) => (await recordNow(entry)) || audit.failing === undefined;
-  gateway.audit = new RequestAudit(audit, access);
+  gateway.audit = new RequestAudit(audit, access, DEFINITION_KINDS);
   etcd = await EtcdHarness.start(gateway, userAuthenticator(gateway));
   grpc = new GrpcTestClient(gateway.gateway.grpcPort);
   await setRules();

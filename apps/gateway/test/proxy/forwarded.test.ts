@@ -7,6 +7,7 @@ import { request as requestSecure } from 'node:https';
 import { connect } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import type { AuditLog } from '@kvstore/audit';
+import { DEFINITION_KINDS } from '@kvstore/features/apply';
 import { PasswordChecks } from '@kvstore/identity';
 import { Shutdown } from '@kvstore/lifecycle';
 import { encodeDocument, RequestAudit, RequestLog, RequestMonitor } from '@kvstore/service';
@@ -51,7 +52,11 @@ async function start(proxies: TrustedProxies | undefined, hasTls = false): Promi
     start: () => undefined,
     close: () => undefined,
   };
-  gateway.audit = new RequestAudit(auditLog as unknown as AuditLog, gateway.access);
+  gateway.audit = new RequestAudit(
+    auditLog as unknown as AuditLog,
+    gateway.access,
+    DEFINITION_KINDS,
+  );
   const requestLog = new RequestLog(
     { which: 'all', slowMs: Infinity },
     { event: (_level, _message, fields) => void logged.push({ ...fields }) },

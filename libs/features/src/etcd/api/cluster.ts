@@ -76,11 +76,12 @@ async function disarmRefusal(
   keyspace: EtcdKeyspace,
   context: OperationContext,
 ): Promise<Failure | undefined> {
-  const needs = needsOfWrite({
+  const compact = {
     kind: 'mark-compacted',
     ...keyspace.writeBy(context),
     revision: revision(0),
-  });
+  } as const;
+  const needs = needsOfWrite(compact, context.client.definitionKinds);
   return context.client.refusalOfNeeds(needs, context.timeoutMs);
 }
 

@@ -29,7 +29,10 @@ export function serveMigration(registry: EtcdRegistry): void {
   registry.unary('CheckImport', async (request, context) => {
     const { client, timeoutMs } = context;
     const lease = { lease: 1n, ttlMs: 0, remainingMs: 0 };
-    const needs = needsOfWrite({ kind: 'lease-import', ...keyspace.writeBy(context), ...lease });
+    const needs = needsOfWrite(
+      { kind: 'lease-import', ...keyspace.writeBy(context), ...lease },
+      client.definitionKinds,
+    );
     const denied = await client.refusalOfNeeds(needs, timeoutMs);
     if (denied !== undefined) return denied;
     if (client.featureLevel < LEASE_IMPORT_LEVEL && client.upgradePending.length > 0) {

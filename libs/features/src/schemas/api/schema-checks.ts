@@ -58,7 +58,7 @@ export const check: Handler<'SchemaCheck'> = async (request, context) => {
     resumeAt: undefined,
   };
   const denied = await client.refusalOfNeeds(
-    [...needsOfStatus(), ...needsOfQuery(query)],
+    [...needsOfStatus(), ...needsOfQuery(query, client.definitionKinds)],
     timeoutMs,
   );
   if (denied !== undefined) return denied;
@@ -116,7 +116,7 @@ export const validate: Handler<'SchemaValidate'> = async (request, context) => {
   const refusal =
     checkKey(put.key) ??
     checkValue(value) ??
-    (await client.refusalOfNeeds(needsOfWrite(put), timeoutMs));
+    (await client.refusalOfNeeds(needsOfWrite(put, client.definitionKinds), timeoutMs));
   if (refusal !== undefined) return refusal;
   const writes = await context.featureState.get(SchemaGate).open();
   const tried = await writes.tryPut(put, Math.max(time.ms, 1));

@@ -84,7 +84,7 @@ export interface Standing {
   readonly warnings: readonly string[];
 }
 
-type NeedsOf<Asked> = (asked: Asked) => readonly Need[];
+type NeedsOf<Asked> = (asked: Asked, kinds: DefinitionKinds) => readonly Need[];
 
 /** The timeout for confirming the rules with a leader. After it, the cached rules decide. */
 const CONFIRM_MS = 1_000;
@@ -423,7 +423,7 @@ export class GuardedClient implements KvClient {
   #refusal<Asked>(needsOf: NeedsOf<Asked>, asked: Asked): Failure | undefined {
     const user = this.#user;
     if (user === undefined || isFailure(user)) return user;
-    const missing = needsOf(asked).find((need) => !allows(user, need));
+    const missing = needsOf(asked, this.definitionKinds).find((need) => !allows(user, need));
     return missing && permissionDenied(user, missing);
   }
 

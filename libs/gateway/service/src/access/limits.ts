@@ -9,7 +9,12 @@
  */
 import type { RequestStep } from '@kvstore/cluster-client';
 import { failure, type Failure } from '@kvstore/contract';
-import { CHUNK_BYTES_MAX, partsOf, type WriteRequest } from '@kvstore/state-machine';
+import {
+  CHUNK_BYTES_MAX,
+  type DefinitionKinds,
+  partsOf,
+  type WriteRequest,
+} from '@kvstore/state-machine';
 import type { Access } from './access.ts';
 import type { NamespaceLimit } from './access-document.ts';
 import type { KnownUser } from './known-user.ts';
@@ -21,14 +26,20 @@ const SWEEP_SIZE_MIN = 1_000;
 
 export class Limits {
   readonly #access: Access;
+  readonly #kinds: DefinitionKinds;
   readonly #openMeter: OpenMeter;
   readonly #userMeters = new Map<string, Meter>();
   readonly #namespaceMeters = new Map<string, Meter>();
   #sweepSize = SWEEP_SIZE_MIN;
 
-  constructor(access: Access, openMeter: OpenMeter = () => new CellMeter()) {
+  constructor(
+    access: Access,
+    kinds: DefinitionKinds,
+    openMeter: OpenMeter = () => new CellMeter(),
+  ) {
     this.#openMeter = openMeter;
     this.#access = access;
+    this.#kinds = kinds;
     access.onChange(() => {
       for (const [namespace, meter] of this.#namespaceMeters) {
         if (access.rules.limitOf(namespace) !== undefined) continue;
@@ -54,7 +65,7 @@ export class Limits {
     if (user?.bytes_per_second === undefined && limit === undefined) return undefined;
     // Administrative commands carry a namespace too. They are exempt, so that the namespace's
     // clients cannot prevent a change of its limit.
-    if (needsOfWrite(request)[0]?.service === 'cluster') return undefined;
+    if (needsOfWrite(request, this.#kinds)[0]?.service === 'cluster') return undefined;
     const { isFollowUp = false } = request;
     const bytes = valueBytesOf(request);
     return (

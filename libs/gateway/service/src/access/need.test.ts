@@ -1,3 +1,4 @@
+import { DEFINITION_KINDS } from '@kvstore/features/apply';
 import type { NestedOperation, SpanCompare } from '@kvstore/state-machine';
 import { needsOfWrite } from './need.ts';
 
@@ -28,15 +29,18 @@ test.each<[NestedOperation, string[]]>([
 ])(
   'operation %# needs its permissions even in a nested branch that may not run',
   (operation, expected) => {
-    const needs = needsOfWrite({
-      kind: 'nested-transaction',
-      namespace: 'default',
-      principal: '',
-      idempotencyKey: undefined,
-      compares: [],
-      success: [],
-      failure: [{ kind: 'branch', compares: [], success: [], failure: [operation] }],
-    });
+    const needs = needsOfWrite(
+      {
+        kind: 'nested-transaction',
+        namespace: 'default',
+        principal: '',
+        idempotencyKey: undefined,
+        compares: [],
+        success: [],
+        failure: [{ kind: 'branch', compares: [], success: [], failure: [operation] }],
+      },
+      DEFINITION_KINDS,
+    );
     const texts = needs.map((need) => {
       if (need.service !== 'kvstore' || need.keys === 'some') return `${need.verb} some`;
       const [from, to] = [need.keys.from, need.keys.to ?? none].map((key) =>

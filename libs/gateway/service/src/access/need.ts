@@ -5,9 +5,9 @@
  */
 import { boundsOf, type GetRequest, type WatchRequest } from '@kvstore/cluster-client';
 import type { BackupRequest, EncryptionRequest, MemberRequest } from '@kvstore/contract';
-import { DEFINITION_KINDS } from '@kvstore/features/apply';
 import {
   type Branch,
+  type DefinitionKinds,
   type IndexQuery,
   type IndexResult,
   type Operation,
@@ -50,7 +50,7 @@ export function needsOfGet({ namespace, key }: GetRequest): readonly Need[] {
   return [keyNeed('read', namespace, onlyKey(key))];
 }
 
-export function needsOfWrite(request: WriteRequest): readonly Need[] {
+export function needsOfWrite(request: WriteRequest, kinds: DefinitionKinds): readonly Need[] {
   const { namespace } = request;
   switch (request.kind) {
     case 'put':
@@ -100,9 +100,7 @@ export function needsOfWrite(request: WriteRequest): readonly Need[] {
     case 'active-active':
       return [CLUSTER_WRITE];
     case 'change-definition':
-      return [
-        { service: 'cluster', verb: DEFINITION_KINDS.of(request.id.kind).permissions.change },
-      ];
+      return [{ service: 'cluster', verb: kinds.of(request.id.kind).permissions.change }];
     case 'set-access':
       return [CLUSTER_ACCESS];
   }
@@ -151,7 +149,7 @@ function ofSpan(namespace: string, { key, end }: Span, verbs: readonly KeyVerb[]
   return verbs.map((verb) => keyNeed(verb, namespace, keys));
 }
 
-export function needsOfQuery(query: Query): readonly Need[] {
+export function needsOfQuery(query: Query, kinds: DefinitionKinds): readonly Need[] {
   switch (query.kind) {
     case 'range':
       return ofRange(query);
@@ -189,7 +187,7 @@ export function needsOfQuery(query: Query): readonly Need[] {
     case 'mirror':
       return [CLUSTER_READ];
     case 'definitions':
-      return ofDefinitions(query.prefix[0]);
+      return ofDefinitions(query.prefix[0], kinds);
     case 'active':
       return query.after === undefined
         ? [CLUSTER_READ]
@@ -200,9 +198,9 @@ export function needsOfQuery(query: Query): readonly Need[] {
 }
 
 /** Without a kind, the query reads the definitions of all kinds. */
-function ofDefinitions(kind: string | undefined): readonly Need[] {
-  const kinds = kind === undefined ? DEFINITION_KINDS.all : [DEFINITION_KINDS.of(kind)];
-  const verbs = new Set(kinds.map(({ permissions }) => permissions.read));
+function ofDefinitions(kind: string | undefined, kinds: DefinitionKinds): readonly Need[] {
+  const read = kind === undefined ? kinds.all : [kinds.of(kind)];
+  const verbs = new Set(read.map(({ permissions }) => permissions.read));
   return Array.from(verbs, (verb) => ({ service: 'cluster', verb }));
 }
 

@@ -41,7 +41,7 @@ export class Stores {
     this.#client = client;
     this.#kv = kv;
     this.access = access;
-    this.#limits = new Limits(access, openMeter);
+    this.#limits = new Limits(access, client.definitionKinds, openMeter);
     this.#gate = gate;
     this.#keyMonitor = keyMonitor;
   }

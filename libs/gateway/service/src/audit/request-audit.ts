@@ -9,6 +9,7 @@
 import { operationNames, operationOf } from '@kvstore/api';
 import type { AuditEvent, AuditRecorder } from '@kvstore/audit';
 import { type Failure, failure } from '@kvstore/contract';
+import type { DefinitionKinds } from '@kvstore/state-machine';
 import type { Access } from '../access/access.ts';
 import type { Caller, Credentials } from '../auth/authenticator.ts';
 import { readCredentials } from '../auth/credentials.ts';
@@ -53,10 +54,12 @@ const NOT_RECORDED = failure(
 export class RequestAudit {
   readonly log: AuditRecorder;
   readonly #access: Access;
+  readonly #kinds: DefinitionKinds;
 
-  constructor(log: AuditRecorder, access: Access) {
+  constructor(log: AuditRecorder, access: Access, kinds: DefinitionKinds) {
     this.log = log;
     this.#access = access;
+    this.#kinds = kinds;
   }
 
   operation(protocol: string, handlerName: string, traits: AuditTraits = {}): OperationAudit {
@@ -77,7 +80,9 @@ export class RequestAudit {
       isChange,
       subjectOf: traits.subjectOf,
     } as const;
-    return { begin: (sender) => new AuditedRequest(this.log, this.#access, operation, sender) };
+    return {
+      begin: (sender) => new AuditedRequest(this.log, this.#access, this.#kinds, operation, sender),
+    };
   }
 
   /**
@@ -98,7 +103,7 @@ export class RequestAudit {
       isAdministrative: false,
       isChange: false,
     };
-    const request = new AuditedRequest(this.log, this.#access, operation, sender);
+    const request = new AuditedRequest(this.log, this.#access, this.#kinds, operation, sender);
     request.authenticated(caller);
     request.end(why);
   }
@@ -117,6 +122,7 @@ export class RequestAudit {
 class AuditedRequest {
   readonly #log: AuditRecorder;
   readonly #access: Access;
+  readonly #kinds: DefinitionKinds;
   readonly #operation: Operation;
   readonly #sender: Sender;
   readonly #address: string | undefined;
@@ -125,9 +131,16 @@ class AuditedRequest {
   #input: object | undefined;
   #output: Output | undefined;
 
-  constructor(log: AuditRecorder, access: Access, operation: Operation, sender: Sender) {
+  constructor(
+    log: AuditRecorder,
+    access: Access,
+    kinds: DefinitionKinds,
+    operation: Operation,
+    sender: Sender,
+  ) {
     this.#log = log;
     this.#access = access;
+    this.#kinds = kinds;
     this.#operation = operation;
     this.#sender = sender;
     // Read the address now, because a closed socket has none.
@@ -218,7 +231,7 @@ class AuditedRequest {
     const input = this.#input;
     if (input === undefined) return {};
     const operation = this.#operation;
-    if (operation.isAdministrative) return parametersOf(input);
+    if (operation.isAdministrative) return parametersOf(input, this.#kinds);
     return operation.subjectOf?.(input, this.#output) ?? subjectOf(operation.name, input);
   }
 

@@ -2,7 +2,7 @@
  * Builds the audit fields for the input of an operation. Fields are selected by name, so text in a
  * field that is added to the API later is not recorded until it is listed here.
  */
-import { DEFINITION_KINDS } from '@kvstore/features/apply';
+import type { DefinitionKinds } from '@kvstore/state-machine';
 import { DEFAULT_NAMESPACE } from '../kv/kv-input.ts';
 import { decodeKey } from '../operations/entry.ts';
 import type { DeleteInput, GetInput, PutInput } from '../operations/operation.ts';
@@ -61,7 +61,6 @@ const ADMINISTRATIVE_TEXTS: ReadonlySet<string> = new Set([
   'from',
   'name',
   'if_cluster',
-  ...DEFINITION_KINDS.all.flatMap(({ audit }) => audit.textFields),
 ]);
 
 /** The subject of an operation on keys, leases or locks. */
@@ -86,9 +85,10 @@ function oneKey({ namespace, key }: { namespace: string; key: Uint8Array }): Sub
 }
 
 /** The subject of an administrative operation. */
-export function parametersOf(input: object): Subject {
+export function parametersOf(input: object, kinds: DefinitionKinds): Subject {
   const fields = Object.entries(input).filter(([field, value]) =>
-    ADMINISTRATIVE_TEXTS.has(field)
+    ADMINISTRATIVE_TEXTS.has(field) ||
+    kinds.all.some(({ audit }) => audit.textFields.includes(field))
       ? value !== ''
       : typeof value === 'number' || typeof value === 'boolean',
   );
