@@ -34,6 +34,7 @@ import {
   type Subjects,
 } from '@kvstore/contract';
 import type { Keyring } from '@kvstore/encryption';
+import { APPLY_FEATURES } from '@kvstore/features/apply';
 import type { Shutdown } from '@kvstore/lifecycle';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
 import type { EntryArchive } from '@kvstore/replica';
@@ -151,6 +152,7 @@ export async function openService(
         : (backup, repository) => verify(repository, backup, sampleRate, context),
   });
   const restores = new RestoreService({
+    features: APPLY_FEATURES,
     ...reporting,
     target,
     clusterId,
@@ -221,7 +223,8 @@ function verify(
   { client, dataPath, clock, timers, random }: ServiceContext,
 ): Promise<Comparison> {
   const folder = join(dataPath, 'restored');
-  return withRestored({ repository, backup, folder, clock, timers }, (scratch) => {
+  const options = { repository, backup, folder, features: APPLY_FEATURES, clock, timers };
+  return withRestored(options, (scratch) => {
     const { revision } = scratch.machine;
     return compareWith(scratch, { revision, rate, random, read: clusterReader(client, revision) });
   });

@@ -19,6 +19,7 @@ import {
 import type { ClusterClient } from '@kvstore/cluster-client';
 import { FrameCodec, Subjects } from '@kvstore/contract';
 import { NodeDisk } from '@kvstore/disk';
+import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { openLsmStore, SegmentThread } from '@kvstore/sqlite';
 import { KEY_RULES } from '@kvstore/state-machine';
 import { decodeUtf8, logIndex, type LogIndex, revision, SeededRandom } from '@kvstore/std';
@@ -163,6 +164,7 @@ test('random revisions since the first backup are restored as they were acknowle
     const backup = [first, second][n % 2]!.record;
     const at = backup.revision + random.below(last - backup.revision + 1);
     const scratch = await ScratchStore.open({
+      features: APPLY_FEATURES,
       folder: join(directory.path, `scratch-${n}`),
       timers: realTimers,
       clock: realClock,

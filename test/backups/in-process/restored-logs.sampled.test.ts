@@ -165,7 +165,12 @@ test.each(some(['level-2', 'level-6'], 1))('the log %s is restored', async (name
   let keys = 0;
   for (const { manifest, files, steps: first } of backups) {
     const folder = join(directory.path, `scratch-${first}`);
-    const scratch = await ScratchStore.open({ folder, timers: realTimers, clock: realClock });
+    const scratch = await ScratchStore.open({
+      features: APPLY_FEATURES,
+      folder,
+      timers: realTimers,
+      clock: realClock,
+    });
     await scratch.take(manifest, (sha256, from) => only(files, sha256, from));
     const places = Array.from({ length: POINTS }, () => first + random.below(steps.length - first));
     for (const place of places.toSorted((a, b) => a - b)) {

@@ -19,6 +19,7 @@ import {
 import { RECOVERED, RESTORING, STANDALONE } from '@kvstore/config';
 import { NodeDisk } from '@kvstore/disk';
 import type { Keyring } from '@kvstore/encryption';
+import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { systemClock, systemTimers } from '@kvstore/lifecycle';
 import { acquireDirectoryLock } from '@kvstore/sqlite';
 import type { NodeId } from '@kvstore/std';
@@ -65,7 +66,13 @@ export async function restore(options: RestoreOptions): Promise<RestoredFiles> {
 async function build(root: string, options: RestoreOptions): Promise<RestoredFiles> {
   const { dataDir, cluster, node, keyring } = options;
   const storage = { directory: 'storage/g0', label: `${cluster}/g0/${node}`, keyring };
-  const store = { folder: root, storage, timers: systemTimers, clock: systemClock };
+  const store = {
+    folder: root,
+    storage,
+    features: APPLY_FEATURES,
+    timers: systemTimers,
+    clock: systemClock,
+  };
   const restored = await restoreFiles({ ...options, store });
   await foundCluster(root, { cluster, node }, { ...restored, epoch: 0 }, keyring);
   ownAs(dataDir, root);

@@ -6,7 +6,6 @@ import { hash } from 'node:crypto';
 import * as z from 'zod';
 import { type ClusterClient, Definitions } from '@kvstore/cluster-client';
 import { BACKUP_ID, type Failure, isFailure } from '@kvstore/contract';
-import { DEFINITION_KINDS } from '@kvstore/features/apply';
 import type { DefinitionId } from '@kvstore/state-machine';
 import { decodeUtf8, encodeUtf8 } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
@@ -66,8 +65,9 @@ export function clusterRegistry(client: RegistryClient, clusterId: string): Dest
 }
 
 /** True during an upgrade from 0.1, and in a new cluster of which a process has never run. */
-function lacksDefinitions({ featureLevel, upgradePending, notReady }: RegistryClient): boolean {
-  const isBelow = featureLevel < DEFINITION_KINDS.of(KIND).level(undefined);
+function lacksDefinitions(client: RegistryClient): boolean {
+  const { definitionKinds, featureLevel, upgradePending, notReady } = client;
+  const isBelow = featureLevel < definitionKinds.of(KIND).level(undefined);
   return isBelow && upgradePending.length > 0 && notReady === undefined;
 }
 

@@ -2,7 +2,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Definitions, type KvEntry } from '@kvstore/cluster-client';
 import { ETCD_PORT_NAMESPACE, isFailure } from '@kvstore/contract';
-import { DEFINITION_KINDS } from '@kvstore/features/apply';
 import {
   type Change,
   type Condition,
@@ -183,7 +182,7 @@ export class ClusterTarget implements RestoreTarget {
     return this.#retrier.until(async () => {
       const found = await this.#definitions.list(kind, TIMEOUT_MS);
       if (!isFailure(found)) return found;
-      if (this.#isBelow(DEFINITION_KINDS.of(kind).level(undefined))) return [];
+      if (this.#isBelow(this.#client.definitionKinds.of(kind).level(undefined))) return [];
       throw unavailable(found);
     });
   }
@@ -217,13 +216,14 @@ export class ClusterTarget implements RestoreTarget {
       const done = await this.#definitions.set(id, body, 0, TIMEOUT_MS);
       if (!isFailure(done) || done.code === 'CONDITION_FAILED') return undefined;
       const isFinal = done.code === 'QUOTA_EXCEEDED' || done.code === 'INVALID_ARGUMENT';
-      if (isFinal || this.#isBelow(DEFINITION_KINDS.of(id.kind).level(body))) return done.detail;
+      const kind = this.#client.definitionKinds.of(id.kind);
+      if (isFinal || this.#isBelow(kind.level(body))) return done.detail;
       throw unavailable(done);
     });
   }
 
   async pauseDefinitions(): Promise<void> {
-    for (const { name, restore } of DEFINITION_KINDS.all) {
+    for (const { name, restore } of this.#client.definitionKinds.all) {
       if (restore.pause !== undefined) await this.#pauseKind(name, restore.pause);
     }
   }

@@ -6,12 +6,12 @@ import {
   LINEARIZABLE,
 } from '@kvstore/cluster-client';
 import { type Failure, isFailure } from '@kvstore/contract';
-import { DEFINITION_KINDS } from '@kvstore/features/apply';
 import {
   type Change,
   CHUNK_BYTES_MAX,
   type Chunks,
   type Condition,
+  type DefinitionKinds,
   type Outcome,
   type Query,
   RejectCode,
@@ -54,7 +54,7 @@ export async function write<Kind extends OutcomeKind>(
   request: WriteRequest,
   kind: Kind,
 ): Promise<Decided<Kind>> {
-  return expected(await decide(client, request), kind);
+  return expected(client, await decide(client, request), kind);
 }
 
 /** Returns undefined if a condition of the request does not hold. */
@@ -65,7 +65,7 @@ export async function writeIf<Kind extends OutcomeKind>(
 ): Promise<Decided<Kind> | undefined> {
   const outcome = await decide(client, request);
   const isUnmet = outcome.kind === 'rejected' && outcome.code === RejectCode.conditionFailed;
-  return isUnmet ? undefined : expected(outcome, kind);
+  return isUnmet ? undefined : expected(client, outcome, kind);
 }
 
 async function decide(client: ClusterCalls, request: WriteRequest): Promise<Outcome> {
@@ -74,20 +74,25 @@ async function decide(client: ClusterCalls, request: WriteRequest): Promise<Outc
   return done.outcome;
 }
 
-function expected<Kind extends OutcomeKind>(outcome: Outcome, kind: Kind): Decided<Kind> {
+function expected<Kind extends OutcomeKind>(
+  client: ClusterCalls,
+  outcome: Outcome,
+  kind: Kind,
+): Decided<Kind> {
   if (outcome.kind === kind) return outcome as Decided<Kind>;
   const why = outcome.kind === 'rejected' ? outcome.detail : `it answers with ${outcome.kind}`;
   if (outcome.kind === 'rejected' && PASSING.includes(outcome.code)) {
     throw new BackupError('NO_SOURCE', why, 'Restore again.');
   }
   const message = `the cluster refuses a write of the restore: ${why}`;
-  const remedy = outcome.kind === 'rejected' ? remedyFor(outcome.code) : undefined;
+  const remedy =
+    outcome.kind === 'rejected' ? remedyFor(outcome.code, client.definitionKinds) : undefined;
   if (remedy !== undefined) throw new KeyRefusedError('REFUSED', message, remedy);
   throw new BackupError('REFUSED', message, VERSION_REMEDY);
 }
 
-function remedyFor(code: RejectCode): string | undefined {
-  const refusing = DEFINITION_KINDS.all.find(({ restore }) => code in restore.remedies);
+function remedyFor(code: RejectCode, kinds: DefinitionKinds): string | undefined {
+  const refusing = kinds.all.find(({ restore }) => code in restore.remedies);
   return refusing?.restore.remedies[code] ?? REMEDIES[code];
 }
 
@@ -136,7 +141,7 @@ export async function removeUnleased(
       const removed = await removeUnleased(client, namespace, keys.slice(0, half));
       return removed + (await removeUnleased(client, namespace, keys.slice(half)));
     }
-    const { succeeded, failed } = expected(outcome, 'transaction');
+    const { succeeded, failed } = expected(client, outcome, 'transaction');
     if (succeeded) break;
     const leased = new Set(failed.map(({ place }) => place));
     keys = keys.filter((_, place) => !leased.has(place));

@@ -1,3 +1,4 @@
+import { DEFINITION_KINDS } from '@kvstore/features/apply';
 import { SINK_KIND } from '@kvstore/features/feed/apply';
 import type { FoundDefinition } from '@kvstore/state-machine';
 import { pauseWarnings } from './restore-definitions.ts';
@@ -11,8 +12,8 @@ function storeWithSinks(...names: readonly string[]) {
 
 test('a restore advises no resync for the hold of a standby', async () => {
   const hold = 'mirror-0cf9aef97a0da';
-  expect(await pauseWarnings(storeWithSinks(hold))).toEqual([]);
-  expect(await pauseWarnings(storeWithSinks(hold, 'out'))).toEqual([
+  expect(await pauseWarnings(storeWithSinks(hold), DEFINITION_KINDS)).toEqual([]);
+  expect(await pauseWarnings(storeWithSinks(hold, 'out'), DEFINITION_KINDS)).toEqual([
     expect.stringContaining('paused: out.'),
   ]);
 });

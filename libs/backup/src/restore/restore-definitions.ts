@@ -10,8 +10,7 @@
  *   3. A warning names those that the cluster refuses, or has with other content.
  */
 import type { RestoredSettings, SettingOutcome } from '@kvstore/contract';
-import { DEFINITION_KINDS } from '@kvstore/features/apply';
-import type { DefinitionId, FoundDefinition } from '@kvstore/state-machine';
+import type { DefinitionId, DefinitionKinds, FoundDefinition } from '@kvstore/state-machine';
 import type { ScratchStore } from '../scratch/scratch-store.ts';
 import type { RestoreTarget } from './restore-target.ts';
 import { outcomeOf } from './settings-plan.ts';
@@ -27,12 +26,13 @@ export async function planDefinitions(
   cluster: Pick<RestoreTarget, 'definitions'>,
   isWhole: boolean,
 ): Promise<DefinitionOutcomes> {
+  const kinds = scratch.definitionKinds;
   const outcomes: Record<string, SettingOutcome> = {};
-  for (const { name: kind, restore } of DEFINITION_KINDS.all) {
+  for (const { name: kind, restore } of kinds.all) {
     if (restore.setting === undefined) continue;
-    const own = byId(await cluster.definitions(kind));
+    const own = byId(await cluster.definitions(kind), kinds);
     const old = [...pagesOf(scratch, [kind])].flat();
-    const added = old.filter(({ id }) => !own.has(DEFINITION_KINDS.describe(id)));
+    const added = old.filter(({ id }) => !own.has(kinds.describe(id)));
     outcomes[restore.setting] = outcomeOf(added.length, own.size, isWhole);
   }
   return outcomes;
@@ -43,20 +43,24 @@ export async function copyDefinitions(
   scratch: ScratchStore,
   cluster: RestoreTarget,
 ): Promise<{ readonly warnings: readonly string[]; readonly outcomes: DefinitionOutcomes }> {
+  const kinds = scratch.definitionKinds;
   const refused = await addAll(scratch, cluster);
   const warnings = [...new Set(refused.map(({ why }) => why))].map((why) => {
-    const names = listOf(refused.filter((each) => each.why === why));
+    const names = listOf(
+      refused.filter((each) => each.why === why),
+      kinds,
+    );
     const cause = why.replace(/^Nothing was changed: /, '').replace(/[.]$/, '');
     return `Not restored: ${names}. The cluster refused: ${cause}. Once that is fixed, add what is missing by hand.`;
   });
   const outcomes: Record<string, SettingOutcome> = {};
   const differing: FoundDefinition[] = [];
-  for (const { name: kind, restore } of DEFINITION_KINDS.all) {
+  for (const { name: kind, restore } of kinds.all) {
     if (restore.isEquivalent === undefined) continue;
-    const present = byId(await cluster.definitions(kind));
+    const present = byId(await cluster.definitions(kind), kinds);
     let same = 0;
     for (const old of [...pagesOf(scratch, [kind])].flat()) {
-      const own = present.get(DEFINITION_KINDS.describe(old.id));
+      const own = present.get(kinds.describe(old.id));
       if (own === undefined) continue;
       if (restore.isEquivalent(old.body, own.body)) same += 1;
       else differing.push(old);
@@ -68,7 +72,7 @@ export async function copyDefinitions(
   }
   if (differing.length > 0) {
     warnings.push(
-      `Not restored, because the cluster keeps its own, which differs from the backup's: ${listOf(differing)}. To get the backup's, remove the cluster's and restore again with \`replace\`, or change it by hand.`,
+      `Not restored, because the cluster keeps its own, which differs from the backup's: ${listOf(differing, kinds)}. To get the backup's, remove the cluster's and restore again with \`replace\`, or change it by hand.`,
     );
   }
   return { warnings, outcomes };
@@ -80,7 +84,7 @@ async function addAll(scratch: ScratchStore, cluster: RestoreTarget) {
   for (const page of pagesOf(scratch, [])) {
     for (let at = 0; at < page.length; at += WRITES_AT_ONCE) {
       const adding = page.slice(at, at + WRITES_AT_ONCE).map(async (each) => {
-        const why = await cluster.addDefinition(asRestored(each));
+        const why = await cluster.addDefinition(asRestored(each, scratch.definitionKinds));
         return why === undefined ? [] : [{ id: each.id, why }];
       });
       refused.push(...(await Promise.all(adding)).flat());
@@ -89,12 +93,15 @@ async function addAll(scratch: ScratchStore, cluster: RestoreTarget) {
   return refused;
 }
 
-function byId(all: readonly FoundDefinition[]): ReadonlyMap<string, FoundDefinition> {
-  return new Map(all.map((each) => [DEFINITION_KINDS.describe(each.id), each]));
+function byId(
+  all: readonly FoundDefinition[],
+  kinds: DefinitionKinds,
+): ReadonlyMap<string, FoundDefinition> {
+  return new Map(all.map((each) => [kinds.describe(each.id), each]));
 }
 
-function listOf(all: readonly { readonly id: DefinitionId }[]): string {
-  const named = all.slice(0, NAMED_MAX).map(({ id }) => DEFINITION_KINDS.describe(id));
+function listOf(all: readonly { readonly id: DefinitionId }[], kinds: DefinitionKinds): string {
+  const named = all.slice(0, NAMED_MAX).map(({ id }) => kinds.describe(id));
   const more = all.length > NAMED_MAX ? `, and ${all.length - NAMED_MAX} more` : '';
   return `${named.join(', ')}${more}`;
 }
@@ -106,9 +113,10 @@ export function definitionsIn(scratch: ScratchStore): Pick<RestoreTarget, 'defin
 /** Names the definitions of the restored store that stay paused. */
 export async function pauseWarnings(
   store: Pick<RestoreTarget, 'definitions'>,
+  kinds: DefinitionKinds,
 ): Promise<readonly string[]> {
   const warnings: string[] = [];
-  for (const { name, restore } of DEFINITION_KINDS.all) {
+  for (const { name, restore } of kinds.all) {
     if (restore.pause === undefined) continue;
     const paused = await store.definitions(name);
     warnings.push(...restore.pause.warnings(paused.map(({ id }) => id)));
@@ -116,8 +124,8 @@ export async function pauseWarnings(
   return warnings;
 }
 
-function asRestored(found: FoundDefinition): FoundDefinition {
-  const { pause } = DEFINITION_KINDS.of(found.id.kind).restore;
+function asRestored(found: FoundDefinition, kinds: DefinitionKinds): FoundDefinition {
+  const { pause } = kinds.of(found.id.kind).restore;
   return pause === undefined ? found : { ...found, body: pause.pausedBody(found.body) };
 }
 

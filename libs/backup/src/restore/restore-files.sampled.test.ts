@@ -69,7 +69,10 @@ async function fromFiles(
   const shared = { timers: realTimers, clock: { wallMs: () => nowMs }, thread };
   const progress = { begin: () => undefined, update: () => undefined };
   const options = { target, keys: KEYS, request, progress };
-  const restored = await restoreFiles({ ...options, store: { folder, storage, ...shared } });
+  const restored = await restoreFiles({
+    ...options,
+    store: { folder, storage, features: APPLY_FEATURES, ...shared },
+  });
   const store = await openLsmStore({
     ...storage,
     ...shared,
@@ -111,7 +114,13 @@ async function throughLog({ target }: Old, point: RestoreFilesOptions['request']
     cluster,
     isEncrypted: false,
     progress,
-    scratch: { folder: join(folder, 'scratch'), timers: realTimers, clock, thread },
+    scratch: {
+      folder: join(folder, 'scratch'),
+      features: APPLY_FEATURES,
+      timers: realTimers,
+      clock,
+      thread,
+    },
     signal: new AbortController().signal,
   });
   return { state: progress.note.state, lines: await cluster.lines() };

@@ -61,7 +61,7 @@ export async function restoreFiles(options: RestoreFilesOptions): Promise<Restor
     const definitions = await planDefinitions(scratch, { definitions: async () => [] }, true);
     const { outcome } = planSettings(settingsOf(scratch), OF_EMPTY_CLUSTER, true);
     const settings = { ...outcome, ...definitions };
-    const paused = await pauseWarnings(definitionsIn(scratch));
+    const paused = await pauseWarnings(definitionsIn(scratch), scratch.definitionKinds);
     const issued = await lastIssued(source, backup, scratch.machine, signal);
     const newRevision = revision(firstRevisionAfter(issued.revision));
     const logTime = logTimeMs(Math.floor(store.clock.wallMs()));

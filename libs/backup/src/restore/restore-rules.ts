@@ -6,7 +6,6 @@
  * stay because they are outside its range or belong to a lease. A refusal names no key, because a
  * user who may restore need not be allowed to read.
  */
-import { DEFINITION_KINDS } from '@kvstore/features/apply';
 import type { PreviewedKey, RestorePreview } from '@kvstore/state-machine';
 import { type Revision, sharesPrefix } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
@@ -30,7 +29,7 @@ const NOTHING = new Uint8Array(0);
 export async function expectWithinRules(plan: PlannedRestore): Promise<void> {
   const { cluster, range } = plan;
   const isRestored = (namespace: string): boolean => (range.namespace ?? namespace) === namespace;
-  for (const { name, restore } of DEFINITION_KINDS.all) {
+  for (const { name, restore } of plan.scratch.definitionKinds.all) {
     if (restore.check === undefined) continue;
     for (const definition of await cluster.definitions(name)) {
       const { namespace } = definition.id;

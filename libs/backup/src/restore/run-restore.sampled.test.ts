@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import type { RestoreRequest } from '@kvstore/contract';
+import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { decodeUtf8, encodeUtf8, logIndex, SeededRandom } from '@kvstore/std';
 import { longTest, realClock, realTimers, some } from '@kvstore/testing';
 import { BackupError } from '../backup-error.ts';
@@ -75,7 +76,13 @@ async function restore(
     cluster,
     isEncrypted: false,
     progress,
-    scratch: { folder: join(folder, 'scratch'), timers: realTimers, clock, thread },
+    scratch: {
+      folder: join(folder, 'scratch'),
+      features: APPLY_FEATURES,
+      timers: realTimers,
+      clock,
+      thread,
+    },
     signal: new AbortController().signal,
   });
   return progress.note;

@@ -106,7 +106,10 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
       const copied = await copyDefinitions(scratch, options.cluster);
       const { settings } = progress.note.state;
       progress.update({ settings: settings && { ...settings, ...copied.outcomes } });
-      warnings.push(...copied.warnings, ...(await pauseWarnings(options.cluster)));
+      warnings.push(
+        ...copied.warnings,
+        ...(await pauseWarnings(options.cluster, scratch.definitionKinds)),
+      );
     }
     expectNoneRefused(progress, warnings);
     await compare(options, scratch, at, range);

@@ -1,5 +1,6 @@
 /** A backup of an encrypted store needs the master key when it is made, and only the backup key afterwards. */
 import { decodeWrappedKey, type Keyring } from '@kvstore/encryption';
+import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { decodeSnapshotManifest } from '@kvstore/lsm';
 import { filesMatching, MemoryKeyring, realClock, realTimers } from '@kvstore/testing';
 import { SnapshotUpload, type UploadedSnapshot } from '../capture/snapshot-upload.ts';
@@ -28,6 +29,7 @@ const [key, newKey] = [1, 2].map((byte) => new BackupKey(new Uint8Array(32).fill
   BackupKey,
 ];
 const scratchOptions = () => ({
+  features: APPLY_FEATURES,
   folder: temporaryFolder(),
   timers: realTimers,
   clock: realClock,

@@ -447,7 +447,14 @@ export function openScratch(
   folder = temporaryFolder(),
   config: Partial<LsmConfig> = {},
 ): Promise<ScratchStore> {
-  return ScratchStore.open({ folder, timers: realTimers, clock: realClock, thread, config });
+  return ScratchStore.open({
+    features: APPLY_FEATURES,
+    folder,
+    timers: realTimers,
+    clock: realClock,
+    thread,
+    config,
+  });
 }
 
 /** The bytes of a file in small pieces. */

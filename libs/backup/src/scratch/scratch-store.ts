@@ -13,7 +13,6 @@ import { createHash } from 'node:crypto';
 import type { LogEntry } from '@kvstore/contract';
 import { NodeDisk } from '@kvstore/disk';
 import type { Keyring } from '@kvstore/encryption';
-import { APPLY_FEATURES } from '@kvstore/features/apply';
 import type { LsmConfig, LsmStore, ReceivedSnapshot } from '@kvstore/lsm';
 import { Applier, DivergedError } from '@kvstore/replica';
 import {
@@ -24,7 +23,9 @@ import {
   type SegmentThread,
 } from '@kvstore/sqlite';
 import {
+  type ApplyFeature,
   decodeResult,
+  DefinitionKinds,
   FeatureLevelError,
   KEY_RULES,
   type NewStart,
@@ -56,6 +57,8 @@ import { type ReadFile, receiveFiles } from './snapshot-files.ts';
 export interface ScratchStoreOptions {
   /** Absolute path of the folder, which is created and must hold nothing else. */
   readonly folder: string;
+  /** The features of the state machine, as the cluster's storages have them. */
+  readonly features: readonly ApplyFeature[];
   readonly timers: Timers;
   readonly clock: Pick<Clock, 'wallMs'>;
   readonly config?: Partial<LsmConfig>;
@@ -103,6 +106,7 @@ interface Opened {
 }
 
 export class ScratchStore {
+  readonly definitionKinds: DefinitionKinds;
   readonly #options: ScratchStoreOptions;
   readonly #disk: NodeDisk;
   readonly #lock: DirectoryLock;
@@ -111,6 +115,7 @@ export class ScratchStore {
   #content: Content | undefined;
 
   private constructor(options: ScratchStoreOptions, opened: Opened) {
+    this.definitionKinds = new DefinitionKinds(options.features);
     this.#options = options;
     this.#disk = opened.disk;
     this.#lock = opened.lock;
@@ -159,11 +164,11 @@ export class ScratchStore {
         await removeOrigin(this.#disk);
         this.#content = undefined;
         await snapshot.install();
-        const { revision, logTime } = new StateMachine(this.#store, APPLY_FEATURES);
+        const { revision, logTime } = new StateMachine(this.#store, this.#options.features);
         origin = { manifest: id, revision, logTime };
         await writeOrigin(this.#disk, origin);
       }
-      const machine = new StateMachine(this.#store, APPLY_FEATURES, {
+      const machine = new StateMachine(this.#store, this.#options.features, {
         lastRevision: this.#options.lastRevision,
       });
       const guard = replayGuard(machine, containerMemory());
@@ -215,7 +220,7 @@ export class ScratchStore {
     const store = this.#store;
     await this.#guarded(() => removeOrigin(this.#disk));
     this.#content = undefined;
-    const steps = startOver(store, APPLY_FEATURES, start);
+    const steps = startOver(store, this.#options.features, start);
     // The revision goes into the chain, so that two restores of one backup become different
     // histories.
     const body = encodeUtf8(`restored at ${start.revision}`);

@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { failure, type RestoreState } from '@kvstore/contract';
-import { DEFINITION_KINDS } from '@kvstore/features/apply';
+import { APPLY_FEATURES, DEFINITION_KINDS } from '@kvstore/features/apply';
 import { eventually, realClock, realTimers } from '@kvstore/testing';
 import { BackupError } from '../backup-error.ts';
 import { MemoryTarget } from '../target/memory-target.test-support.ts';
@@ -29,6 +29,7 @@ function open(
 ): RestoreService {
   const silent = async () => failure('NO_LEADER', 'No leader.');
   return new RestoreService({
+    features: APPLY_FEATURES,
     target,
     keys: [],
     isEncrypted: false,

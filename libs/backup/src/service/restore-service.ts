@@ -10,6 +10,7 @@ import {
   type RestoreRequest,
   type RestoreState,
 } from '@kvstore/contract';
+import type { ApplyFeature } from '@kvstore/state-machine';
 import type { Clock, Timers } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
 import type { BackupKey } from '../objects/backup-key.ts';
@@ -34,6 +35,8 @@ export interface RestoreServiceOptions {
   /** Whether another service has run for the cluster since this one last did. */
   readonly wasTakenOver: () => Promise<boolean>;
   readonly client: ClusterCalls;
+  /** The features of the state machine, as the cluster's storages have them. */
+  readonly features: readonly ApplyFeature[];
   /** Whether the cluster encrypts its data at rest. */
   readonly isEncrypted: boolean;
   /** Shared with the backups of the same target. */
@@ -187,7 +190,12 @@ export class RestoreService {
         clusterId: await this.#options.ownHistory(),
         cluster: new ClusterTarget({ client, clock: logClock, retrier }),
         progress,
-        scratch: { folder: this.#scratch, clock: logClock, timers },
+        scratch: {
+          folder: this.#scratch,
+          features: this.#options.features,
+          clock: logClock,
+          timers,
+        },
         signal,
       });
       await this.#end(progress);
