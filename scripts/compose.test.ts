@@ -17,6 +17,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { natsAccounts, natsUserName, SenderRole } from '@kvstore/contract';
 import { type ConfigOutcome, loadConfig } from '@kvstore/config';
+import { FEATURE_OPTIONS } from '@kvstore/features/options';
 import { NatsServer, needsNatsServer } from '@kvstore/testing';
 import { generateSecrets } from './compose-secrets.ts';
 import { NODE_SUFFIXES } from './compose-settings.ts';
@@ -89,7 +90,12 @@ async function configOf({ environment }: Service) {
     const file = join(directory, 'secrets', below ?? 'absent');
     return existsSync(file) ? readFileSync(file) : undefined;
   };
-  const outcome = await loadConfig({ argv: [], env, readFile, exists: () => false });
+  const outcome = await loadConfig(FEATURE_OPTIONS, {
+    argv: [],
+    env,
+    readFile,
+    exists: () => false,
+  });
   return (outcome as Extract<ConfigOutcome, { readonly kind: 'config' }>).config;
 }
 

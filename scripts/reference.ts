@@ -8,6 +8,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ErrorCodes, errorRow, GrpcStatus } from '@kvstore/contract';
 import { type ConfigTopic, configTopics } from '@kvstore/config';
+import { FEATURE_OPTIONS } from '@kvstore/features/options';
 import { crash } from '@kvstore/std';
 import { assertScalarType, buildSchema, printSchema } from 'graphql';
 import { scalars } from '../apps/gateway/src/graphql/resolvers/scalars.ts';
@@ -92,7 +93,7 @@ badger_config:
   memtable_size: 32MB
 \`\`\`
 
-${configTopics().map(topicSection).join('\n\n')}
+${configTopics(FEATURE_OPTIONS).map(topicSection).join('\n\n')}
 `;
 }
 

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import type { StatefulSet } from 'kubernetes-types/apps/v1.js';
 import type { ConfigMap, Service } from 'kubernetes-types/core/v1.js';
 import { type Config, loadConfig } from '@kvstore/config';
+import { FEATURE_OPTIONS } from '@kvstore/features/options';
 import { longTest, some } from '@kvstore/testing';
 import { plainManifests } from '../../scripts/manifests.ts';
 import { root } from '../support/node-process.ts';
@@ -66,7 +67,7 @@ async function configOf(manifests: readonly Manifest[]): Promise<Config> {
   const isMounted = (path: string) => volumeMounts!.some((each) => path.startsWith(each.mountPath));
   expect(text.match(/(?<= )\/\S+/g)!.filter((path) => !isMounted(path))).toEqual([]);
   const pod = `${metadata!.name}-${spec!.replicas! - 1}`;
-  const outcome = await loadConfig({
+  const outcome = await loadConfig(FEATURE_OPTIONS, {
     argv: ['--config=kvstore.yaml'],
     env: {
       KVSTORE_GATEWAY_NAME: pod,

@@ -4,11 +4,12 @@
  */
 import { flushCompileCache } from 'node:module';
 import { isMainThread } from 'node:worker_threads';
+import { FEATURE_OPTIONS } from '@kvstore/features/options';
 import { runMain } from '@kvstore/lifecycle';
 import { runService } from '@kvstore/process';
 import { serveInThread } from './serve-in-thread.ts';
 import { startBackup } from './start-backup.ts';
 
-if (isMainThread) await runService('backup', [], startBackup);
+if (isMainThread) await runService(FEATURE_OPTIONS, 'backup', [], startBackup);
 else await runMain(serveInThread);
 flushCompileCache();

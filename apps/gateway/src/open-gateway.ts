@@ -13,7 +13,7 @@ import {
   Subjects,
 } from '@kvstore/contract';
 import { DEFINITION_KINDS } from '@kvstore/features/apply';
-import { etcdFault, regionFault } from '@kvstore/features/options';
+import { etcdFault, type FeatureConfig, regionFault } from '@kvstore/features/options';
 import { StartError } from '@kvstore/lifecycle';
 import type { MetricRegistry, MetricSource } from '@kvstore/metrics';
 import { claimName, ControlTransport, monitorGatewayName, Self } from '@kvstore/nest-kit';
@@ -85,7 +85,10 @@ export interface OpenedGateway {
  * Throws `StartError`. The caller registers `gateway.close`, because only the caller knows the
  * shutdown order.
  */
-export async function openGateway(start: ServiceStart, host: GatewayHost): Promise<OpenedGateway> {
+export async function openGateway(
+  start: ServiceStart<FeatureConfig>,
+  host: GatewayHost,
+): Promise<OpenedGateway> {
   const { config, memory, log, shutdown, thread } = start;
   const { metrics, imports = [] } = host;
   const { cluster, group, gateway: name, incarnation, secret, lanes, timers } = host.cluster;
@@ -236,7 +239,7 @@ export async function openGateway(start: ServiceStart, host: GatewayHost): Promi
 }
 
 function etcdOptions(
-  { config, thread }: ServiceStart,
+  { config, thread }: ServiceStart<FeatureConfig>,
   { leadership }: ClusterClient,
   secret: FrameSecret,
 ): GatewayOptions['etcd'] {

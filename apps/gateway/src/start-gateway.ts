@@ -3,6 +3,7 @@
  * start wherever its name is free. Parts are stopped in the reverse order.
  */
 import { MARKS_HEARD_MS } from '@kvstore/contract';
+import type { FeatureConfig } from '@kvstore/features/options';
 import { systemClock, systemTimers } from '@kvstore/lifecycle';
 import {
   initialNodes,
@@ -19,7 +20,7 @@ import { openGateway } from './open-gateway.ts';
 const GROUP = 'g0';
 const ROLE = 'gateway';
 
-export async function startGateway(start: ServiceStart): Promise<void> {
+export async function startGateway(start: ServiceStart<FeatureConfig>): Promise<void> {
   const { config, log, shutdown } = start;
   const name = config.gatewayName;
   const nodes = initialNodes(config);

@@ -1,6 +1,7 @@
 /** The checks `backups`, `master-key`, `nats-servers` and `tls` of `/readyz?verbose`. They ask all members, whose other processes have no such page. */
 import { type Config, hasEncryption } from '@kvstore/config';
 import { isFailure, type ProcessWarning } from '@kvstore/contract';
+import type { FeatureConfig } from '@kvstore/features/options';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import { CertificatesInUse } from '@kvstore/outbound';
 import { hasBackups, type HealthRegistry } from '@kvstore/process';
@@ -11,7 +12,7 @@ const INQUIRY_MS = 1_000;
 export function addWarningChecks(
   health: HealthRegistry,
   { kv, identity }: Service,
-  config: Config,
+  config: Config & FeatureConfig,
   log: EventLog,
 ): void {
   const add = (topic: ProcessWarning['topic'], textOf: (text: string) => string): void =>

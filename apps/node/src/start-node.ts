@@ -6,6 +6,7 @@
 import { resolve } from 'node:path';
 import { FrameCodec, SenderRole, Subjects } from '@kvstore/contract';
 import { NodeDisk } from '@kvstore/disk';
+import type { FeatureConfig } from '@kvstore/features/options';
 import { openGateway } from '@kvstore/gateway';
 import { joinMetrics, MetricRegistry } from '@kvstore/metrics';
 import { claimName, type Self } from '@kvstore/nest-kit';
@@ -46,7 +47,10 @@ const NO_STORE =
   'this node has no store yet: run kvstore init to found a new one, or kvstore member add if a cluster exists';
 
 /** Resolves when all parts run. Throws `StartError`. `program`: see `ConsensusProcess`. */
-export async function startNode(start: ServiceStart, program: URL): Promise<Addresses> {
+export async function startNode(
+  start: ServiceStart<FeatureConfig>,
+  program: URL,
+): Promise<Addresses> {
   const { config, memory, log, shutdown } = start;
   const { cluster, gatewayName } = config;
   const node = nodeIdOf(config);

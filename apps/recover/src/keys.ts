@@ -1,6 +1,7 @@
 /** The keyring of `kvstore recover`, from the same options as that of a node. */
 import { loadConfig, processSources } from '@kvstore/config';
 import type { Keyring } from '@kvstore/encryption';
+import { FEATURE_OPTIONS } from '@kvstore/features/options';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import { configureOutbound, openKeyring } from '@kvstore/process';
 import { assert } from '@kvstore/std';
@@ -13,11 +14,11 @@ export async function keyringFor(argv: readonly string[]): Promise<Keyring | und
   const env = Object.fromEntries(
     Object.entries(process.env).filter(([name]) => VARIABLES.test(name)),
   );
-  const outcome = await loadConfig({ ...processSources(), argv, env });
+  const outcome = await loadConfig(FEATURE_OPTIONS, { ...processSources(), argv, env });
   assert(outcome.kind === 'config', 'only flags with a value are passed on');
   const log: EventLog = {
     event: (_level, message) => void process.stderr.write(`kvstore: ${message}\n`),
   };
-  configureOutbound(outcome.config, log);
+  configureOutbound(FEATURE_OPTIONS, outcome.config, log);
   return openKeyring(outcome.config, log);
 }

@@ -4,16 +4,17 @@
  */
 import { flushCompileCache } from 'node:module';
 import { describeConfig, keptByNpm, refuseClusterFlags, unusedAlone } from '@kvstore/config';
+import { FEATURE_OPTIONS } from '@kvstore/features/options';
 import { runService, startBanner } from '@kvstore/process';
 import { runMember } from './member.ts';
 import { startStandalone } from './standalone-node.ts';
 import { withStoredName } from './stored-name.ts';
 
-const flags = describeConfig().map(({ flag }) => flag);
+const flags = describeConfig(FEATURE_OPTIONS).map(({ flag }) => flag);
 const kept = keptByNpm(process.env, 'npm start', flags);
 if (kept !== undefined) process.stderr.write(`kvstore: ${kept}\n`);
 
-await runService('start', ['gateway', 'consensus', 'storage'], async (given) => {
+await runService(FEATURE_OPTIONS, 'start', ['gateway', 'consensus', 'storage'], async (given) => {
   const start = await withStoredName(given);
   const alone = await runMember(start);
   refuseClusterFlags(process.argv);

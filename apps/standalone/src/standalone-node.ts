@@ -22,6 +22,7 @@ import {
   newLocalTag,
   SenderRole,
 } from '@kvstore/contract';
+import type { FeatureConfig } from '@kvstore/features/options';
 import { regionOf } from '@kvstore/features/regions/api';
 import { openGateway } from '@kvstore/gateway';
 import { type Shutdown, StartError } from '@kvstore/lifecycle';
@@ -67,7 +68,10 @@ const RETRY_AFTER_MS = 2_000;
  * Resolves when the node serves. Throws `StartError`. The steps for stopping it are registered with
  * `shutdown`.
  */
-export async function startStandalone(start: ServiceStart, alone: Alone): Promise<Addresses> {
+export async function startStandalone(
+  start: ServiceStart<FeatureConfig>,
+  alone: Alone,
+): Promise<Addresses> {
   const { config, memory, log, shutdown } = start;
   if (start.set?.has('gatewayName') && config.gatewayName !== GATEWAY) {
     log.event(

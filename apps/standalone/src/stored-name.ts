@@ -6,10 +6,13 @@ import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { STANDALONE } from '@kvstore/config';
 import { NodeDisk } from '@kvstore/disk';
+import type { FeatureConfig } from '@kvstore/features/options';
 import { DataDirectory, type ServiceStart } from '@kvstore/process';
 
 /** Throws `StartError` if the identity of the directory is damaged. */
-export async function withStoredName(start: ServiceStart): Promise<ServiceStart> {
+export async function withStoredName(
+  start: ServiceStart<FeatureConfig>,
+): Promise<ServiceStart<FeatureConfig>> {
   const { config, set } = start;
   const path = resolve(config.dataDir, STANDALONE);
   if (set?.has('nodeId') === true || !existsSync(resolve(path, 'identity.json'))) return start;

@@ -1,9 +1,10 @@
 /** Loaded by `main.ts` after the compile cache is on, so that the large imports use it. */
 import { flushCompileCache } from 'node:module';
+import { FEATURE_OPTIONS } from '@kvstore/features/options';
 import { runService } from '@kvstore/process';
 import { startStorage } from './start-storage.ts';
 
-await runService('storage', ['storage'], async (context) => {
+await runService(FEATURE_OPTIONS, 'storage', ['storage'], async (context) => {
   await startStorage(context);
   flushCompileCache();
 });

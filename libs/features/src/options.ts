@@ -1,4 +1,5 @@
-/** The options of the features, as `libs/runtime/config` puts them into its table. */
+/** The options of the features, which the apps pass to `libs/runtime/config`. */
+import type { FeatureOptions, OptionValues } from '@kvstore/options';
 import { etcdOptions } from './etcd/options.ts';
 import { regionOptions } from './regions/options.ts';
 import { sinkOptions } from './sinks/options.ts';
@@ -6,11 +7,24 @@ import { sinkOptions } from './sinks/options.ts';
 export { etcdFault } from './etcd/options.ts';
 export { regionFault } from './regions/options.ts';
 
-/** The features' option topics, in the order in which `--help` and the reference show them. */
-export const FEATURE_TOPICS = [
-  { name: 'sinks', title: 'Destinations of change events', rows: sinkOptions },
-  { name: 'regions', title: 'Standbys, edges and failover', rows: regionOptions },
-] as const;
+/** The features' part of the validated configuration. */
+export type FeatureConfig = OptionValues<
+  typeof etcdOptions & typeof regionOptions & typeof sinkOptions
+>;
 
-/** The options of ports that features listen on. They belong to the topic `network`. */
-export const FEATURE_PORT_OPTIONS = { ...etcdOptions } as const;
+export const FEATURE_OPTIONS: FeatureOptions<FeatureConfig> = {
+  topics: [
+    { name: 'sinks', title: 'Destinations of change events', rows: sinkOptions },
+    { name: 'regions', title: 'Standbys, edges and failover', rows: regionOptions },
+  ],
+  portRows: etcdOptions,
+  dependencies: [
+    {
+      section: 'failover',
+      needs: '--failover-witness',
+      isMet: ({ failoverWitness }) => failoverWitness !== undefined,
+    },
+  ],
+  sendsHttp: ({ follow, mirrorPeer, sinkDestinations = [] }) =>
+    (follow ?? mirrorPeer) !== undefined || sinkDestinations.some(({ type }) => type === 'webhook'),
+};

@@ -8,6 +8,7 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { loadConfig } from '@kvstore/config';
+import { FEATURE_OPTIONS } from '@kvstore/features/options';
 import { systemClock } from '@kvstore/lifecycle';
 import { openKeyring } from '@kvstore/process';
 import { assert, crash } from '@kvstore/std';
@@ -43,7 +44,7 @@ async function listen(server: Server): Promise<string> {
 
 /** Opens the keyring as a start does. `use` asks the key service again. */
 async function start(env: Readonly<Record<string, string>>) {
-  const outcome = await loadConfig({
+  const outcome = await loadConfig(FEATURE_OPTIONS, {
     argv: [],
     env: { KVSTORE_DATA_DIR: directory.path, ...env },
     readFile: () => undefined,

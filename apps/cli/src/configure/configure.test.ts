@@ -4,6 +4,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { loadConfig } from '@kvstore/config';
+import { FEATURE_OPTIONS } from '@kvstore/features/options';
 import { needsNatsServer } from '@kvstore/testing';
 import { configure } from './configure.ts';
 
@@ -20,7 +21,7 @@ const read = (path: string): string => readFileSync(join(to, path), 'utf8');
 
 /** Loads the configuration as a process started in that machine's folder would. */
 async function configOf(address: string, app: string) {
-  const outcome = await loadConfig({
+  const outcome = await loadConfig(FEATURE_OPTIONS, {
     argv: ['--config', `${app}.yaml`],
     env: {},
     readFile: (path) => readFileSync(join(to, address, path)),

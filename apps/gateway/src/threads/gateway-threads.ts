@@ -4,6 +4,7 @@
  */
 import type { Transferable } from 'node:worker_threads';
 import type { ClusterClient, ClusterClientOptions } from '@kvstore/cluster-client';
+import type { FeatureConfig } from '@kvstore/features/options';
 import type { GatewayThread } from '@kvstore/lifecycle';
 import type { MetricRegistry } from '@kvstore/metrics';
 import {
@@ -37,7 +38,7 @@ interface MainGateway {
 }
 
 export class GatewayThreads implements ServingThreads {
-  readonly #start: ServiceStart;
+  readonly #start: ServiceStart<FeatureConfig>;
   readonly #thread: GatewayThread;
   readonly #board: ClusterBoard;
   readonly #ports: Readonly<Record<PortName, SharedPort>>;
@@ -46,7 +47,7 @@ export class GatewayThreads implements ServingThreads {
   #isNatsConnected: boolean | undefined;
 
   /** Starts the threads. All shared memory must have been allocated. */
-  constructor(start: ServiceStart, main: MainGateway) {
+  constructor(start: ServiceStart<FeatureConfig>, main: MainGateway) {
     const { config, memory, thread, threadLinks = [] } = start;
     const { identity, health, metrics } = main;
     assert(thread?.index === 0, 'the main thread starts the others');

@@ -3,6 +3,7 @@ import type { Socket } from 'node:net';
 import type { PortEnd } from '@kvstore/bus';
 import type { ClusterClient, ClusterClientOptions } from '@kvstore/cluster-client';
 import type { Lanes, NatsAnswer } from '@kvstore/contract';
+import type { FeatureConfig } from '@kvstore/features/options';
 import type { GatewayThread, ThreadLinks } from '@kvstore/lifecycle';
 import type { ThreadData } from '@kvstore/process';
 import { crash } from '@kvstore/std';
@@ -30,7 +31,7 @@ type CloneableOptions = Omit<
   'lanes' | 'clock' | 'timers' | 'random' | 'onFatal'
 >;
 
-export interface GatewayThreadData extends ThreadData {
+export interface GatewayThreadData extends ThreadData<FeatureConfig> {
   readonly ports: Readonly<Record<keyof Lanes, PortEnd>>;
   readonly links: ThreadLinks;
   readonly cluster: CloneableOptions;

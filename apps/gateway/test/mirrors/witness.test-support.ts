@@ -1,5 +1,5 @@
 /** A witness, and the failover of two regions. Their clock and their rounds move only when the test says so. */
-import type { Config } from '@kvstore/config';
+import type { FeatureConfig } from '@kvstore/features/options';
 import { type Failover, loadFailover, type MirrorLink } from '@kvstore/features/regions/worker';
 import type { Timers } from '@kvstore/std';
 import { realTimers, TcpProxy } from '@kvstore/testing';
@@ -34,14 +34,14 @@ export class Witness {
         return { cancel: () => undefined };
       },
     };
-    const config: Partial<Config> = {
+    const config: Partial<FeatureConfig> = {
       ...TIMES,
       failoverWitness: [`http://127.0.0.1:${proxy.port}`],
       failoverLock: 'failover',
     };
     const clock = { monotonicMs: () => this.#nowMs, wallMs: () => this.#nowMs };
     const { client, metrics, log } = region;
-    return openFailover(config as Config, {
+    return openFailover(config as FeatureConfig, {
       client,
       link,
       metrics,

@@ -3,6 +3,7 @@ import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { BackupError, destinationOf, openTarget } from '@kvstore/backup';
 import { type Config, loadConfig, processSources, UsageError } from '@kvstore/config';
+import { FEATURE_OPTIONS, type FeatureConfig } from '@kvstore/features/options';
 import { runMain, StartError } from '@kvstore/lifecycle';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import { configureOutbound, nodeIdOf, openKeyring } from '@kvstore/process';
@@ -19,7 +20,10 @@ await runMain(async () => {
   try {
     const options = parseOptions(process.argv.slice(2));
     if (options === 'help') return void process.stdout.write(HELP);
-    const outcome = await loadConfig({ ...processSources(), argv: options.nodeFlags });
+    const outcome = await loadConfig(FEATURE_OPTIONS, {
+      ...processSources(),
+      argv: options.nodeFlags,
+    });
     assert(outcome.kind === 'config', 'only flags with a value are passed on');
     await run(outcome.config, options.point, options.nodeFlags);
   } catch (error) {
@@ -35,7 +39,7 @@ await runMain(async () => {
 clearInterval(awake);
 
 async function run(
-  config: Config,
+  config: Config & FeatureConfig,
   point: RestorePoint,
   nodeFlags: readonly string[],
 ): Promise<void> {
@@ -51,7 +55,7 @@ async function run(
   }
   const node = nodeIdOf(config);
   const log: EventLog = { event: (_level, message) => notice(message) };
-  configureOutbound(config, log);
+  configureOutbound(FEATURE_OPTIONS, config, log);
   const keyring = await openKeyring(config, log);
   const target = await openTarget(destination.target).catch((error: unknown) => {
     throw withCopyHint(error, config);
@@ -77,7 +81,10 @@ async function run(
   }
 }
 
-function withCopyHint(error: unknown, { backupCopyFolder, backupCopyBucket }: Config): unknown {
+function withCopyHint(
+  error: unknown,
+  { backupCopyFolder, backupCopyBucket }: Config & FeatureConfig,
+): unknown {
   const copy = backupCopyFolder ?? backupCopyBucket;
   if (copy === undefined || !(error instanceof BackupError)) return error;
   const hint = `To restore from the copy in ${copy}, configure it as backup.storage, without backup.copy_to.`;
@@ -85,7 +92,7 @@ function withCopyHint(error: unknown, { backupCopyFolder, backupCopyBucket }: Co
 }
 
 /** Whether clients need credentials even in a store without users. */
-function isProtected(config: Config): boolean {
+function isProtected(config: Config & FeatureConfig): boolean {
   const hasLogin =
     (config.authTokenFile ?? config.jwtGroupRoles ?? config.ldapGroupRoles ?? config.guestRoles) !==
     undefined;

@@ -3,11 +3,15 @@
  * be restarted forever.
  */
 import type { Config } from '@kvstore/config';
+import { FEATURE_OPTIONS, type FeatureConfig } from '@kvstore/features/options';
 import { asStartError, StartError } from '@kvstore/lifecycle';
 import { configureOutbound, openKeyring } from '@kvstore/process';
 
 /** Throws `StartError`. */
-export async function checkEncryption(config: Config, hasBackups: boolean): Promise<void> {
+export async function checkEncryption(
+  config: Config & FeatureConfig,
+  hasBackups: boolean,
+): Promise<void> {
   if (hasBackups && config.backupKey === undefined) {
     throw new StartError(
       'CONFIGURATION',
@@ -15,7 +19,7 @@ export async function checkEncryption(config: Config, hasBackups: boolean): Prom
       'Make one with `openssl rand -base64 32 > backup.key`, and set KVSTORE_BACKUP_KEY_FILE=backup.key.',
     );
   }
-  configureOutbound(config, {
+  configureOutbound(FEATURE_OPTIONS, config, {
     event: (_level, message) => void process.stderr.write(`kvstore: ${message}\n`),
   });
   try {

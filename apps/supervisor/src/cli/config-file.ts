@@ -12,6 +12,7 @@ import {
   loadConfig,
   processSources,
 } from '@kvstore/config';
+import { FEATURE_OPTIONS } from '@kvstore/features/options';
 import { StartError } from '@kvstore/lifecycle';
 import { programLine } from '@kvstore/std';
 import type { ClusterOptions, Environment } from './arguments.ts';
@@ -49,7 +50,7 @@ export async function withConfigFile(
   env['KVSTORE_ENCRYPTION_KEY_FILE'] =
     options.encryptionKeyFile ?? env['KVSTORE_ENCRYPTION_KEY_FILE'];
   try {
-    const outcome = await loadConfig({ ...sources, argv: [], env });
+    const outcome = await loadConfig(FEATURE_OPTIONS, { ...sources, argv: [], env });
     if (outcome.kind !== 'config') return { options, notice: undefined };
     const isSecure = options.isSecure || hasAuthority(options.dataDir);
     const { host, dataDir, backupType, backupFolder, backupBucket, authTokenFile } = outcome.config;

@@ -3,6 +3,7 @@
  * sets for all processes.
  */
 import { configTable, flagOf, variableOf } from '@kvstore/config';
+import { FEATURE_OPTIONS } from '@kvstore/features/options';
 
 /** The options that the command sets per process. All other user settings are passed to every process. */
 export const PER_PROCESS: ReadonlySet<string> = new Set(
@@ -37,7 +38,7 @@ export const PER_PROCESS: ReadonlySet<string> = new Set(
  * lacks, or undefined if there is none.
  */
 export function variableForFlag(flag: string): string | undefined {
-  const option = Object.values(configTable).find((each) => flagOf(each) === flag);
+  const option = Object.values(configTable(FEATURE_OPTIONS)).find((each) => flagOf(each) === flag);
   const variable = option && variableOf(option);
   return variable === undefined || PER_PROCESS.has(variable) ? undefined : variable;
 }

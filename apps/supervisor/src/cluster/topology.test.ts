@@ -4,6 +4,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { loadConfig } from '@kvstore/config';
+import { FEATURE_OPTIONS } from '@kvstore/features/options';
 import { type Environment, parseCommand } from '../cli/arguments.ts';
 import { ClusterDirectory } from '../files/cluster-directory.ts';
 import { decideFounding, type Founding } from '@kvstore/sequencer';
@@ -61,7 +62,12 @@ const environmentOf = (of: ClusterPlan, name: string): Readonly<Record<string, s
 async function configOf(environment: Environment) {
   const readFile = (path: string): Uint8Array | undefined =>
     ['kvstore.yaml', '/etc/kvstore/kvstore.yaml'].includes(path) ? undefined : readFileSync(path);
-  const outcome = await loadConfig({ argv: [], env: environment, readFile, exists: () => false });
+  const outcome = await loadConfig(FEATURE_OPTIONS, {
+    argv: [],
+    env: environment,
+    readFile,
+    exists: () => false,
+  });
   if (outcome.kind !== 'config') throw new Error(outcome.kind);
   return outcome.config;
 }

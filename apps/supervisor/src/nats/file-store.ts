@@ -4,6 +4,7 @@
  * continue.
  */
 import { loadConfig, processSources } from '@kvstore/config';
+import { FEATURE_OPTIONS } from '@kvstore/features/options';
 import type { Environment } from '../cli/arguments.ts';
 
 const PARTS = 2;
@@ -15,6 +16,8 @@ const PARTS = 2;
 export async function fileStoreBytes(environment: Environment): Promise<number> {
   const sources = { ...processSources(), argv: [], env: environment };
   const nothing = { ...sources, env: {}, readFile: () => undefined };
-  const outcome = await loadConfig(sources).catch(() => loadConfig(nothing));
+  const outcome = await loadConfig(FEATURE_OPTIONS, sources).catch(() =>
+    loadConfig(FEATURE_OPTIONS, nothing),
+  );
   return outcome.kind === 'config' ? PARTS * outcome.config.eventLogSize : 0;
 }

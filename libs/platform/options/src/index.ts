@@ -1,4 +1,5 @@
 /** options: how an option is declared and its value parsed. `config` and the features declare theirs with it. */
+export type { FeatureOptions, OptionRows, OptionTopic, OptionValues } from './feature-options.ts';
 export { HOST_EXPECTED, hostValue } from './host-value.ts';
 export {
   badgerRow,

@@ -1,4 +1,5 @@
 /** The text of `--help`: the common options, those of one topic, or all. */
+import type { FeatureOptions } from '@kvstore/options';
 import { COMMON_FLAGS, type ServiceProgram } from './common-flags.ts';
 import { describeConfig, type OptionDescription } from './config-table.ts';
 import { type ConfigTopic, configTopics } from './config-topics.ts';
@@ -13,18 +14,22 @@ const TOPIC_WIDTH = 12;
 
 /** `command`: how the user starts the program. The word after `--help` in `argv` names the topic. */
 export function configHelp(
+  features: FeatureOptions,
   program: ServiceProgram,
   command: string,
   argv: readonly string[],
 ): string {
-  const topics = configTopics();
+  const topics = configTopics(features);
   const wanted = topicIn(argv);
   const shown = topics.filter(({ name }) => wanted === name || wanted === ALL);
   const sections = [`Usage: ${command} [options]`, PREAMBLE];
   if (shown.length > 0) {
     sections.push(...shown.map(({ title, options }) => optionList(title, options)));
   } else if (wanted === undefined) {
-    sections.push(optionList('Common options', commonOptions(program)), topicList(topics));
+    sections.push(
+      optionList('Common options', commonOptions(program, features)),
+      topicList(topics),
+    );
   } else {
     sections.push(`There is no topic ${JSON.stringify(wanted)}.`, topicList(topics));
   }
@@ -36,8 +41,11 @@ function topicIn(argv: readonly string[]): string | undefined {
   return next?.startsWith('-') ? undefined : next;
 }
 
-function commonOptions(program: ServiceProgram): readonly OptionDescription[] {
-  const all = describeConfig();
+function commonOptions(
+  program: ServiceProgram,
+  features: FeatureOptions,
+): readonly OptionDescription[] {
+  const all = describeConfig(features);
   return COMMON_FLAGS[program].flatMap((common) => all.filter(({ flag }) => flag === common));
 }
 

@@ -1,3 +1,4 @@
+import { FEATURE_OPTIONS, type FeatureConfig } from '@kvstore/features/options';
 import { StartError } from '@kvstore/lifecycle';
 import { loadConfig, type ConfigSources } from './config-loader.ts';
 import type { Config } from './config-table.ts';
@@ -14,15 +15,15 @@ function sources({ argv = [], env = {}, files = {} }: Inputs): ConfigSources {
   return { argv, env, readFile, exists: (path) => path in files };
 }
 
-async function load(inputs: Inputs): Promise<Config> {
-  const outcome = await loadConfig(sources(inputs));
+async function load(inputs: Inputs): Promise<Config & FeatureConfig> {
+  const outcome = await loadConfig(FEATURE_OPTIONS, sources(inputs));
   if (outcome.kind !== 'config') throw new Error(`expected a configuration, got ${outcome.kind}`);
   return outcome.config;
 }
 
 async function failure(inputs: Inputs): Promise<StartError> {
   try {
-    await loadConfig(sources(inputs));
+    await loadConfig(FEATURE_OPTIONS, sources(inputs));
   } catch (error) {
     if (error instanceof StartError) return error;
     throw error;
@@ -326,8 +327,12 @@ test('variables meant for other programs cause no error', async () => {
 
 test('help and version are answered before anything is read', async () => {
   const env = { KVSTORE_NONSENSE: '1' };
-  expect(await loadConfig(sources({ argv: ['--help'], env }))).toEqual({ kind: 'help' });
-  expect(await loadConfig(sources({ argv: ['--version'], env }))).toEqual({ kind: 'version' });
+  expect(await loadConfig(FEATURE_OPTIONS, sources({ argv: ['--help'], env }))).toEqual({
+    kind: 'help',
+  });
+  expect(await loadConfig(FEATURE_OPTIONS, sources({ argv: ['--version'], env }))).toEqual({
+    kind: 'version',
+  });
 });
 
 test.each<[string, Inputs, RegExp]>([
@@ -465,7 +470,9 @@ test.each([
 ])('%s=%s is refused', async (variable, value) => {
   const env = { [variable]: value };
   const sources = { argv: [], env, readFile: () => undefined, exists: () => false };
-  await expect(loadConfig(sources)).rejects.toMatchObject({ code: 'CONFIGURATION' });
+  await expect(loadConfig(FEATURE_OPTIONS, sources)).rejects.toMatchObject({
+    code: 'CONFIGURATION',
+  });
 });
 
 test.each([

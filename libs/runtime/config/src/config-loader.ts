@@ -9,7 +9,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { errorCode, StartError } from '@kvstore/lifecycle';
-import { Invalid, type OptionRow, path as pathType } from '@kvstore/options';
+import { type FeatureOptions, Invalid, type OptionRow, path as pathType } from '@kvstore/options';
 import { DecodeError, decodeLine, decodeText, parseHostPort } from '@kvstore/std';
 import {
   type Arguments,
@@ -42,10 +42,10 @@ export interface ConfigSources extends PathSources {
   readFile(path: string): Uint8Array | undefined;
 }
 
-export type ConfigOutcome =
+export type ConfigOutcome<Values = unknown> =
   | {
       readonly kind: 'config';
-      readonly config: Config;
+      readonly config: Config & Values;
       /** The options that were set explicitly, even to their default. */
       readonly set: ReadonlySet<ConfigField>;
       readonly otel: OtelSettings;
@@ -67,10 +67,12 @@ interface Setting {
 
 type Settings = Map<ConfigField, Setting>;
 
+/** A row of the table. The features' fields pass as `ConfigField`, although that type names only the core's. */
+type Entry = [field: ConfigField, option: OptionRow<unknown>];
+
 const SYSTEM_FILE = '/etc/kvstore/kvstore.yaml';
 /** The first file that exists is read. */
 const DEFAULT_FILES = ['kvstore.yaml', SYSTEM_FILE];
-const fields = Object.keys(configTable) as readonly ConfigField[];
 
 export function processSources(): ConfigSources {
   const argv = process.argv.slice(2);
@@ -78,19 +80,22 @@ export function processSources(): ConfigSources {
 }
 
 /** Throws `StartError` with code CONFIGURATION, one line that says what to correct. */
-export async function loadConfig(sources: ConfigSources): Promise<ConfigOutcome> {
-  const flags = readFlags(sources);
+export async function loadConfig<Values>(
+  features: FeatureOptions<Values>,
+  sources: ConfigSources,
+): Promise<ConfigOutcome<Values>> {
+  const table = Object.entries(configTable(features)) as Entry[];
+  const flags = readFlags(sources, table);
   if (flags.kind !== 'flags') return flags;
-  const environment = readEnvironment(sources);
+  const environment = readEnvironment(sources, table);
   const named = configPath(sources, flags.configPath);
   const found = findConfigFile(sources, named);
-  const file = found && (await settingsIn(sources, found));
+  const file = found && (await settingsIn(sources, found, table));
   const values: Partial<Record<ConfigField, unknown>> = {};
   const set = new Set<ConfigField>();
   const secretFiles = new Map<ConfigField, string>();
-  for (const field of fields) {
+  for (const [field, option] of table) {
     const setting = flags.settings.get(field) ?? environment.get(field) ?? file?.get(field);
-    const option: OptionRow<unknown> = configTable[field];
     if (setting !== undefined) {
       values[field] = parse(option, setting, sources);
       set.add(field);
@@ -103,10 +108,10 @@ export async function loadConfig(sources: ConfigSources): Promise<ConfigOutcome>
   if (!set.has('host')) values.host = sources.env['KV_DEFAULT_HOST'] ?? values.host;
   if (!set.has('nodeId')) values.nodeId = nodeAtOwnAddress(values as Config);
   const isOfSystem = named === undefined && found?.path === SYSTEM_FILE;
-  const config = values as Config;
+  const config = values as Config & Values;
   const otel = readOtelSettings(config, set, sources);
   Object.assign(values, otel.options);
-  refuseUnusedFlags(config, new Set(flags.settings.keys()));
+  refuseUnusedFlags(features, config, new Set(flags.settings.keys()));
   // Done after the flag check, because switching tracing off must not invalidate its flags.
   if (otel.isDisabled) values.tracingEndpoint = undefined;
   return {
@@ -168,8 +173,10 @@ type Flags =
   | { readonly kind: 'help' }
   | { readonly kind: 'version' };
 
-function readFlags(sources: ConfigSources): Flags {
-  const byName = new Map(fields.map((field) => [flagOf(configTable[field]).slice(2), field]));
+function readFlags(sources: ConfigSources, table: readonly Entry[]): Flags {
+  const byName = new Map(
+    table.map(([field, option]) => [flagOf(option).slice(2), { field, option }]),
+  );
   const options = {
     ...Object.fromEntries([...byName.keys(), 'config'].map((name) => [name, { value: 'VALUE' }])),
     help: { short: 'h' },
@@ -185,20 +192,19 @@ function readFlags(sources: ConfigSources): Flags {
   }
   if (given.has('version')) return { kind: 'version' };
   const settings: Settings = new Map();
-  for (const [name, field] of byName) {
+  for (const [name, { field, option }] of byName) {
     const value = given.text(name);
     if (value !== undefined)
-      settings.set(field, settingOf(sources, field, value, `flag --${name}`));
+      settings.set(field, settingOf(sources, [field, option], value, `flag --${name}`));
   }
   return { kind: 'flags', settings, configPath: given.text('config') };
 }
 
 /** An empty variable counts as unset, because orchestrators pass unset values that way. */
-function readEnvironment(sources: ConfigSources): Settings {
+function readEnvironment(sources: ConfigSources, table: readonly Entry[]): Settings {
   const settings: Settings = new Map();
   const known = new Set<string>();
-  for (const field of fields) {
-    const option = configTable[field];
+  for (const [field, option] of table) {
     const variable = variableOf(option);
     known.add(variable);
     const value = sources.env[variable];
@@ -238,14 +244,16 @@ function findConfigFile(sources: ConfigSources, named: string | undefined): Conf
 async function settingsIn(
   sources: ConfigSources,
   { path, content }: ConfigFile,
+  table: readonly Entry[],
 ): Promise<Settings> {
   const settings: Settings = new Map();
-  const byPath = new Map(fields.map((field) => [yamlPath(configTable[field]), field]));
-  const sections = new Set(fields.map((field) => configTable[field].section));
+  const byPath = new Map(table.map(([field, option]) => [yamlPath(option), { field, option }]));
+  const sections = new Set(table.map(([, option]) => option.section));
   for (const [key, value] of await yamlLeaves(content, path, sections)) {
-    const field = byPath.get(key);
-    if (field === undefined) throw unknownKey(path, key);
-    settings.set(field, settingOf(sources, field, value, `${key} in ${path}`));
+    const found = byPath.get(key);
+    if (found === undefined) throw unknownKey(path, key, table);
+    const { field, option } = found;
+    settings.set(field, settingOf(sources, [field, option], value, `${key} in ${path}`));
   }
   return settings;
 }
@@ -253,13 +261,11 @@ async function settingsIn(
 /** Flags and file keys of a secret name a file; those of other options hold the value. */
 function settingOf(
   sources: ConfigSources,
-  field: ConfigField,
+  [field, option]: Entry,
   value: unknown,
   origin: string,
 ): Setting {
-  return configTable[field].secret
-    ? readSecret(sources, field, String(value), origin)
-    : { value, origin };
+  return option.secret ? readSecret(sources, field, String(value), origin) : { value, origin };
 }
 
 function readSecret(
@@ -319,8 +325,8 @@ function readIfPresent(path: string): Uint8Array | undefined {
  * Messages and the manual call an option by its flat name, such as `backup_folder`. In a file, the
  * option is nested under its section.
  */
-function unknownKey(path: string, key: string): StartError {
-  const options = fields.map((field) => configTable[field]);
+function unknownKey(path: string, key: string, table: readonly Entry[]): StartError {
+  const options = table.map(([, option]) => option);
   const meant = options.find(
     (option) => option.key === (option.secret ? key.replace(/_file$/, '') : key),
   );

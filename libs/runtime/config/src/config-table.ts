@@ -3,8 +3,13 @@
  * file paths, validation, `--help` and the reference page are derived from this table. An option
  * is listed only when something uses it.
  */
-import { FEATURE_PORT_OPTIONS, FEATURE_TOPICS } from '@kvstore/features/options';
-import type { OptionRow } from '@kvstore/options';
+import type {
+  FeatureOptions,
+  OptionRow,
+  OptionRows,
+  OptionTopic,
+  OptionValues,
+} from '@kvstore/options';
 import { auditOptions } from './options/audit.ts';
 import { authOptions } from './options/auth.ts';
 import { backupOptions } from './options/backup.ts';
@@ -18,43 +23,52 @@ import { storageOptions } from './options/storage.ts';
 import { tlsOptions } from './options/tls.ts';
 import { tuningOptions } from './options/tuning.ts';
 
+/** The options that belong to no feature. Each of these groups is also listed in `optionTopics`. */
+export const CORE_OPTIONS = {
+  ...listenerOptions,
+  ...connectionOptions,
+  ...outboundOptions,
+  ...storageOptions,
+  ...clusterOptions,
+  ...authOptions,
+  ...tlsOptions,
+  ...backupOptions,
+  ...monitoringOptions,
+  ...encryptionOptions,
+  ...auditOptions,
+  ...tuningOptions,
+} as const;
+
+export type ConfigField = keyof typeof CORE_OPTIONS;
+
+/** The core's part of the validated configuration. */
+export type Config = OptionValues<typeof CORE_OPTIONS>;
+
 /** The topics, in the order in which `--help` and the reference show them. */
-export const TOPICS = [
-  {
-    name: 'network',
-    title: 'Ports, proxies and connections',
-    rows: { ...listenerOptions, ...FEATURE_PORT_OPTIONS, ...connectionOptions, ...outboundOptions },
-  },
-  { name: 'storage', title: 'Disk and memory', rows: storageOptions },
-  { name: 'cluster', title: 'Members, their links and NATS', rows: clusterOptions },
-  { name: 'auth', title: 'Tokens, users, JWT and LDAP', rows: authOptions },
-  { name: 'tls', title: 'TLS for clients', rows: tlsOptions },
-  { name: 'backup', title: 'Backups and their copies', rows: backupOptions },
-  { name: 'monitoring', title: 'Logs, metrics and traces', rows: monitoringOptions },
-  { name: 'encryption', title: 'Encryption at rest', rows: encryptionOptions },
-  { name: 'audit', title: 'The audit log', rows: auditOptions },
-  ...FEATURE_TOPICS,
-  { name: 'tuning', title: 'Batches, caches and compaction', rows: tuningOptions },
-] as const;
+export function optionTopics(features: FeatureOptions): readonly OptionTopic[] {
+  return [
+    {
+      name: 'network',
+      title: 'Ports, proxies and connections',
+      rows: { ...listenerOptions, ...features.portRows, ...connectionOptions, ...outboundOptions },
+    },
+    { name: 'storage', title: 'Disk and memory', rows: storageOptions },
+    { name: 'cluster', title: 'Members, their links and NATS', rows: clusterOptions },
+    { name: 'auth', title: 'Tokens, users, JWT and LDAP', rows: authOptions },
+    { name: 'tls', title: 'TLS for clients', rows: tlsOptions },
+    { name: 'backup', title: 'Backups and their copies', rows: backupOptions },
+    { name: 'monitoring', title: 'Logs, metrics and traces', rows: monitoringOptions },
+    { name: 'encryption', title: 'Encryption at rest', rows: encryptionOptions },
+    { name: 'audit', title: 'The audit log', rows: auditOptions },
+    ...features.topics,
+    { name: 'tuning', title: 'Batches, caches and compaction', rows: tuningOptions },
+  ];
+}
 
-/** The rows of all topics as one type. */
-type RowsOf<Topics> = Topics extends readonly [{ readonly rows: infer Rows }, ...infer Others]
-  ? Rows & RowsOf<Others>
-  : unknown;
-
-type Table = RowsOf<typeof TOPICS>;
-export type ConfigField = keyof Table;
-
-export const configTable = Object.assign({}, ...TOPICS.map(({ rows }) => rows)) as Table;
-
-type ValueOf<Row> = Row extends OptionRow<infer T> ? T : never;
-
-/** The validated configuration. Options without a default are undefined when unset. */
-export type Config = {
-  readonly [Field in ConfigField]: Table[Field]['default'] extends string
-    ? ValueOf<Table[Field]>
-    : ValueOf<Table[Field]> | undefined;
-};
+/** The options of the core and the features. */
+export function configTable(features: FeatureOptions): OptionRows {
+  return Object.fromEntries(optionTopics(features).flatMap(({ rows }) => Object.entries(rows)));
+}
 
 /** `KVSTORE_` variables that are not service options, but are read elsewhere. */
 export const variablesKnownElsewhere = [
@@ -90,8 +104,8 @@ export interface OptionDescription {
   readonly doc: string;
 }
 
-export function describeConfig(): readonly OptionDescription[] {
-  return Object.values(configTable).map(describeOption);
+export function describeConfig(features: FeatureOptions): readonly OptionDescription[] {
+  return Object.values(configTable(features)).map(describeOption);
 }
 
 export function describeOption(option: OptionRow<unknown>): OptionDescription {

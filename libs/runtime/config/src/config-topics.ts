@@ -1,5 +1,6 @@
 /** The topics by which `--help` and the reference group the options. Each option is in exactly one. */
-import { describeOption, type OptionDescription, TOPICS } from './config-table.ts';
+import type { FeatureOptions } from '@kvstore/options';
+import { describeOption, type OptionDescription, optionTopics } from './config-table.ts';
 
 export interface ConfigTopic {
   /** The topic's name in `--help NAME`. */
@@ -8,8 +9,8 @@ export interface ConfigTopic {
   readonly options: readonly OptionDescription[];
 }
 
-export function configTopics(): readonly ConfigTopic[] {
-  return TOPICS.map(({ name, title, rows }) => ({
+export function configTopics(features: FeatureOptions): readonly ConfigTopic[] {
+  return optionTopics(features).map(({ name, title, rows }) => ({
     name,
     title,
     options: Object.values(rows).map(describeOption),

@@ -1,10 +1,16 @@
+import { FEATURE_OPTIONS } from '@kvstore/features/options';
 import { loadConfig } from './config-loader.ts';
 
 const GB = 1024 ** 3;
 
 async function load(files: Record<string, string>, env: Record<string, string> = {}) {
   const readFile = (path: string) => (path in files ? Buffer.from(files[path]!) : undefined);
-  const outcome = await loadConfig({ argv: [], env, readFile, exists: () => false });
+  const outcome = await loadConfig(FEATURE_OPTIONS, {
+    argv: [],
+    env,
+    readFile,
+    exists: () => false,
+  });
   if (outcome.kind !== 'config') throw new Error('no configuration');
   return outcome;
 }

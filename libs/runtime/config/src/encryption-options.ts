@@ -1,9 +1,9 @@
 /** Whether the configuration asks for encryption at rest. */
-import { type Config, type ConfigField, configTable } from './config-table.ts';
+import { type Config, type ConfigField, CORE_OPTIONS } from './config-table.ts';
 
 /** Also true for incomplete options, which are refused later when the keyring is created. */
 export function hasEncryption(config: Config): boolean {
-  return Object.entries(configTable).some(
+  return Object.entries(CORE_OPTIONS).some(
     ([field, option]) =>
       option.key.startsWith('encryption_') &&
       option.default === undefined &&

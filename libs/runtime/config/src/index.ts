@@ -15,7 +15,7 @@ export { wrapText } from './wrap-text.ts';
 export { type ConfigTopic, configTopics } from './config-topics.ts';
 export { loadConfig, processSources } from './config-loader.ts';
 export type { ConfigOutcome } from './config-loader.ts';
-export { configTable, describeConfig } from './config-table.ts';
+export { configTable, CORE_OPTIONS, describeConfig } from './config-table.ts';
 export type { Config, ConfigField } from './config-table.ts';
 export { hasEncryption } from './encryption-options.ts';
 export { Fields, TLS_FIELDS } from './fields.ts';

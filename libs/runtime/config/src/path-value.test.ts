@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { FEATURE_OPTIONS } from '@kvstore/features/options';
 import { loadConfig } from './config-loader.ts';
 import { oddFolderNotice, pathValue } from './path-value.ts';
 
@@ -56,7 +57,7 @@ describe('~ expands to the home folder', () => {
     [join(HOME, 'secret')]: secret,
   };
   const load = (argv: readonly string[], env: Readonly<Record<string, string>> = {}) =>
-    loadConfig({
+    loadConfig(FEATURE_OPTIONS, {
       argv,
       env: { HOME, ...env },
       readFile: (path) => (files[path] === undefined ? undefined : Buffer.from(files[path])),

@@ -1,7 +1,8 @@
+import { FEATURE_OPTIONS } from '@kvstore/features/options';
 import { loadConfig } from './config-loader.ts';
 
 const load = (env: Readonly<Record<string, string>>) =>
-  loadConfig({ argv: [], env, readFile: () => undefined, exists: () => false });
+  loadConfig(FEATURE_OPTIONS, { argv: [], env, readFile: () => undefined, exists: () => false });
 
 /** The environment variables that the kubelet sets for a Service with one port per protocol. */
 function serviceVariables(service: string, address = '10.0.0.1'): Record<string, string> {

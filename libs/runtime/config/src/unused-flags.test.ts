@@ -1,15 +1,24 @@
+import { FEATURE_OPTIONS } from '@kvstore/features/options';
 import { loadConfig } from './config-loader.ts';
 import { describeConfig } from './config-table.ts';
 import { refuseClusterFlags, unusedAlone, unusedFlagWarnings } from './unused-flags.ts';
 
 async function load(argv: readonly string[], env: Readonly<Record<string, string>> = {}) {
-  const outcome = await loadConfig({ argv, env, readFile: () => undefined, exists: () => false });
+  const outcome = await loadConfig(FEATURE_OPTIONS, {
+    argv,
+    env,
+    readFile: () => undefined,
+    exists: () => false,
+  });
   if (outcome.kind !== 'config') throw new Error(`expected a configuration, got ${outcome.kind}`);
   return outcome.config;
 }
 
 test('no flag is empty, or takes the next flag for its value', async () => {
-  for (const flag of ['--config', ...describeConfig().map((option) => option.flag)]) {
+  for (const flag of [
+    '--config',
+    ...describeConfig(FEATURE_OPTIONS).map((option) => option.flag),
+  ]) {
     await expect(load([flag, ''])).rejects.toThrow(`${flag} is empty`);
     await expect(load([flag, '--cluster=a'])).rejects.toThrow(`${flag} needs a value`);
   }

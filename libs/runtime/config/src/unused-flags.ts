@@ -3,7 +3,14 @@
  * parts of it.
  */
 import { StartError } from '@kvstore/lifecycle';
-import { type Config, type ConfigField, configTable, flagOf } from './config-table.ts';
+import type { FeatureOptions, OptionRow } from '@kvstore/options';
+import {
+  type Config,
+  type ConfigField,
+  configTable,
+  CORE_OPTIONS,
+  flagOf,
+} from './config-table.ts';
 import { hasEncryption } from './encryption-options.ts';
 
 interface Dependency {
@@ -47,11 +54,6 @@ const DEPENDENCIES: readonly Dependency[] = [
     fields: ['trustedProxyHeaders'],
     needs: '--trusted-proxies',
     isMet: ({ trustedProxies }) => trustedProxies !== undefined,
-  },
-  {
-    fields: fieldsOf('failover'),
-    needs: '--failover-witness',
-    isMet: ({ failoverWitness }) => failoverWitness !== undefined,
   },
   {
     fields: ['outboundProxyUser'],
@@ -109,16 +111,30 @@ const TOLERATED: readonly Dependency[] = [
 ];
 
 /** `flags` lists the options that were set on the command line. Throws `StartError`. */
-export function refuseUnusedFlags(config: Config, flags: ReadonlySet<ConfigField>): void {
+export function refuseUnusedFlags<Values>(
+  features: FeatureOptions<Values>,
+  config: Config & Values,
+  flags: ReadonlySet<string>,
+): void {
   for (const { fields, needs, isMet } of DEPENDENCIES) {
     const unused = fields.find((field) => flags.has(field));
-    if (unused === undefined || isMet(config)) continue;
-    throw new StartError(
-      'CONFIGURATION',
-      `flag ${flagOf(configTable[unused])} has no effect without ${needs}`,
-      'Add that, or leave the flag out.',
-    );
+    if (unused !== undefined && !isMet(config)) throw unusedFlag(CORE_OPTIONS[unused], needs);
   }
+  for (const [field, option] of Object.entries(configTable(features))) {
+    if (!flags.has(field)) continue;
+    const unmet = features.dependencies.find(
+      (each) => each.section === option.section && !each.isMet(config),
+    );
+    if (unmet !== undefined) throw unusedFlag(option, unmet.needs);
+  }
+}
+
+function unusedFlag(option: OptionRow<unknown>, needs: string): StartError {
+  return new StartError(
+    'CONFIGURATION',
+    `flag ${flagOf(option)} has no effect without ${needs}`,
+    'Add that, or leave the flag out.',
+  );
 }
 
 /**
@@ -139,14 +155,14 @@ export function refuseClusterFlags(argv: readonly string[]): void {
 
 /** A warning, not an error: the same command line serves once the node has become a member. */
 export function unusedAlone(argv: readonly string[]): string | undefined {
-  if (!hasFlag(argv, flagOf(configTable.backupNode))) return undefined;
+  if (!hasFlag(argv, flagOf(CORE_OPTIONS.backupNode))) return undefined;
   return 'flag --backup-node has no effect on a node that runs alone';
 }
 
 export function unusedFlagWarnings(config: Config, argv: readonly string[]): readonly string[] {
   const warnings = TOLERATED.filter(({ isMet }) => !isMet(config)).flatMap(({ fields, needs }) =>
     fields
-      .map((field) => flagOf(configTable[field]))
+      .map((field) => flagOf(CORE_OPTIONS[field]))
       .filter((flag) => hasFlag(argv, flag))
       .map((flag) => `flag ${flag} has no effect without ${needs}`),
   );
@@ -174,6 +190,6 @@ function hasFlag(argv: readonly string[], flag: string): boolean {
 }
 
 function fieldsOf(section: string): readonly ConfigField[] {
-  const fields = Object.keys(configTable) as ConfigField[];
-  return fields.filter((field) => configTable[field].section === section);
+  const fields = Object.keys(CORE_OPTIONS) as ConfigField[];
+  return fields.filter((field) => CORE_OPTIONS[field].section === section);
 }

@@ -22,6 +22,7 @@ import {
   shrinkAfterStart,
   type ThreadLinks,
 } from '@kvstore/lifecycle';
+import type { FeatureOptions } from '@kvstore/options';
 import { crash } from '@kvstore/std';
 import { compileEarly } from './compile-early.ts';
 import { openKeyring } from './encryption/open-keyring.ts';
@@ -43,8 +44,9 @@ import { serviceLogger } from './service-logger.ts';
 import { stopOn } from './stop-on.ts';
 import { version } from './version.ts';
 
-export interface ServiceStart {
-  readonly config: Config;
+/** `Values` is the features' part of the configuration, for code that reads it. */
+export interface ServiceStart<Values = unknown> {
+  readonly config: Config & Values;
   /** Absent in a worker thread, which exports no spans. */
   readonly otel?: OtelSettings;
   /**
@@ -71,17 +73,20 @@ export interface ServiceStart {
  * `parts`: the services in this process. `start` resolves when it serves; an exception from it ends
  * the process.
  */
-export function runService(
+export function runService<Values>(
+  features: FeatureOptions<Values>,
   program: ServiceProgram,
   parts: readonly ServicePart[],
-  start: (context: ServiceStart) => Promise<void>,
+  start: (context: ServiceStart<Values>) => Promise<void>,
 ): Promise<void> {
   // Output may go to a full disk or a closed pipe, which must not end the process.
   for (const output of [process.stdout, process.stderr]) output.on('error', () => undefined);
   return runMain(async () => {
-    const outcome = await loadConfig(processSources());
+    const outcome = await loadConfig(features, processSources());
     if (outcome.kind === 'help') {
-      process.stdout.write(configHelp(program, commandOf(program), process.argv.slice(2)));
+      process.stdout.write(
+        configHelp(features, program, commandOf(program), process.argv.slice(2)),
+      );
       return;
     }
     if (outcome.kind === 'version') {
@@ -105,7 +110,9 @@ export function runService(
     const log = serviceLogger(outcome.config);
     // Why: otherwise Node prints the line that threw, which in a bundle is the whole file.
     process.on('uncaughtException', stopOn(log));
-    const config = isNode ? await withNames(outcome.config, outcome.set, log) : outcome.config;
+    const config = isNode
+      ? { ...outcome.config, ...(await withNames(outcome.config, outcome.set, log)) }
+      : outcome.config;
     const { systemFile } = outcome;
     if (systemFile !== undefined) log.event('info', `the configuration is that of ${systemFile}`);
     const odd = oddFolderNotice(config.dataDir);
@@ -113,7 +120,7 @@ export function runService(
     for (const unused of unusedFlagWarnings(config, process.argv)) log.event('warn', unused);
     if (memory.warning !== undefined) log.event('warn', memory.warning);
     if (warning !== undefined) log.event('warn', warning);
-    configureOutbound(config, log);
+    configureOutbound(features, config, log);
     SecretMonitor.start(outcome.secretFiles, log);
     // With enough memory, the heaps are tuned after startup instead: see `tuneHeaps`.
     if (memory.isShort) tuneHeaps(memory);

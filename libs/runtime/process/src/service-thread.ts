@@ -18,7 +18,10 @@ import { serviceLogger } from './service-logger.ts';
 import { stopOn } from './stop-on.ts';
 
 /** The `workerData` of every service thread. */
-export interface ThreadData extends Pick<ServiceStart, 'config' | 'memory'> {
+export interface ThreadData<Values = unknown> extends Pick<
+  ServiceStart<Values>,
+  'config' | 'memory'
+> {
   readonly ports: Readonly<Record<string, PortEnd>>;
   /** The links to the other gateway threads. Set only for a gateway thread. */
   readonly links?: ThreadLinks;
@@ -124,7 +127,10 @@ export async function threadStart(data: ThreadData): Promise<ServiceStart> {
 }
 
 /** Like `threadStart`, for a service that stores nothing, and so needs no keys. */
-export function statelessThreadStart({ config, memory }: ThreadData): ServiceStart {
+export function statelessThreadStart<Values>({
+  config,
+  memory,
+}: ThreadData<Values>): ServiceStart<Values> {
   const log = serviceLogger(config);
   process.on('uncaughtException', stopOn(log));
   // Info lines are dropped, because the main thread already logs the shutdown.

@@ -2,6 +2,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { loadConfig } from '@kvstore/config';
+import { FEATURE_OPTIONS } from '@kvstore/features/options';
 import { configure } from '../configure.ts';
 
 let to: string;
@@ -23,7 +24,7 @@ test('machines get private files without the secrets of the administrator, and l
     expect(read('10.0.0.1', name)).not.toContain(read('secrets/tls/ca.key'));
   }
   run('kv.example fd00::1 --without 10.0.0.1 --backup-bucket 2027 --backup-region eu-west-1');
-  const { config } = (await loadConfig({
+  const { config } = (await loadConfig(FEATURE_OPTIONS, {
     argv: ['--config', 'kvstore.yaml'],
     env: {},
     readFile: (path) => readFileSync(join(to, 'kv.example', path)),

@@ -3,6 +3,7 @@ import type { ClusterClient, ClusterClientOptions } from '@kvstore/cluster-clien
 import { StartError } from '@kvstore/lifecycle';
 import { MetricRegistry } from '@kvstore/metrics';
 import type { HealthRegistry, ServiceStart } from '@kvstore/process';
+import type { FeatureConfig } from '../../options.ts';
 import { type OpenMirror, RegionWorker } from '../api/region-worker.ts';
 import { Follower } from './mirror/follower.ts';
 import { openLink } from './mirror/link.ts';
@@ -17,7 +18,7 @@ interface Parts {
 
 /** Throws `StartError`. The other store is not contacted before the gateway listens. */
 export async function openRegion(
-  { config, log, thread }: ServiceStart,
+  { config, log, thread }: ServiceStart<FeatureConfig>,
   { gateway, clock, timers }: ClusterClientOptions,
   parts: Parts,
 ): Promise<RegionWorker> {

@@ -1,8 +1,8 @@
 /** Names what a gateway sends in plain text to the other region and to the witness. */
-import type { Config } from '@kvstore/config';
 import { plainOverHttp, type PlainTraffic } from '@kvstore/process';
+import type { FeatureConfig } from '../../options.ts';
 
-export function plainToRegions(config: Config): readonly PlainTraffic[] {
+export function plainToRegions(config: FeatureConfig): readonly PlainTraffic[] {
   const peers = config.follow ?? config.mirrorPeer ?? [];
   const witnesses = config.failoverWitness ?? [];
   return [

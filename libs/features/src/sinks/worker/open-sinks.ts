@@ -4,13 +4,14 @@ import type { MetricRegistry } from '@kvstore/metrics';
 import type { PlainTraffic, ServiceStart } from '@kvstore/process';
 import { eventOf } from '@kvstore/service';
 import { refusalOfOwner, SinkWorker } from '../../feed/api/index.ts';
+import type { FeatureConfig } from '../../options.ts';
 import { expiryLimitOfSinks, regionOf } from '../../regions/api/index.ts';
 import { configuredDestinations } from './destinations/configured.ts';
 import { Dispatcher } from './dispatcher.ts';
 
 /** Throws `StartError`. Receivers are not contacted before a sink has an event for them. */
 export async function openSinks(
-  { config, log, thread }: ServiceStart,
+  { config, log, thread }: ServiceStart<FeatureConfig>,
   { gateway, cluster, clock, timers }: ClusterClientOptions,
   parts: { readonly client: ClusterClient; readonly metrics: MetricRegistry },
 ): Promise<{ readonly worker: SinkWorker; readonly plainTraffic: readonly PlainTraffic[] }> {

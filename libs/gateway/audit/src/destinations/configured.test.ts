@@ -1,4 +1,5 @@
 import { loadConfig } from '@kvstore/config';
+import { FEATURE_OPTIONS } from '@kvstore/features/options';
 import { configuredDestinations } from './configured.ts';
 
 /** A complete example of the `audit` section. Nothing here opens or connects to these destinations. */
@@ -35,7 +36,11 @@ const alone = {
 };
 
 async function load(text: string) {
-  const outcome = await loadConfig({ ...alone, argv: [], readFile: () => Buffer.from(text) });
+  const outcome = await loadConfig(FEATURE_OPTIONS, {
+    ...alone,
+    argv: [],
+    readFile: () => Buffer.from(text),
+  });
   if (outcome.kind !== 'config') throw new Error('no configuration');
   return outcome.config;
 }

@@ -1,3 +1,4 @@
+import { FEATURE_OPTIONS } from '@kvstore/features/options';
 import { loadConfig } from '../config-loader.ts';
 
 const OTLP = 'OTEL_EXPORTER_OTLP';
@@ -11,7 +12,12 @@ async function load(line: string) {
   const argv = words.filter((word) => word.startsWith('--'));
   const env = Object.fromEntries(words.map((word) => word.split(/=(.*)/, 2) as [string, string]));
   const exists = (path: string): boolean => path.endsWith('.pem');
-  const outcome = await loadConfig({ argv, env, readFile: () => undefined, exists });
+  const outcome = await loadConfig(FEATURE_OPTIONS, {
+    argv,
+    env,
+    readFile: () => undefined,
+    exists,
+  });
   if (outcome.kind !== 'config') throw new Error(`expected a configuration, got ${outcome.kind}`);
   const { config, otel } = outcome;
   return { config, otel, warned: otel.warnings.map(({ message }) => message).join('\n') };

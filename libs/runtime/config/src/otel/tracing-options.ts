@@ -7,7 +7,7 @@
  *   3. Unless tracing is switched off by a variable, each variable takes effect or is named in a warning.
  */
 import { oneOf, optionType, receiverUrl } from '@kvstore/options';
-import { type Config, type ConfigField, configTable } from '../config-table.ts';
+import { type Config, type ConfigField, CORE_OPTIONS } from '../config-table.ts';
 import type { PathSources } from '../path-value.ts';
 import { inAnyCase, OtelVariables, type OtelWarning, type Variable } from './otel-variables.ts';
 import { takeSdkVariables } from './sdk-variables.ts';
@@ -25,7 +25,7 @@ export interface OtelSettings {
 }
 
 const BOOLEAN = inAnyCase(oneOf(['true', 'false']));
-const PROTOCOL = inAnyCase(configTable.tracingProtocol.type);
+const PROTOCOL = inAnyCase(CORE_OPTIONS.tracingProtocol.type);
 const SAMPLER = inAnyCase(
   oneOf([
     'always_on',
@@ -168,6 +168,6 @@ function takeSampling(
   // An invalid ratio does not fall back to the standard's 1, because a typo would then trace every
   // request.
   const ratio = argument === undefined ? 1 : variables.parse(argument, RATIO);
-  const tracingSampleRate = ratio ?? Number(configTable.tracingSampleRate.default);
+  const tracingSampleRate = ratio ?? Number(CORE_OPTIONS.tracingSampleRate.default);
   return { tracingParentBased, tracingSampleRate };
 }

@@ -3,6 +3,7 @@ import { copyFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { loadConfig } from '@kvstore/config';
+import { FEATURE_OPTIONS } from '@kvstore/features/options';
 import { assert } from '@kvstore/std';
 import { openKeyring } from './open-keyring.ts';
 
@@ -16,7 +17,7 @@ async function keyringOf(options: Readonly<Record<string, string>>) {
   const env = Object.fromEntries(
     Object.entries(options).map(([name, value]) => [`KVSTORE_ENCRYPTION_${name}`, value]),
   );
-  const outcome = await loadConfig({
+  const outcome = await loadConfig(FEATURE_OPTIONS, {
     argv: [],
     env,
     readFile: () => undefined,

@@ -1,4 +1,4 @@
-import { configTable } from '@kvstore/config';
+import { CORE_OPTIONS } from '@kvstore/config';
 import { budgetMemory, type MemoryBudget, type ServicePart } from './memory-budget.ts';
 
 const MIB = 1024 ** 2;
@@ -25,7 +25,7 @@ function heldBytes(of: MemoryBudget): number {
 
 test('a large machine has the defaults that the reference names', () => {
   const large = budget(16 * 1024);
-  const { memtableSize, numMemtables, blockCacheSize, indexCacheSize } = configTable;
+  const { memtableSize, numMemtables, blockCacheSize, indexCacheSize } = CORE_OPTIONS;
   expect(large).toMatchObject({
     memtableBytes: memtableSize.type.read(memtableSize.default),
     numMemtables: numMemtables.type.read(numMemtables.default),
@@ -44,7 +44,7 @@ test('a large machine has the defaults that the reference names', () => {
 test('there are fewer compactors with few cores or little memory, unless their number is set', () => {
   const compactors = (gib: number, cores: number, set = {}): number =>
     budgetMemory({ limitBytes: gib * 1024 * MIB, cores, parts: NODE, set }).compactors;
-  expect(String(compactors(64, 32))).toBe(configTable.numCompactors.default);
+  expect(String(compactors(64, 32))).toBe(CORE_OPTIONS.numCompactors.default);
   expect([compactors(16, 4), compactors(16, 1), compactors(1, 8)]).toEqual([2, 1, 1]);
   expect(compactors(1, 2, { compactors: 6 })).toBe(6);
 });

@@ -2,19 +2,29 @@
 import { readFileSync } from 'node:fs';
 import type { Config } from '@kvstore/config';
 import type { EventLog } from '@kvstore/lifecycle/logs';
+import type { FeatureOptions } from '@kvstore/options';
 import { CertificatesInUse, parseNoProxy, setDialDefaults, setProxy } from '@kvstore/outbound';
 
 const PROXY_VARIABLE = /^(https?|all|grpc)_proxy$/i;
 
-export function configureOutbound(config: Config, log: EventLog, env = process.env): void {
+export function configureOutbound<Values>(
+  features: FeatureOptions<Values>,
+  config: Config & Values,
+  log: EventLog,
+  env = process.env,
+): void {
   setDialDefaults();
-  if (sendsHttp(config)) listExtraAuthorities(env['NODE_EXTRA_CA_CERTS'], log);
+  const usesHttp = sendsHttp(config) || features.sendsHttp(config);
+  if (usesHttp) listExtraAuthorities(env['NODE_EXTRA_CA_CERTS'], log);
   const {
     outboundProxy: url,
     outboundProxyUser: user,
     outboundProxyPassword: password = '',
   } = config;
-  if (url === undefined) return warnOfUnusedVariable(config, log, env);
+  if (url === undefined) {
+    if (usesHttp) warnOfUnusedVariable(config, log, env);
+    return;
+  }
   const noProxy = config.outboundNoProxy ?? noProxyOf(env, log);
   setProxy({ url, noProxy, login: user === undefined ? undefined : { user, password } });
 }
@@ -48,7 +58,7 @@ function noProxyOf(env: NodeJS.ProcessEnv, log: EventLog): readonly string[] {
 
 function warnOfUnusedVariable(config: Config, log: EventLog, env: NodeJS.ProcessEnv): void {
   const name = Object.keys(env).find((each) => PROXY_VARIABLE.test(each) && env[each] !== '');
-  if (name === undefined || config.outboundNoProxy?.includes('*') || !sendsHttp(config)) return;
+  if (name === undefined || config.outboundNoProxy?.includes('*')) return;
   log.event(
     'warn',
     `${name} is set and not used: set outbound_proxy to use a proxy, or outbound_no_proxy to "*" to connect directly without this warning`,
@@ -56,9 +66,8 @@ function warnOfUnusedVariable(config: Config, log: EventLog, env: NodeJS.Process
 }
 
 function sendsHttp(config: Config): boolean {
-  const destinations = [...(config.sinkDestinations ?? []), ...(config.auditDestinations ?? [])];
   return [
-    destinations.find(({ type }) => type === 'webhook'),
+    config.auditDestinations?.find(({ type }) => type === 'webhook'),
     config.jwtIssuer,
     config.backupBucket,
     config.backupCopyBucket,
@@ -66,7 +75,5 @@ function sendsHttp(config: Config): boolean {
     config.encryptionVaultKey,
     config.encryptionPrevious?.find((key) => /^(kms|vault):/.test(key)),
     config.tracingEndpoint,
-    config.follow,
-    config.mirrorPeer,
   ].some((each) => each !== undefined);
 }

@@ -1,8 +1,8 @@
 /** Creates a gateway's `Failover` from the configuration. */
 import type { KvClient } from '@kvstore/cluster-client';
-import type { Config } from '@kvstore/config';
 import type { MetricRegistry } from '@kvstore/metrics';
 import { clusterOf } from '@kvstore/service';
+import type { FeatureConfig } from '../../../options.ts';
 import { type MirrorLink, openPeer } from '../mirror/link.ts';
 import { Failover, type FailoverParts } from './failover.ts';
 import { Home } from './home.ts';
@@ -19,7 +19,10 @@ export interface GatewayParts extends Pick<
 }
 
 /** Requires `failover.witness` in the configuration. Opens no connection. Throws `StartError`. */
-export function openFailover(config: Config, { link, metrics, ...parts }: GatewayParts): Failover {
+export function openFailover(
+  config: FeatureConfig,
+  { link, metrics, ...parts }: GatewayParts,
+): Failover {
   const { client } = parts;
   const { failoverWitness: urls = [], failoverLock: key } = config;
   const times = { promiseMs: config.failoverPromise, waitMs: config.failoverWait };

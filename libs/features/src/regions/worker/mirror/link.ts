@@ -1,9 +1,9 @@
 /** Builds the link to the other store from the configuration. */
 import { createSecureContext } from 'node:tls';
-import type { Config } from '@kvstore/config';
 import { errorCode, StartError } from '@kvstore/lifecycle';
 import { type ReadFile, refusedAddress, reloading, type ReloadLog } from '@kvstore/outbound';
 import { DecodeError, tokensIn } from '@kvstore/std';
+import type { FeatureConfig } from '../../../options.ts';
 import { type Credentials, Peer } from './peer.ts';
 import type { Range } from '../source/page-reader.ts';
 
@@ -30,7 +30,7 @@ export interface Login {
 }
 
 /** Requires `follow` or `mirror.peer` in the configuration. Opens no connection. Throws `StartError`. */
-export function openLink(config: Config, log: ReloadLog): MirrorLink {
+export function openLink(config: FeatureConfig, log: ReloadLog): MirrorLink {
   const { follow, mirrorPeer, followNamespace = 'default', prefix = '' } = config;
   const [option, urls = []] = follow ? ['follow', follow] : ['mirror.peer', mirrorPeer];
   const login = {

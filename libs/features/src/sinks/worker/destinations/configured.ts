@@ -3,9 +3,10 @@
  * entry uses it.
  */
 import { existsSync } from 'node:fs';
-import { type Config, Fields } from '@kvstore/config';
+import { Fields } from '@kvstore/config';
 import type { ReloadLog } from '@kvstore/outbound';
 import { isNodeId, manualPage } from '@kvstore/std';
+import type { FeatureConfig } from '../../../options.ts';
 import type { Destination, DestinationType } from './destination.ts';
 
 const TYPES = {
@@ -16,7 +17,7 @@ const TYPES = {
 
 /** Returns the destinations by name. Throws `StartError`. */
 export async function configuredDestinations(
-  list: NonNullable<Config['sinkDestinations']>,
+  list: NonNullable<FeatureConfig['sinkDestinations']>,
   env: NodeJS.ProcessEnv,
   log: ReloadLog,
 ): Promise<ReadonlyMap<string, Destination>> {

@@ -1,0 +1,39 @@
+/** What the features add to the configuration. Each app passes it to `config`. */
+import type { OptionRow } from './option-row.ts';
+
+/** Options by the name of their field in the configuration. */
+export type OptionRows = Readonly<Record<string, OptionRow<unknown>>>;
+
+type ValueOf<Row> = Row extends OptionRow<infer T> ? T : never;
+
+/** The validated values of `Rows`. Options without a default are undefined when unset. */
+export type OptionValues<Rows> = {
+  readonly [Field in keyof Rows]: Rows[Field] extends { readonly default: string }
+    ? ValueOf<Rows[Field]>
+    : ValueOf<Rows[Field]> | undefined;
+};
+
+export interface OptionTopic {
+  /** The topic's name in `--help NAME`. */
+  readonly name: string;
+  readonly title: string;
+  readonly rows: OptionRows;
+}
+
+/** `Values` has a field for each row of `topics` and `portRows`. */
+export interface FeatureOptions<Values = unknown> {
+  /** The topics, in the order in which `--help` and the reference show them. */
+  readonly topics: readonly OptionTopic[];
+  /** The options of ports that features listen on. They belong to the topic `network`. */
+  readonly portRows: OptionRows;
+  readonly dependencies: readonly SectionDependency<Values>[];
+  /** Whether a feature is configured to send HTTP requests. */
+  sendsHttp(config: Values): boolean;
+}
+
+/** A section of the configuration whose flags are refused without the flag `needs`. */
+interface SectionDependency<Values> {
+  readonly section: string;
+  readonly needs: string;
+  isMet(config: Values): boolean;
+}
