@@ -29,28 +29,18 @@ const noUpwardLayer = layers.flatMap((libs, layer) =>
   })),
 );
 
-/** The parts of the features that lie below other libs (`libs/features/DESIGN.md`), with their lists. */
+/** The parts of the features that import only the lowest layers (`libs/features/DESIGN.md`), with their lists. */
 const APPLY = '^libs/features/src/(apply[.]ts$|[^/]+/apply/)';
 const OPTIONS = '^libs/features/src/(options|[^/]+/options)[.]ts$';
 
 const featureRules = [
   {
     name: 'core-knows-no-feature',
-    comment: 'a lib may read the list of a part below it, and never the folder of a feature',
+    comment: 'the apps pass the lists of the features down to the libraries',
     severity: 'error',
     from: {
       path: '^libs/',
       pathNot: [TEST, '^libs/(features|testing)/'],
-    },
-    to: { path: '^libs/features/', pathNot: '^libs/features/src/(apply|options)[.]ts$' },
-  },
-  {
-    name: 'lowest-layers-know-no-list',
-    comment: 'the state machine is given its features, and the consensus must not load them',
-    severity: 'error',
-    from: {
-      path: `^${anyOf([...layers.slice(0, 3).flat(), 'sequencer'])}`,
-      pathNot: TEST,
     },
     to: { path: '^libs/features/' },
   },

@@ -52,10 +52,6 @@ const SEEDS = {
   ],
   'core-knows-no-feature': [
     'libs/gateway/service/src/seeded-violation-13.ts',
-    "import '@kvstore/features/quotas/apply';",
-  ],
-  'lowest-layers-know-no-list': [
-    'libs/model/state-machine/src/seeded-violation-14.ts',
     "import '@kvstore/features/apply';",
   ],
   'apply-is-pure': [
