@@ -29,6 +29,27 @@ const noUpwardLayer = layers.flatMap((libs, layer) =>
   })),
 );
 
+/** The folders of `libs`, from the bottom up. */
+const groups = [
+  'platform',
+  'model',
+  'consensus',
+  'storage',
+  'messaging',
+  'runtime',
+  'gateway',
+  'backup',
+  'features',
+];
+
+const noUpwardGroup = groups.map((group, place) => ({
+  name: `no-upward-group-${group}`,
+  comment: `${group} may import only the groups below it`,
+  severity: 'error',
+  from: { path: `^libs/${group}/`, pathNot: TEST },
+  to: { path: '^libs/', pathNot: `^libs/(${groups.slice(0, place + 1).join('|')})/` },
+}));
+
 /** The parts of the features that import only the lowest layers (`libs/features/DESIGN.md`), with their lists. */
 const APPLY = '^libs/features/src/(apply[.]ts$|[^/]+/apply/)';
 const OPTIONS = '^libs/features/src/(options|[^/]+/options)[.]ts$';
@@ -122,6 +143,7 @@ module.exports = {
       // It has types alone, which the compiler finds.
       to: { couldNotResolve: true, pathNot: '^kubernetes-types/' },
     },
+    ...noUpwardGroup,
     ...noUpwardLayer,
     ...featureRules,
     ...betweenFeatures,

@@ -18,6 +18,11 @@ const SEEDS = {
     'libs/consensus/disk/src/seeded-violation-4.ts',
     "import { MemoryBus } from '@kvstore/bus';\nexport const seeded = MemoryBus;",
   ],
+  // The layers alone would allow this import.
+  'no-upward-group-platform': [
+    'libs/platform/tls/src/seeded-violation-14.ts',
+    "import '@kvstore/contract';",
+  ],
   'nest-only-above-nest-kit': [
     'libs/storage/replica/src/seeded-violation-5.ts',
     "import { Module } from '@nestjs/common';\nexport const seeded = Module;",
