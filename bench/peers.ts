@@ -7,7 +7,7 @@ import type { CertificateFiles } from '../libs/platform/tls/src/authority/index.
 import { parseOptions, profileDirectory, UsageError } from './options.ts';
 import { PAIR_OPTIONS, readPairOptions, variablesOf } from './pair-options.ts';
 import { runPairs } from './pairs.ts';
-import { originOf } from './report/pages.ts';
+import { originOf, type Run, writePages } from './report/pages.ts';
 import { pairsReport } from './report/pairs-report.ts';
 import { warn } from './report/table.ts';
 import { findEtcd, startEtcd } from './systems/etcd.ts';
@@ -16,21 +16,35 @@ import { startKvstoreCluster } from './systems/kvstore-cluster.ts';
 import type { System } from './systems/system.ts';
 import { Teardown } from './teardown.ts';
 
+const OPTIONS = {
+  ...PAIR_OPTIONS,
+  'no-etcd': { type: 'boolean', default: false },
+  'cpu-prof': { type: 'string' },
+  write: { type: 'boolean', default: false },
+} as const;
+
 export async function benchPeers(args: readonly string[]): Promise<unknown> {
-  const given = parseOptions(args, {
-    ...PAIR_OPTIONS,
-    'no-etcd': { type: 'boolean', default: false },
-    'cpu-prof': { type: 'string' },
-    write: { type: 'boolean', default: false },
-  });
-  const withEtcd = !given['no-etcd'];
-  if (given.write && (!withEtcd || findEtcd() === undefined)) {
+  const given = parseOptions(args, OPTIONS);
+  if (given.write && (given['no-etcd'] || findEtcd() === undefined)) {
     throw new UsageError('--write compares with etcd: set ETCD_BIN, and leave out --no-etcd');
   }
+  const origin = given.write ? originOf(args) : undefined;
+  const figures: Run[] = [];
+  const reports = [];
+  for (const layout of given.layout === 'both' ? ['nodes', 'services'] : [given.layout]) {
+    reports.push(await measureLayout({ ...given, layout }, (run) => figures.push(run)));
+  }
+  if (origin !== undefined) writePages(figures, origin);
+  return reports.length === 1 ? reports[0] : reports;
+}
+
+async function measureLayout(
+  given: ReturnType<typeof parseOptions<typeof OPTIONS>>,
+  onFigures: (figures: Run) => void,
+): Promise<unknown> {
   const options = readPairOptions(given);
   const variables = variablesOf('env', given.env);
   const cpuProfiles = profileDirectory(given['cpu-prof']);
-  const origin = given.write ? originOf(args) : undefined;
   const teardown = new Teardown();
   try {
     const directory = teardown.temporaryDirectory();
@@ -39,12 +53,12 @@ export async function benchPeers(args: readonly string[]): Promise<unknown> {
     const own = { cpuProfiles, certificate, layout, atFollower, variables };
     const [ours, peer] = await Promise.all([
       startKvstoreCluster(directory, teardown, own),
-      startPeer(withEtcd, directory, teardown, certificate),
+      startPeer(!given['no-etcd'], directory, teardown, certificate),
     ]);
     const systems = typeof peer === 'string' ? [ours] : [ours, peer];
     const runs = await runPairs(systems, options, directory, teardown);
     const skipped = typeof peer === 'string' ? [peer] : [];
-    return pairsReport({ benchmark: 'peers', runs, options, directory, skipped, origin });
+    return pairsReport({ benchmark: 'peers', runs, options, directory, skipped, onFigures });
   } finally {
     await teardown.run();
   }

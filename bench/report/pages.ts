@@ -2,6 +2,7 @@
  * `--write` of `peers` and `read-capacity`: puts the figures of one run into docs/internals/benchmarks.md and the README,
  * between the markers that each of them has. The rest of both pages is written by hand.
  */
+import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -12,6 +13,7 @@ import { cell, markdownTable, ratioCell } from './table.ts';
 const ROOT = join(import.meta.dirname, '../..');
 
 export interface Run {
+  readonly layout: string;
   /** Each row has two sides: ours, then etcd's. */
   readonly rows: readonly Row[];
   readonly machine: Machine;
@@ -34,10 +36,14 @@ export function originOf(args: readonly string[]): Origin {
   return { commit: execFileSync('git', describe, { cwd: ROOT, encoding: 'utf8' }).trim(), args };
 }
 
-export function writePages(run: Run, origin: Origin, root = ROOT): void {
+/** `runs` has one run for each layout, all with the same workloads. */
+export function writePages(runs: readonly Run[], origin: Origin, root = ROOT): void {
+  const [first] = runs;
+  assert(first !== undefined, 'there is no run to write');
+  const parts = [originLines('peers', first.machine, origin).join('\n'), ...runs.map(fullTable)];
   writeBlocks(root, [
-    ['docs/internals/benchmarks.md', 'figures', fullTable(run, origin)],
-    ['README.md', 'figures', headline(run)],
+    ['docs/internals/benchmarks.md', 'figures', parts.join('\n\n')],
+    ['README.md', 'figures', headline(runs, first)],
   ]);
 }
 
@@ -69,7 +75,7 @@ function writeBlocks(root: string, blocks: readonly Block[]): void {
   for (const [path, page] of changed) writeFileSync(path, page);
 }
 
-function fullTable({ rows, machine, systems, warnings }: Run, origin: Origin): string {
+function fullTable({ layout, rows, systems, warnings }: Run): string {
   const lines = rows.map(({ work, sides, ratio }) => {
     const both = (of: (side: Side) => number | undefined, decimals: number): string =>
       [...sides.values()].map((side) => cell(of(side), decimals)).join(' / ');
@@ -85,14 +91,14 @@ function fullTable({ rows, machine, systems, warnings }: Run, origin: Origin): s
   });
   const header = ['workload', 'KVStore /s', 'etcd /s', 'ratio (min–max)', 'p50 ms', 'p99 ms'];
   return [
+    `In the layout \`${layout}\`:`,
+    '',
     markdownTable([...header, 'CPU µs', 'errors'], lines),
     '',
-    ...originLines('peers', machine, origin),
     ...systems.map(
       ({ title, idleMB, memoryMB }) =>
         `- ${title}: ${idleMB} MB of memory when idle, ${memoryMB} MB after the run`,
     ),
-    ...memoryRatio(systems),
     ...warnings.map((warning) => `- Warning: ${warning}`),
   ].join('\n');
 }
@@ -105,28 +111,28 @@ function originLines(benchmark: string, machine: Machine, { commit, args }: Orig
   ];
 }
 
-function memoryRatio([ours, etcd]: Run['systems']): readonly string[] {
-  if (ours === undefined || etcd === undefined) return [];
-  return [
-    `- After the run, KVStore has ${cell(ours.memoryMB / etcd.memoryMB, 1)} times the memory of etcd`,
-  ];
-}
-
-/** Every workload of the run, so that the README cannot quote only the wins. */
-function headline({ rows, machine, systems, warnings }: Run): string {
+/** Every workload of the runs, so that the README cannot quote only the wins. */
+function headline(runs: readonly Run[], { rows, machine }: Run): string {
   const operations = Map.groupBy(rows, ({ work }) => work.name.replace(`${work.protocol}-`, ''));
+  const ofEach = (text: (run: Run) => string): string => runs.map(text).join(' / ');
+  const ratiosOf = (name: string): string =>
+    ofEach((run) => cell(run.rows.find(({ work }) => work.name === name)?.ratio?.median, 2));
   const lines = [...operations].map(([name, group]) => [
     name.replace(/-1$/, ', one client'),
     ...['rest', 'grpc', 'graphql'].map((protocol) => {
-      const ratio = group.find(({ work }) => work.protocol === protocol)?.ratio;
-      return ratio === undefined ? '-' : ratio.median.toFixed(2);
+      const row = group.find(({ work }) => work.protocol === protocol);
+      return row === undefined ? '-' : ratiosOf(row.work.name);
     }),
   ]);
-  const caveat = warnings.length === 0 ? '' : ', in a run with warnings';
+  const memory = (figure: 'idleMB' | 'memoryMB'): string =>
+    `${ofEach(({ systems }) => cell(systems[0]?.[figure]))} MB (etcd: ${ofEach(({ systems }) => cell(systems[1]?.[figure]))})`;
+  const layouts = ofEach(({ layout }) => `\`${layout}\``);
+  const caveat = runs.some(({ warnings }) => warnings.length > 0) ? ', in a run with warnings' : '';
   return [
-    `Requests a second as a multiple of etcd's, so below 1 is slower: three nodes each, on one machine with ${machine.cpus} cores${caveat} ([method](docs/internals/benchmarks.md)).`,
+    `Requests a second in the layout ${layouts}, as a multiple of etcd's, so below 1 is slower: three nodes each, on one machine with ${machine.cpus} cores${caveat} ([method](docs/internals/benchmarks.md)).`,
     '',
     markdownTable(['operation', 'REST', 'gRPC', 'GraphQL'], lines),
-    ...memoryRatio(systems).flatMap((line) => ['', line]),
+    '',
+    `The whole cluster uses ${memory('idleMB')} when idle, and ${memory('memoryMB')} after the run.`,
   ].join('\n');
 }

@@ -9,7 +9,7 @@ import type { ClusterPairOptions } from '../pair-options.ts';
 import type { SystemRun } from '../pairs.ts';
 import { KEYS, VALUE_BYTES } from '../systems/dialect.ts';
 import { type Machine, machine } from './machine.ts';
-import { type Origin, writePages } from './pages.ts';
+import type { Run } from './pages.ts';
 import { type Row, type Side, summarize } from './pair-summary.ts';
 import { cell, printTable, ratioCell, warn } from './table.ts';
 import { printThreads } from './thread-table.ts';
@@ -25,8 +25,8 @@ export interface PairsReportInput {
   readonly directory: string;
   /** Peers that were not measured, and why. */
   readonly skipped?: readonly string[];
-  /** Given when the figures go into the docs. */
-  readonly origin?: Origin | undefined;
+  /** Receives the figures for the docs. */
+  readonly onFigures?: (figures: Run) => void;
 }
 
 /** Prints the tables, and returns the data for the JSON output. */
@@ -36,7 +36,7 @@ export function pairsReport({
   options,
   directory,
   skipped = [],
-  origin,
+  onFigures,
 }: PairsReportInput): unknown {
   const rows = options.works.map((work) => summarize(work, runs));
   const on = machine(directory);
@@ -51,7 +51,7 @@ export function pairsReport({
   }
   for (const warning of warnings) warn(warning);
   const systems = runs.map(describe);
-  if (origin !== undefined) writePages({ rows, machine: on, systems, warnings }, origin);
+  onFigures?.({ layout: options.layout, rows, machine: on, systems, warnings });
   return {
     benchmark,
     machine: on,
