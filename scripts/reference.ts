@@ -15,6 +15,7 @@ import { scalars } from '../apps/gateway/src/graphql/resolvers/scalars.ts';
 import { SCHEMA } from '../apps/gateway/src/graphql/schema.ts';
 import { findNatsServer } from '../apps/supervisor/src/nats/nats-binary.ts';
 import { faultsPage } from './faults-page.ts';
+import { grpcPage } from './grpc-page.ts';
 import { type ServedMetric, servedMetrics } from './served-metrics.ts';
 import { signalsPage } from './signals-page.ts';
 
@@ -161,6 +162,7 @@ export const referencePages: Readonly<Record<string, () => string | Promise<stri
   'docs/reference/errors.md': errorsPage,
   'docs/reference/configuration.md': configurationPage,
   'docs/reference/metrics.md': metricsPage,
+  'docs/reference/grpc.md': () => grpcPage(GENERATED, table),
   'docs/operate/faults.md': () => faultsPage(GENERATED, table),
   'docs/operate/signals.md': () => signalsPage(GENERATED, table),
   'schema.graphql': graphqlSchema,

@@ -1,0 +1,55 @@
+/** Generates the table of methods in docs/reference/grpc.md. The rest of that page is written by hand. */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { declarationTexts } from '@kvstore/api';
+
+type Table = (header: readonly string[], rows: readonly (readonly string[])[]) => string;
+
+const PAGE = join(import.meta.dirname, '../docs/reference/grpc.md');
+const GENERATED_PART = /(?<=## Methods\n\n)[^]*?<!-- prettier-ignore-end -->/;
+
+/** The page that explains the methods whose names match. */
+const GUIDES: readonly (readonly [methods: RegExp, link: string])[] = [
+  [/^Patch/, 'rest.md#merge-patches'],
+  [/^Watch/, '#watching'],
+  [/^Audit/, '../operate/audit.md#verify'],
+  [/^(Retention|SetRetention|Compact)/, '../operate/resources.md#history'],
+  [/^WorkLimit/, '../operate/resources.md#the-work-limit'],
+  [/^Quota/, '../operate/quotas.md#api'],
+  [/^Schema/, '../build/schemas.md#api'],
+  [/^Index/, '../build/indexes.md#api'],
+  [/^Traverse/, '../build/graphs.md#api'],
+  [/^(Usage|Aggregate|HotKeys)/, '../build/analytics.md#api'],
+  [/^Series/, '../build/series.md#api'],
+  [/^(Changes|Sink)/, '../build/sinks.md#api'],
+  [/^Mirror/, '../operate/regions.md#api'],
+  [/^Active/, '../operate/regions.md#active-active'],
+  [/^Failover/, '../operate/regions.md#automated-failover'],
+  [/^Lease/, '../build/leases-and-locks.md'],
+  [/^Lock/, '../build/leases-and-locks.md#a-lock'],
+  [/^Advice/, '../operate/tuning.md#advice'],
+  [/^Metrics/, '../operate/monitoring.md#the-last-minute'],
+  [/^Encryption/, '../operate/encryption.md'],
+  [/^(Member|Leader|Init|Invite)/, 'rest.md#members'],
+  [/^(Backup|Restore)/, '../operate/backups.md'],
+  [/^(WhoAmI|User|Role)/, '../operate/security.md#users-and-roles'],
+  [/^Limit/, '../operate/security.md#limits'],
+];
+
+export function grpcPage(notice: string, table: Table): string {
+  const { comments, examples } = declarationTexts();
+  // Every method has a list of examples, in the order of the proto file.
+  const rows = Object.keys(examples).map((method) => {
+    const link = GUIDES.find(([methods]) => methods.test(method))?.[1];
+    const [firstSentence = ''] = comments[method]?.split(/(?<=\.) /) ?? [];
+    return [link === undefined ? `\`${method}\`` : `[\`${method}\`](${link})`, firstSentence];
+  });
+  const page = readFileSync(PAGE, 'utf8');
+  assert.match(page, GENERATED_PART);
+  const methods = table(['method', 'purpose'], rows);
+  return page.replace(
+    GENERATED_PART,
+    () => `${notice}\n\n<!-- prettier-ignore-start -->\n${methods}\n<!-- prettier-ignore-end -->`,
+  );
+}
