@@ -80,7 +80,7 @@ longTest()(
     const then = Authority.open(tls, 'not used', Date.now() - 340 * DAY_MS);
     then.keep('gateway-1', { name: 'gateway-1', hosts: ['localhost', '127.0.0.1', '::1'] });
     const again = await launch();
-    expect(again.output).toContain('speaks TLS since a start with --tls');
+    expect(again.output).toContain('uses TLS because it was once started with --tls');
     expect(await read(again)).toBe('hello');
     const renewed = new X509Certificate(readFileSync(join(tls, 'gateway-1.crt')));
     expect(Date.parse(renewed.validTo)).toBeGreaterThan(Date.now() + 360 * DAY_MS);

@@ -67,7 +67,9 @@ withOpenssl('with mutual TLS, curl and the command line present a certificate', 
   expect(stdout).toMatch(/put +b +v/);
   await expect(kvstore('get', 'b')).rejects.toMatchObject({
     code: 1,
-    stderr: expect.stringContaining('--cert-file and --key-file name yours') as string,
+    stderr: expect.stringContaining(
+      'Pass your certificate with --cert-file and --key-file',
+    ) as string,
   });
   await expect(kvstore('get', 'b', '--ca-file', server.certFile)).rejects.toMatchObject({
     code: 4,
@@ -75,7 +77,7 @@ withOpenssl('with mutual TLS, curl and the command line present a certificate', 
   });
   await expect(kvstore('get', 'b', '--cert-file', client.certFile)).rejects.toMatchObject({
     code: 2,
-    stderr: expect.stringContaining('name both') as string,
+    stderr: expect.stringContaining('must be given together') as string,
   });
 });
 

@@ -62,7 +62,7 @@ test('one node backs itself up, encrypted, and continues after a restart', async
   expect(made).toMatchObject({ status: 0, stderr: '', rows: [{ revision: 2, encrypted: true }] });
   const [{ id }] = made.rows as [Listed];
   expect(backup(node.rest, 'verify', id)).toMatchObject({ status: 0, rows: [{ id }] });
-  const isEqual = 'a backup was restored, and is equal to the cluster';
+  const isEqual = 'a backup was restored, and matches the cluster';
   await eventually('its log says so', () => node.output.includes(isEqual));
 
   await node.stop();
@@ -141,15 +141,15 @@ test('without a backup destination, a command says at once how to configure one'
 });
 
 test.each([
-  [{ KVSTORE_BACKUP_TYPE: 's3' }, 'no bucket is named'],
-  [{ KVSTORE_BACKUP_TYPE: 'folder' }, 'no folder is named'],
+  [{ KVSTORE_BACKUP_TYPE: 's3' }, 'no bucket is set'],
+  [{ KVSTORE_BACKUP_TYPE: 'folder' }, 'no folder is set'],
   [{ KVSTORE_BACKUP_BUCKET: 'b' }, 'are both set'],
   [{ KVSTORE_BACKUP_ENCRYPTION: 'AES256' }, 'openssl rand -base64 32'],
   [{ KVSTORE_BACKUP_KEY: 'a key that is a password' }, 'needs 32 in base64'],
-  [{ KVSTORE_BACKUP_COPY_PREFIX: 'kvstore' }, 'has options of S3, and no bucket'],
+  [{ KVSTORE_BACKUP_COPY_PREFIX: 'kvstore' }, 'has S3 options but no bucket'],
   [{ KVSTORE_BACKUP_SCHEDULE: '61 2 * * *' }, 'the schedule "61 2 * * *" is invalid'],
   [{ KVSTORE_BACKUP_TIME_ZONE: 'Berlin' }, 'Berlin'],
-  [{ KVSTORE_BACKUP_SAMPLE_RATE: '10%' }, 'expected a number of 0..1'],
+  [{ KVSTORE_BACKUP_SAMPLE_RATE: '10%' }, 'expected a number from 0 to 1'],
 ] as const)('%j is refused before anything starts', async (env, message) => {
   const isType = 'KVSTORE_BACKUP_TYPE' in env;
   const { code, output } = await NodeProcess.startFails({

@@ -96,7 +96,9 @@ test('a reset of all namespaces reaches a handler of a single namespace, before 
 });
 
 test('a pattern with a wildcard is refused, because it would match no key', async () => {
-  await expect(serve({ sink: 'all' }, 'shop/users/*', () => 0)).rejects.toThrow(/no wildcard/);
+  await expect(serve({ sink: 'all' }, 'shop/users/*', () => 0)).rejects.toThrow(
+    /does not support wildcards/,
+  );
 });
 
 test('with a lock, only one instance reads, and another takes over after it', async () => {

@@ -125,6 +125,8 @@ test('a watch reports a failure or a listener that throws, and misses no change'
 
 test('options that would be ignored are refused', async () => {
   const client = new KvClient(node.rest);
-  expect(() => kvstore({ client, token: 'unused' })).toThrow('token has no effect beside client');
+  expect(() => kvstore({ client, token: 'unused' })).toThrow(
+    'token has no effect together with client',
+  );
   await expect(storage.setItem('a', 1, { ttl: NaN })).rejects.toThrow('NaN is not a duration');
 });

@@ -201,7 +201,7 @@ describe('a process starts and takes no part', () => {
     await counter.advance(20);
     await killLeftoverServices();
     const among = launch('consensus', 'node-3', away());
-    await among.untilLogged('of a cluster that node-3 founded');
+    await among.untilLogged('belongs to a cluster that node-3 founded');
     expect(among.output).toContain('this member does not take part');
     await counter.advance();
   });
@@ -215,15 +215,15 @@ describe('a process starts and takes no part', () => {
     foundApart(join(to, 'storage/identity.json'));
     const consensus = launch('consensus', 'node-3', away());
     const storage = launch('storage', 'node-3', away());
-    await consensus.untilLogged('is a member of another cluster of this name');
-    await storage.untilLogged('the data of node-3 is of another cluster');
+    await consensus.untilLogged('is a member of another cluster with the same name');
+    await storage.untilLogged('the data of node-3 belongs to a different cluster');
     await counter.advance();
     await eventually('the others say so, too', () =>
       ['consensus-1', 'consensus-2'].every((name) =>
-        cluster.log(name).includes('node-3 is a member of another cluster of this name'),
+        cluster.log(name).includes('node-3 is a member of another cluster with the same name'),
       ),
     );
-    expect(storage.output.split('is of another cluster').length - 1).toBe(1);
+    expect(storage.output.split('belongs to a different cluster').length - 1).toBe(1);
   });
 });
 

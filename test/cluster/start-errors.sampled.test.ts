@@ -45,7 +45,7 @@ describe('a node that cannot start', () => {
 
   test('because of settings that its backup service cannot use names them', async () => {
     const env = { KVSTORE_BACKUP_FOLDER: directory.path, KVSTORE_BACKUP_KEY: 'A'.repeat(16) };
-    expect(await refusal({ env })).toContain('backup_key has 12 bytes, and needs 32');
+    expect(await refusal({ env })).toContain('backup_key has 12 bytes, but must have 32');
   });
 
   test('because the package of its compression is missing says so', async () => {

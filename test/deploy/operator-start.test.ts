@@ -18,7 +18,7 @@ afterAll(() => home.remove());
 test.each([
   [[], /no Kubernetes cluster is configured .* --kubeconfig/],
   [['--kubeconfig=missing'], /cannot load the kubeconfig: ENOENT/],
-  [['--kubeconfig=.kube/config'], /cannot use missing: .* Name a file with the token/],
+  [['--kubeconfig=.kube/config'], /cannot use missing: .* Specify a file with the token/],
 ])('the operator uses only an explicitly named kubeconfig: %j', (flags, message) => {
   mkdirSync(join(home.path, '.kube'), { recursive: true });
   writeFileSync(join(home.path, '.kube/config'), KUBECONFIG);

@@ -152,13 +152,13 @@ longTest()('traces over gRPC to loopback do not', async () => {
     NO_PROXY: 'a.test, 10.*',
   });
   expect(proxy.requests).toEqual([]);
-  expect(output.match(/\S+ of NO_PROXY is ignored/g)).toEqual([expect.stringContaining('10.*')]);
+  expect(output.match(/\S+ in NO_PROXY is ignored/g)).toEqual([expect.stringContaining('10.*')]);
 });
 
 longTest()('the variables choose no proxy, and cause a warning', async () => {
   const output = await traceOverGrpc('127.0.0.1', { https_proxy: proxy.url });
   expect(proxy.requests).toEqual([]);
-  expect(output).toContain('https_proxy is set and not used: set outbound_proxy');
+  expect(output).toContain('https_proxy is set but ignored: set outbound_proxy');
 });
 
 longTest()('a password in the address of the proxy is refused, and not shown', async () => {

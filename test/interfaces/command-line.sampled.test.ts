@@ -141,7 +141,7 @@ test('put --json writes JSON, and a put that changes the type of a key warns', a
   expect(kvstore('put flag false name b new c')).toMatchObject({
     code: 0,
     notices:
-      'kvstore: warning: the type of flag changed from application/json to text/plain. To keep it, write the value again with --json\n',
+      'kvstore: warning: the type of flag changed from application/json to text/plain. To keep the old type, write the value again with --json\n',
   });
 });
 

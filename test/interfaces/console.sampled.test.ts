@@ -69,7 +69,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await page.click(`Make leader: ${node}`);
     await page.shows(`${node} leads.`);
     await page.click(`May I stop it? ${node}`);
-    await page.shows(`${node} may be stopped. ${node} leads, so writes pause`);
+    await page.shows(`${node} may be stopped. ${node} is the leader, so writes pause`);
     await page.look('members');
   });
 
@@ -240,7 +240,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await page.fill('Field 2', '/age');
     await page.choose('Type of field 2', 'number:');
     await page.click('Add index');
-    await page.shows('write /teams.');
+    await page.shows('use /teams.');
     await page.look('index-add');
     await page.fill('Field 1', '/teams');
     await page.click('Add index');
@@ -260,11 +260,11 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     expect(await page.valueOf('Value')).toContain('"age": 58');
 
     await page.open(gateway, '#indexes?name=team&eq2=7');
-    await page.shows('Fill in the earlier ones, too.');
+    await page.shows('also fill in all the fields before it.');
     await page.click('All indexes');
     await page.click('Remove team');
     await page.click('Yes, remove');
-    await page.shows('The index team is removed.');
+    await page.shows('The index team was removed.');
     await expect(kv.call('IndexGet', { name: 'team' })).rejects.toMatchObject({
       code: 'KEY_NOT_FOUND',
     });
@@ -286,7 +286,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await page.click('All schemas');
     await page.click('Delete typed/*');
     await page.click('Yes, delete');
-    await page.shows('There is none.');
+    await page.shows('None yet.');
   });
 
   longTest()('many roles are sorted, paged and filtered', async () => {
@@ -330,7 +330,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await page.look('series');
     await page.fill('Name', 'none');
     await page.click('Plot');
-    await page.shows('It has no sample in this time.');
+    await page.shows('The series has no samples in this time range.');
   });
 
   longTest()('an old series is found, and its range is dragged, moved and typed', async () => {
@@ -341,7 +341,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     }));
     await kv.series('old').append(samples);
     await page.open(gateway, '#series?namespace=default&name=old&period=hour&until=&aggregate=max');
-    await page.shows('It has no sample in this time. The latest sample is 3599');
+    await page.shows('The series has no samples in this time range. The latest sample is 3599');
     await page.click('Go there');
     await page.shows(/max of 10 s ?\d/);
     await browser.dragAcross(`document.querySelector('.u-over')`);
@@ -351,7 +351,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await page.look('series-range');
     await page.choose('Until', '2020-01-01T12:00');
     await page.click('Apply');
-    await page.shows('From has to be earlier than Until.');
+    await page.shows('"From" must be earlier than "Until".');
   });
 
   longTest()('a sink is added, paused and removed', async () => {
@@ -368,7 +368,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await page.look('sinks');
     await page.click('Remove billing');
     await page.click('Yes, remove');
-    await page.shows('There is none.');
+    await page.shows('None yet.');
   });
 
   test('a backup is made', async () => {
@@ -379,7 +379,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await page.click('Backups');
     await page.click('Back up now');
     await page.shows(/Z-\d+ .* Verify \d+T\d+Z-\d+/);
-    await page.shows(/They are copied to .*copies ?[.] The copy has \d+T\d+Z-\d+/);
+    await page.shows(/Backups are copied to .*copies ?[.] The copy has \d+T\d+Z-\d+/);
     await page.shows(/Can restore from .* to /);
     await page.look('backups');
   });
@@ -420,13 +420,13 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
 
   longTest()('the plots of the cluster show a chosen range of time', async () => {
     await page.choose('Period', '5 minutes');
-    await page.shows('Cluster: operations a second');
+    await page.shows('Cluster: operations per second');
     await page.look('cluster-range');
     await page.choose('Period', 'custom');
     await page.choose('From', '2020-01-01T11:00');
     await page.choose('Until', '2020-01-01T12:00');
     await page.click('Apply');
-    await page.shows('The nodes have no figures of this time.');
+    await page.shows('The nodes have no metrics for this time range.');
   });
 
   longTest()('users are made, and each sees what its roles allow', async () => {
@@ -434,10 +434,10 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
       await page.fill('Role', role);
       await page.fill('All permissions', permissions);
       await page.click('Save role');
-      await page.shows(`The role ${role} is saved.`);
+      await page.shows(`The role ${role} was saved.`);
     };
     const logIn = async (user: string, password: string): Promise<void> => {
-      await page.fill('User, unless you have a token', user);
+      await page.fill('User (leave empty for a token)', user);
       await page.fill('Password or token', password);
       await page.click('Log in');
     };

@@ -325,7 +325,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
       await holds(`document.querySelector('h1')?.innerText === '${view}'`);
     }
     await page.open(unused, '#cluster');
-    await page.shows('Operations of the last minute None.');
+    await page.shows('Operations in the last minute None.');
   });
 
   test('locks are found among many keys, and released or revoked', async () => {
@@ -338,7 +338,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await page.click('Release locks/report');
     await page.click('Yes, release');
     await eventually('the holder loses its lock', () => report.signal.aborted);
-    await page.shows(/is released(?!.*worker-3)/);
+    await page.shows(/was released(?!.*worker-3)/);
     await page.click('Search further');
     await page.shows('None found');
     await page.fill('Prefix', 'orders/2025/00700');
@@ -390,7 +390,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await page.shows(/1 key that begins with .* choose "replace them" .* CONDITION_FAILED/);
     await page.choose('If keys exist', 'replace');
     await page.click('Restore');
-    await page.shows('The keys that are there now are deleted.');
+    await page.shows('The existing keys will be deleted.');
     await page.click('Yes, restore');
     await page.shows('done. Restored 1 key as of');
     await page.look('restore');

@@ -56,7 +56,7 @@ export async function checkExport(demoted: Site, other: Site): Promise<void> {
   const hasAdvanced =
     (demoted.wasReinstated || other.wasReinstated) && oldest % REVISIONS_APART === 1;
   if (hasAdvanced && from !== undefined && from <= oldest) {
-    await expect(demoted.exported(from)).rejects.toThrow('`kvstore export` the present keys');
+    await expect(demoted.exported(from)).rejects.toThrow('`kvstore export` the current keys');
     // Check that the remedy in that message works.
     await demoted.exported(oldest + 1);
     return;

@@ -159,5 +159,5 @@ test('a standby without protection does not follow a source that asks for a toke
   const args = ['--mirror-peer', source.rest, '--mirror-token-file', tokenFile];
   const { rest } = await NodeProcess.start({ dataDir: folder('open'), args });
   const answer = await fetch(`${rest}/api/v1/admin/mirror/follow`, { method: 'POST', body: '{}' });
-  expect(await answer.text()).toMatch(/would serve its keys to all/);
+  expect(await answer.text()).toMatch(/would serve its keys to anyone/);
 });

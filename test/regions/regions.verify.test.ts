@@ -143,7 +143,7 @@ test('a standby refuses a restore, and does not copy a restore of its primary', 
   );
   await primary.call('PUT', 'keys/new', 'v');
   await standby.catchUp();
-  expect(await restore(standby, { replace: true })).toMatch(/only a primary takes writes/);
+  expect(await restore(standby, { replace: true })).toMatch(/only a primary accepts writes/);
   expect(await restore(primary, { replace: true, revision })).toMatch(/"done"/);
   await eventually('the standby reports it', async () =>
     /was restored/.test(String((await standby.mirror())['detail'])),

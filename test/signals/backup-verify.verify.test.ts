@@ -28,7 +28,7 @@ async function expectFailure(node: NodeProcess, code: string): Promise<void> {
 
 test.each([
   ['first', 'the log is archived again'],
-  ['second', 'the backups are copied again'],
+  ['second', 'copying the backups has resumed'],
 ])('verification fails while the %s destination is read-only or full', async (name, line) => {
   for (const each of ['first', 'second']) mkdirSync(path(each));
   const disk = mountTmpfs(path(name), 'size=8m');

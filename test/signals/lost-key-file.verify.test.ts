@@ -34,7 +34,9 @@ test.each([
   await eventually('the log warns', () => node.output.includes('the master key is unavailable'));
   expect(await kvstore('status')).toContain('kvstore export');
   expect(await kvstore('encryption', 'status')).toContain('a restart would not find');
-  expect(await kvstore('member', 'can-stop', 'node-1')).toContain('could not start again');
+  expect(await kvstore('member', 'can-stop', 'node-1')).toContain(
+    'would not be able to start again',
+  );
   await kvstore('put', 'colour', 'blue');
   expect(await kvstore('export')).toContain('colour');
   await node.stop();

@@ -23,7 +23,7 @@ export function logBackupNotice(log: EventLog, notice: BackupNotice): void {
         );
         return;
       }
-      log.event('info', 'a backup was restored, and is equal to the cluster', {
+      log.event('info', 'a backup was restored, and matches the cluster', {
         backup: notice.backup.id,
         keys: notice.compared.compared,
       });
@@ -35,7 +35,7 @@ export function logBackupNotice(log: EventLog, notice: BackupNotice): void {
         duration_ms: Math.round(notice.ms),
       });
       for (const cause of notice.state.warnings ?? []) {
-        log.event('warn', 'a restore has ended with a warning', { cause });
+        log.event('warn', 'a restore finished with a warning', { cause });
       }
       return;
     case 'refused':
@@ -73,8 +73,9 @@ export function logBackupNotice(log: EventLog, notice: BackupNotice): void {
       return;
     case 'copy-found':
       log.event('warn', 'the backup destination holds another history of this cluster', {
-        cause: `a copy of the data directory, or one that was put back, has begun the history ${notice.history}`,
-        consequence: 'a restore asks for `--from`, and backups from before that are not removed',
+        cause: `a copied or restored data directory has started the history ${notice.history}`,
+        consequence:
+          'a restore requires `--from`, and backups from before the fork are not removed',
         remedy:
           'Give a copy its own backup destination. Keep both histories until you know which one has the writes that you need.',
       });
@@ -107,7 +108,7 @@ export function logBackupNotice(log: EventLog, notice: BackupNotice): void {
       });
       return;
     case 'copy-resumed':
-      log.event('info', 'the backups are copied again', { path: notice.target });
+      log.event('info', 'copying the backups has resumed', { path: notice.target });
       return;
     case 'gap': {
       const to =
@@ -133,8 +134,8 @@ export function logBackupNotice(log: EventLog, notice: BackupNotice): void {
         ...(notice.error instanceof BackupError && { remedy: notice.error.remedy }),
         consequence:
           notice.error instanceof BackupError
-            ? 'what is written meanwhile can be restored when the archive has caught up'
-            : 'points between the archived log and the next backup cannot be restored; one is made if there is none',
+            ? 'writes made in the meantime can be restored once the archive has caught up'
+            : 'points between the archived log and the next backup cannot be restored; a backup is made if none exists',
         again_in_ms: notice.againInMs,
       });
   }

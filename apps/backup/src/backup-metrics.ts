@@ -30,7 +30,7 @@ export function observeBackups(
     'When a copied or restored data directory last began another history in the backup destination, as Unix time; 0 if none did.',
     () => seconds(service.state.forkedAtMs) ?? 0,
   );
-  gauge('running', '1 while a backup is made, verified or restored.', () =>
+  gauge('running', '1 while a backup is being made, verified or restored.', () =>
     Number(service.state.running !== undefined),
   );
   gauge(
@@ -42,7 +42,7 @@ export function observeBackups(
   );
   gauge(
     'archive_lag_seconds',
-    'How long the oldest committed entry waits that is not archived, or how long the leader has been silent.',
+    'Age of the oldest committed entry that is not archived yet, or how long the leader has been silent.',
     () => service.state.lag.ms / 1_000,
   );
   gauge(
@@ -68,7 +68,7 @@ export function observeBackups(
   counter('made', 'Backups that were made.', () => service.state.made);
   counter(
     'failures',
-    'Backups, verifications and removals that failed, new gaps, and times that the archive of the log could not be continued.',
+    'Failed backups, verifications and removals, plus new gaps and breaks in the log archive.',
     () => {
       return service.state.failed;
     },
@@ -88,7 +88,7 @@ export function observeBackups(
   );
   gauge(
     'copy_lag_seconds',
-    'Time since the copy last had everything that the backup destination had, or since the start of the service.',
+    'Time since the copy was last in sync with the backup destination, or since the service started.',
     () => (service.state.copy?.lagMs ?? 0) / 1_000,
   );
   gauge(

@@ -194,7 +194,7 @@ function startRetentionClock(
     isSingleNode: () => client.memberNames.length === 1,
     backups: async () => (await service().list()).backups,
     onJump: (ms) =>
-      log.event('info', `${roughDuration(ms)} do not count for the age of backups`, {
+      log.event('info', `${roughDuration(ms)} do not count toward the age of backups`, {
         cause: 'the clock jumped ahead, or the only node was down',
       }),
   });

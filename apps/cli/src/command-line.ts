@@ -36,7 +36,7 @@ export async function runCommandLine(
     );
     if (option !== undefined && own !== undefined) {
       throw new UsageError(
-        `${option} is not an option of ${own}: kvstore ${own} --help lists them`,
+        `${option} is not an option of ${own}: kvstore ${own} --help lists its options`,
       );
     }
     await dispatch(words, [...services, ...otherCommands(services)], {
@@ -146,8 +146,8 @@ function report(error: unknown, command: string | undefined, isJson: boolean): v
       'The store may be older than this command: `kvstore status` shows its version',
     KvError.is(error, 'UNAUTHENTICATED') &&
       (error.message.startsWith('TLS: ')
-        ? '--cert-file and --key-file name yours'
-        : '--user and --password-file name a user, --token-file or KVSTORE_TOKEN_FILE a file with a token'),
+        ? 'Pass your certificate with --cert-file and --key-file'
+        : 'Log in with --user and --password-file, or pass a token with --token-file or KVSTORE_TOKEN_FILE'),
   ].filter(Boolean);
   notice([error.message.replace(/[.]$/, ''), ...hints].join('. '));
   // Exit now, or pending requests may keep retrying.

@@ -50,7 +50,7 @@ test('a missing command shows the help, an unknown one suggests the nearest, and
     expect([ran, out, failed]).toEqual([[], '', true]);
     const [name] = line.split(' ');
     expect(notice).toBe(
-      `kvstore: there is no command ${name}${nearest}. kvstore --help lists them\n`,
+      `kvstore: there is no command ${name}${nearest}. kvstore --help lists the commands\n`,
     );
   }
 });

@@ -42,7 +42,7 @@ export async function dispatch(
     );
     const hint = nearest === undefined ? '' : `; the nearest is ${nearest}`;
     notice(
-      `kvstore: there is no command ${escapeControls(name)}${hint}. kvstore --help lists them\n`,
+      `kvstore: there is no command ${escapeControls(name)}${hint}. kvstore --help lists the commands\n`,
     );
   }
   fail();

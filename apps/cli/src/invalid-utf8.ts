@@ -23,7 +23,7 @@ export function refuseInvalidUtf8(line: readonly string[]): void {
 export function warnOfInvalidVariables(): void {
   const names = Object.keys(process.env).filter((name) => process.env[name]?.includes('\ufffd'));
   if (names.length === 0 || !hasInvalidBytes('environ')) return;
-  notice(`the program gets U+FFFD for the bytes that are not UTF-8 in ${names.join(', ')}`);
+  notice(`the program gets U+FFFD in place of the bytes that are not UTF-8 in ${names.join(', ')}`);
 }
 
 function hasInvalidBytes(file: 'cmdline' | 'environ'): boolean {

@@ -11,7 +11,7 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     ttl: 'shows or changes when a key expires',
     history: 'lists the versions of a key',
     txn: 'runs several operations as one transaction',
-    import: 'writes the keys of a file',
+    import: 'imports keys from a file',
     export: 'prints keys with their values and metadata, for import',
   },
   'Run a store': {

@@ -66,7 +66,7 @@ function observeArchiver(metrics: MetricRegistry, archiver: Archiver, group: str
   const counter = (name: string, help: string, read: () => number): void =>
     metrics.observedCounter(`kvstore_event_log_${name}_total`, help, read, labels);
 
-  gauge('epoch', 'Epoch that this node archives; 0 while it does not lead.', () => {
+  gauge('epoch', 'Epoch that this node archives; 0 while it is not the leader.', () => {
     return archiver.status().epoch;
   });
   gauge('archived_index', 'Last entry in the stream, as far as this node knows.', () => {
@@ -74,7 +74,7 @@ function observeArchiver(metrics: MetricRegistry, archiver: Archiver, group: str
   });
   gauge(
     'lag_entries',
-    'Entries committed and not archived; 0 while this node does not lead.',
+    'Entries committed and not archived; 0 while this node is not the leader.',
     () => {
       return archiver.status().lagEntries;
     },
@@ -82,9 +82,13 @@ function observeArchiver(metrics: MetricRegistry, archiver: Archiver, group: str
   gauge('stream_bytes', 'Size of the stream that this node archives to.', () => {
     return archiver.status().streamBytes;
   });
-  gauge('unavailable', '1 while JetStream does not take the log of this node, which leads.', () => {
-    return Number(archiver.status().phase === ArchiverPhase.unavailable);
-  });
+  gauge(
+    'unavailable',
+    '1 while this node is the leader and cannot write its log to JetStream.',
+    () => {
+      return Number(archiver.status().phase === ArchiverPhase.unavailable);
+    },
+  );
   counter('entries', 'Entries archived by this node.', () => counters.entries);
   counter('messages', 'Messages archived by this node.', () => counters.messages);
   counter('bytes', 'Bytes archived by this node.', () => counters.bytes);

@@ -34,18 +34,18 @@ export function observeConsensus(
     labels,
   );
   gauge('term', 'Raft term of this node.', () => sequencer.status().term);
-  gauge('is_leader', '1 while this node leads.', () =>
+  gauge('is_leader', '1 while this node is the leader.', () =>
     Number(sequencer.status().role === 'leader'),
   );
   gauge(
     'majority_lost',
-    '1 while this node has no leader and hears no majority of the members.',
+    '1 while this node has no leader and does not hear from a majority of the members.',
     () => Number(sequencer.isMajorityLost),
   );
   metrics.observe(
     'gauge',
     'kvstore_raft_member_silent',
-    '1 while the leader, which is this node, hears nothing of a process of a member.',
+    '1 while the leader receives nothing from a member process. Only the leader reports it.',
     () => {
       if (sequencer.status().role !== 'leader') return [];
       const silent = new Set(sequencer.silent.map(({ node, part }) => `${part} ${node}`));
@@ -61,7 +61,7 @@ export function observeConsensus(
   metrics.observe(
     'gauge',
     'kvstore_raft_member_stuck',
-    '1 while a process of a member answers the leader, which is this node, but lacks entries and makes no progress.',
+    '1 while a member process responds, but is missing entries and makes no progress. Only the leader reports it.',
     () =>
       sequencer.status().progress.flatMap(({ node: member, isStuck, isStorageStuck }) => [
         { labels: { ...labels, member, part: 'consensus' }, value: Number(isStuck) },
@@ -71,14 +71,14 @@ export function observeConsensus(
   metrics.observe(
     'gauge',
     'kvstore_raft_clock_ahead_seconds',
-    'How far the clock of a member, a gateway or the backup service is ahead of a majority, as the leader, which is this node, sees it.',
+    'How far the clock of a member, a gateway or the backup service is ahead of the majority. Only the leader reports it.',
     () =>
       Array.from(sequencer.clocks?.aheadMs ?? [], ([member, aheadMs]) => ({
         labels: { ...labels, member },
         value: aheadMs / 1_000,
       })),
   );
-  gauge('is_resting', '1 while this node leads and has nothing to do.', () =>
+  gauge('is_resting', '1 while this node is the leader and is idle.', () =>
     Number(sequencer.isResting),
   );
   metrics.observe(
@@ -144,12 +144,12 @@ export function observeConsensus(
   );
   counter(
     'stalled_reconnects',
-    'Connections given up because commits stalled.',
+    'Connections reopened because commits stalled.',
     () => counters.reconnects,
   );
   counter(
     'stalled_resignations',
-    'Leaderships given up because commits stalled.',
+    'Times that this node stepped down as leader because commits stalled.',
     () => counters.resignations,
   );
   counter(
@@ -159,7 +159,7 @@ export function observeConsensus(
   );
   counter(
     'log_repairs',
-    'Times that this node found its log damaged or an older copy, and fetched what was missing.',
+    'Times that this node found its log damaged or outdated, and fetched what was missing.',
     () => counters.logRepairs,
   );
   counter(

@@ -191,7 +191,7 @@ export class Consensus {
       onFatal(failed);
     }
     const what = `the data directory is an older copy, put back: ${error.message}`;
-    const remedy = 'Start it again: it fetches what is missing from the other members.';
+    const remedy = 'Restart the process: it fetches what is missing from the other members.';
     onFatal(new StartError('DATA_DIR_DAMAGED', what, remedy, error));
   }
 
@@ -264,8 +264,8 @@ async function openStores(context: NodeContext, logger: KvLogger): Promise<Store
     if (log.recovered.damage !== undefined) {
       logger.event('error', log.recovered.damage, {
         consequence:
-          'what is lost is fetched from the other members; until then this one does not vote',
-        remedy: 'none; when it happens again, look at the disk',
+          'the lost entries are fetched from the other members; until then this member does not vote',
+        remedy: 'none; if it happens again, check the disk',
       });
     }
     for (const file of LASTING_FILES) {
@@ -288,11 +288,11 @@ async function openStores(context: NodeContext, logger: KvLogger): Promise<Store
 function remedyOf({ code }: LogError, isAlone: boolean): string {
   if (code === 'LOG_FOREIGN')
     return 'Keep these files, and start this member with its own data directory.';
-  if (code === 'FSYNC_FAILED') return 'Look at what is wrong with the disk, then start again.';
+  if (code === 'FSYNC_FAILED') return 'Check and fix the disk, then start again.';
   if (isAlone)
     return 'Keep this data directory: only it has the newest writes. Restore another data_dir from a copy or a backup.';
   return (
-    'This node must not vote with it, nor with an older copy, which has forgotten what it promised: ' +
+    'This node must not vote with this data, nor with an older copy, which no longer records its votes and acknowledgements: ' +
     'start a node with an empty disk under a name that was never used, add it and remove this member. ' +
     'Keep this data directory until the new node has caught up.'
   );

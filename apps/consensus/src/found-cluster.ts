@@ -160,10 +160,10 @@ function logDecision(
     case 'wait': {
       const missing = decision.missing.join(', ');
       const cause = `initial_cluster is not ${founders.join(',')}, which founded the cluster of this data directory`;
-      const from = missing || 'one that has begun';
+      const from = missing || 'any node that belongs to a cluster';
       log.event('warn', `waiting for a cluster: no answer from ${from}`, {
         ...(founders.length > 0 && { cause }),
-        remedy: 'start what is missing, with the same cluster_secret and initial_cluster',
+        remedy: 'start the missing nodes, with the same cluster_secret and initial_cluster',
       });
       return;
     }
@@ -176,8 +176,8 @@ function logDecision(
     case 'foreign':
       log.event(
         'error',
-        `the data directory of ${node} is of a cluster that ${founders.join(', ')} founded, and ` +
-          `${decision.reporter} is of another one: this member does not take part`,
+        `the data directory of ${node} belongs to a cluster that ${founders.join(', ')} founded, and ` +
+          `${decision.reporter} belongs to another one: this member does not take part`,
         {
           remedy:
             'keep the data directories of both: start this member with its own directory and initial_cluster, or stop the node that was started by mistake',

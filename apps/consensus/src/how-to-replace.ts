@@ -5,14 +5,15 @@ import { isInCompose, isStarted, type NodeId } from '@kvstore/std';
 export function howToReplace(node: NodeId, env: NodeJS.ProcessEnv = process.env): string {
   const otherwise = isStarted(env)
     ? `start it with another --data-dir, --join and --replace-member ${node}`
-    : `start it under a name that was never used: kvstore node with --replace-member ${node} then takes the place of this one; for separate services, add the new member and remove this one`;
+    : `start it under a name that was never used: kvstore node with --replace-member ${node} then replaces the old member; for separate services, add the new member and remove the old one`;
   return `give the member its own data directory back, or ${renameInCompose(node, env) ?? otherwise}`;
 }
 
 /** The remedy if the node's name was removed from the cluster. */
 export function howToReturn(node: NodeId, env: NodeJS.ProcessEnv = process.env): string {
   return (
-    renameInCompose(node, env) ?? 'start it under a name that was never used, and add that one'
+    renameInCompose(node, env) ??
+    'start it under a name that was never used, and add that name as a member'
   );
 }
 

@@ -39,7 +39,7 @@ const ANSWER_MS = 1_000;
 const RESEAL_MS_MAX = 120_000;
 const NOT_ARCHIVED =
   'the backup service has not archived the old log, or none has reported to this member. Start it, and check it with `kvstore backup list`. ' +
-  'If this store has no backups, or you give up restoring the times since they stopped, add --discard-unarchived';
+  'If this store has no backups, or you do not need to restore to any time since backups stopped, add --discard-unarchived';
 
 export interface EncryptedArchive {
   readonly keys: Pick<ArchiveKeys, 'inUse' | 'usage' | 'deleteStale'>;
@@ -145,7 +145,7 @@ export class LogEncryption implements SealedData {
         : 'no storage answers';
     }
     if (this.#level < ENCRYPTION_LEVEL) {
-      return `the cluster has feature level ${this.#level}: all of its processes have to run, with this version`;
+      return `the cluster has feature level ${this.#level}: all of its processes must be running this version`;
     }
     this.archive?.wake();
     if (this.discardsUnarchived) sequencer.releaseBackupHold();

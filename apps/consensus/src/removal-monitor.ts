@@ -44,7 +44,7 @@ export function monitorRemoval(options: RemovalMonitorOptions): () => Promise<bo
     clearInterval(timer);
     log.event(
       'error',
-      `${reporter} says that ${node} was removed: this member takes part no more`,
+      `${reporter} says that ${node} was removed: this member no longer takes part`,
       {
         remedy:
           'stop its processes; to use the machine again, start a node with another data_dir under a name that was never used',

@@ -89,7 +89,9 @@ export function App() {
         {known && view && (
           <Shown key={view.title} view={view} session={known} query={query} isAsked={hash !== ''} />
         )}
-        {known && !view && <p>The roles of {known.standing.principal} allow nothing here.</p>}
+        {known && !view && (
+          <p>The roles of {known.standing.principal} do not grant access to this page.</p>
+        )}
       </main>
       <footer>
         {gateway}, version {version}
@@ -131,7 +133,7 @@ function Unsaved({ session }: { session: Session }) {
         <KeyLink namespace={namespace} name={key} />
       ))}
       {others.map((user) => (
-        <span>changes of {user}, who can log in again to save them</span>
+        <span>changes by {user}, who can log in again to save them</span>
       ))}
     </p>
   );
@@ -174,7 +176,7 @@ function Login({ onSession }: { onSession: (session: Session) => void }) {
         stacked
         onSubmit={({ username = '', secret = '' }) => logIn({ username: username.trim(), secret })}
       >
-        <Field label="User, unless you have a token" name="username" autocomplete="username" />
+        <Field label="User (leave empty for a token)" name="username" autocomplete="username" />
         <Field label="Password or token" name="secret" type="password" required />
         <button class="primary">Log in</button>
       </Form>

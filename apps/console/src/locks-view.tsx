@@ -28,7 +28,7 @@ export function LocksView({ session: { kv, standing } }: { session: Session }) {
   const mayWrite = may(standing, 'kvstore:write');
   const release = async ({ key: name, lease = 0 }: Entry): Promise<string> => {
     const { existed } = await kv.call('LockRelease', { namespace, name, lease });
-    return existed ? `${name} is released.` : `${name} was no longer held.`;
+    return existed ? `${name} was released.` : `${name} was no longer held.`;
   };
   const revoke = async (lease: number): Promise<string> => {
     const { deleted = 0 } = await kv.call('LeaseRevoke', { namespace, lease });
@@ -76,7 +76,7 @@ export function LocksView({ session: { kv, standing } }: { session: Session }) {
               <Confirm
                 label="Release"
                 of={entry.key}
-                question={`Delete the key ${entry.key}? Its holder loses the lock.`}
+                question={`Delete the key ${entry.key}? Its holder will lose the lock.`}
                 onConfirm={() => action.run(() => release(entry))}
               />
             ),
@@ -91,7 +91,7 @@ export function LocksView({ session: { kv, standing } }: { session: Session }) {
           columns={[
             ['Lease', ({ lease }) => lease],
             ['#Time to live', ({ ttl_seconds: seconds }) => `${count(seconds)} s`],
-            ['#Left unless renewed', ({ expires_at: at }) => timeLeft(at)],
+            ['#Expires in', ({ expires_at: at }) => timeLeft(at)],
             ['#Keys', ({ keys = [] }) => count(keys.length)],
             [
               'Actions',
@@ -99,7 +99,7 @@ export function LocksView({ session: { kv, standing } }: { session: Session }) {
                 <Confirm
                   label="Revoke"
                   of={`lease ${lease}`}
-                  question={`Revoke lease ${lease}? All its keys are deleted.`}
+                  question={`Revoke lease ${lease}? All its keys will be deleted.`}
                   onConfirm={() => action.run(() => revoke(lease))}
                 />
               ),

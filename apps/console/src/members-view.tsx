@@ -39,7 +39,7 @@ export function MembersView({ session: { kv, standing } }: { session: Session })
         <section class="notice hint">
           <h2>This store has one node</h2>
           <p>
-            With three, it keeps serving when one fails. <code>kvstore cluster</code> runs three on
+            With three nodes, it survives a node failure. <code>kvstore cluster</code> runs three on
             this machine, and <code>kvstore start --join</code> adds a node on another one.
           </p>
         </section>
@@ -79,7 +79,7 @@ export function MembersView({ session: { kv, standing } }: { session: Session })
                 <span class="row">
                   <Confirm
                     label="Remove"
-                    question={`Remove ${node} for good? It can never come back under this name.`}
+                    question={`Remove ${node} permanently? It cannot rejoin under this name.`}
                     onConfirm={() =>
                       change(
                         () => kv.call('MemberRemove', { node }, CHANGE),
@@ -107,7 +107,7 @@ export function MembersView({ session: { kv, standing } }: { session: Session })
         <>
           <h2>Priority</h2>
           <p class="faint">
-            The voter with the highest priority leads, once it has kept up for 30 s.
+            The voter with the highest priority becomes the leader after staying in sync for 30 s.
           </p>
           <Form
             onSubmit={({ node = '', priority }) =>
@@ -128,14 +128,14 @@ export function MembersView({ session: { kv, standing } }: { session: Session })
           </Form>
           <h2>Add a member</h2>
           <p class="faint">
-            Its processes have to run already. <code>kvstore cluster add</code> and{' '}
-            <code>kvstore start --join</code> do both steps.
+            The node must already be running. <code>kvstore cluster add</code> and{' '}
+            <code>kvstore start --join</code> start a node and add it in one step.
           </p>
           <Form
             onSubmit={({ added: node = '' }) =>
               change(
                 () => kv.call('MemberAdd', { node }, CHANGE),
-                `${node} is added. It votes once it has caught up.`,
+                `${node} was added. It becomes a voter once it has caught up.`,
               )
             }
           >

@@ -70,7 +70,7 @@ export function RolesView({ session: { kv } }: { session: Session }) {
                 label="Delete"
                 question={`Delete the role ${role}?`}
                 onConfirm={() =>
-                  change(() => kv.call('RoleDelete', { role }), `${role} is deleted.`)
+                  change(() => kv.call('RoleDelete', { role }), `${role} was deleted.`)
                 }
               />
             ),
@@ -81,7 +81,7 @@ export function RolesView({ session: { kv } }: { session: Session }) {
         onSubmit={({ role = '', permissions }) =>
           change(
             () => kv.call('RoleSet', { role, permissions: permissionsIn(permissions) }),
-            `The role ${role} is saved.`,
+            `The role ${role} was saved.`,
           )
         }
       >
@@ -114,7 +114,7 @@ export function RolesView({ session: { kv } }: { session: Session }) {
                 label="Delete"
                 question={`Delete the user ${username}?`}
                 onConfirm={() =>
-                  change(() => kv.call('UserDelete', { username }), `${username} is deleted.`)
+                  change(() => kv.call('UserDelete', { username }), `${username} was deleted.`)
                 }
               />
             ),
@@ -123,7 +123,7 @@ export function RolesView({ session: { kv } }: { session: Session }) {
       />
       <Form
         onSubmit={(fields) =>
-          change(() => setUser(fields), `The user ${fields['username']} is saved.`)
+          change(() => setUser(fields), `The user ${fields['username']} was saved.`)
         }
       >
         <Field label="User" name="username" required />

@@ -54,7 +54,7 @@ export function SeriesView({
           name="name"
           defaultValue={name}
           choices={names}
-          placeholder="of a series"
+          placeholder="series name"
         />
         <Select
           label="Aggregate"
@@ -82,7 +82,7 @@ export function SeriesView({
       {listed.value?.next_cursor && <p class="faint">There may be more: enter a name.</p>}
       {listed.value && !listed.value.next_cursor && names.length === 0 && (
         <p class="faint">
-          There is none. <code>kvstore series append NAME VALUE</code> creates one.
+          No series yet. <code>kvstore series append NAME VALUE</code> creates one.
         </p>
       )}
     </section>
@@ -106,7 +106,7 @@ function SeriesPlot({ kv, shown, onRange }: SeriesPlotProps) {
     <>
       <Problem of={error} />
       {data[0].length === 0 ? (
-        <p>It has no sample in this time.</p>
+        <p>The series has no samples in this time range.</p>
       ) : (
         <Plot
           key={step}

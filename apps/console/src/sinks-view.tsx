@@ -53,7 +53,7 @@ export function SinksView({ session: { kv, standing } }: { session: Session }) {
         <Confirm
           label="Resync"
           of={name}
-          question={`Tell the receiver of ${name} to drop its copy, and send it the present keys?`}
+          question={`Tell the receiver of ${name} to drop its copy, and send it the current keys?`}
           onConfirm={() =>
             change(() => kv.call('SinkResume', { name, resync: true }), `${name} begins again.`)
           }
@@ -61,7 +61,7 @@ export function SinksView({ session: { kv, standing } }: { session: Session }) {
         <Confirm
           label="Remove"
           of={name}
-          question={`Remove ${name}? Its receiver gets no further changes.`}
+          question={`Remove ${name}? Its receiver will get no further changes.`}
           onConfirm={() => change(() => kv.call('SinkRemove', { name }), `${name} is removed.`)}
         />
       </span>
@@ -72,10 +72,10 @@ export function SinksView({ session: { kv, standing } }: { session: Session }) {
       <Problem of={list.error} />
       <PagedTable
         noun="sinks"
-        title="Sinks of changes"
+        title="Change sinks"
         rows={sinks}
         idOf={({ name }) => name}
-        empty="There is none. A sink delivers every change to a receiver outside the store."
+        empty="None yet. A sink delivers every change to a receiver outside the store."
         isStale={list.error !== undefined}
         wraps
         columns={[
@@ -106,7 +106,7 @@ export function SinksView({ session: { kv, standing } }: { session: Session }) {
           <h2>Add a sink</h2>
           <p class="faint">
             Destinations are named in <code>sinks.destinations</code> of the configuration. A sink
-            carries only what you may read.
+            delivers only the keys that you have permission to read.
           </p>
           <Form
             onSubmit={({ name = '', destination = '', start, ...others }) =>
@@ -130,7 +130,7 @@ export function SinksView({ session: { kv, standing } }: { session: Session }) {
               name="start"
               choices={[
                 ['now', 'the next change'],
-                ['keys', 'the present keys'],
+                ['keys', 'the current keys'],
               ]}
             />
             <Select

@@ -131,7 +131,7 @@ export class WaitingServer {
     if (headers.origin !== undefined) {
       return failure(
         'PERMISSION_DENIED',
-        'A store is not founded from a browser: run kvstore init.',
+        'A store cannot be created from a browser: run kvstore init.',
       );
     }
     const result = await this.#waiting.init();

@@ -57,7 +57,7 @@ async function takesPart(client: Pick<ClusterClient, 'status'>, node: NodeId): P
 }
 
 function logRefusal(log: EventLog, node: NodeId, cause: string, isFinal: boolean): void {
-  if (!isFinal) log.event('info', `${node} is not added yet`, { cause });
+  if (!isFinal) log.event('info', `${node} has not been added yet`, { cause });
   else {
     const remedy = 'keep this data directory, and start a node with another --data-dir and --join';
     log.event('error', `${node} cannot be added`, { cause, remedy });

@@ -78,9 +78,9 @@ await runMain(async () => {
     ping: () => post({ kind: 'ping' }),
     onHang: (afterMs) => {
       const others = start.memory.gatewayThreads > 1 ? ' or a gateway thread' : '';
-      log.event('fatal', `the main thread${others} hangs: this process is ended`, {
+      log.event('fatal', `the main thread${others} hangs: killing this process`, {
         duration_ms: afterMs,
-        consequence: 'another node leads; a supervisor starts this one again',
+        consequence: 'another node takes over as leader; a supervisor restarts this one',
       });
       process.kill(process.pid, 'SIGKILL');
     },
@@ -92,7 +92,7 @@ await runMain(async () => {
         return;
       case 'stop':
         watchdog.stop();
-        shutdown.run('the node stops', 0).catch(crash);
+        shutdown.run('the node is stopping', 0).catch(crash);
         return;
       case 'metrics':
         post({ kind: 'answer', id: message.id, result: metrics.families() });

@@ -19,7 +19,7 @@ const ROUTE = '/api/v1/admin/status';
 /** Exponential backoff between attempts. */
 const RETRY = { pauseMsMin: 500, pauseMsMax: 10_000 };
 const LINES_MAX = 50;
-const REMEDY = 'name a running node of this cluster with --join, or the addresses with --peers';
+const REMEDY = 'specify a running node of this cluster with --join, or the addresses with --peers';
 
 /** Resolves when all nodes are reached. */
 export async function findMovedNodes(
@@ -42,7 +42,7 @@ export async function findMovedNodes(
     if (unreached.length === 0)
       return logOnce(
         'info',
-        `all nodes are reached, so ${gateways.join(', ')} is not asked for addresses`,
+        `all nodes are reachable, so ${gateways.join(', ')} is not asked for addresses`,
       );
     const join = gateways[attempts % gateways.length] as string;
     const endpoints = await fetchEndpoints(config, join);
@@ -83,5 +83,5 @@ async function fetchEndpoints(
   }
   return endpoints.size > 0
     ? endpoints
-    : 'it reports no addresses: it is busy, alone, or older than 0.2.0';
+    : 'it reports no addresses: it is busy, standalone, or older than 0.2.0';
 }

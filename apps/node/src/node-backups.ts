@@ -104,7 +104,7 @@ export class NodeBackups {
     });
     this.#standbyMetrics.gauge(
       'kvstore_backup_archive_failing',
-      '1 while this node, which stands by, cannot use one of its backup destinations.',
+      '1 while this standby node cannot use one of its backup destinations.',
       () => (this.#trouble === undefined ? undefined : Number(this.#trouble !== 'none')),
       { role: 'standby' },
     );
@@ -172,7 +172,7 @@ export class NodeBackups {
       if (before !== undefined)
         log.event('info', 'this node can use its backup destinations again');
     } else if (result.code !== before) {
-      log.event('warn', 'this node stands by, and cannot use a backup destination', {
+      log.event('warn', 'this standby node cannot use a backup destination', {
         cause: result.message,
         code: result.code,
         remedy: result.remedy,

@@ -65,9 +65,9 @@ test.each<[string, Case, readonly string[]]>([
   [
     'at a later start',
     { lost: 'node-1', membership: 'member' },
-    ['this node has joined at an earlier start'],
+    ['this node joined at an earlier start'],
   ],
-  ['that answers', { lost: 'node-2' }, ['it runs, and answers the leader']],
+  ['that answers', { lost: 'node-2' }, ['it is still running and responding to the leader']],
   ['without a leader, and gives up', { lost: 'node-1', failures: Infinity }, ['no leader']],
 ])('removes no member %s', async (_, given, errors) => {
   expect(await replace(given)).toEqual({ members: ALL, errors });

@@ -82,10 +82,10 @@ async function remove(lost: NodeId, options: Replacement): Promise<void> {
       }
       return;
     }
-    if (membership !== 'joined') return refuse('this node has joined at an earlier start');
+    if (membership !== 'joined') return refuse('this node joined at an earlier start');
     if (member.healthy || lost === node) {
       if (attempts < HEALTHY_ATTEMPTS_MAX) continue;
-      return refuse('it runs, and answers the leader');
+      return refuse('it is still running and responding to the leader');
     }
     const removed = await client.members({ kind: 'remove', node: lost }, ASK_MS);
     if (!isFailure(removed)) {

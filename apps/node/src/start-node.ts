@@ -44,7 +44,7 @@ import { replaceMember } from './replace-member.ts';
 
 const GROUP = 'g0';
 const NO_STORE =
-  'this node has no store yet: run kvstore init to found a new one, or kvstore member add if a cluster exists';
+  'this node has no store yet: run kvstore init to create a new one, or kvstore member add if a cluster exists';
 
 /** Resolves when all parts run. Throws `StartError`. `program`: see `ConsensusProcess`. */
 export async function startNode(
@@ -172,7 +172,10 @@ export async function startNode(
   if (config.join !== undefined && hasPeers) {
     findMovedNodes(config, config.join, consensus, log).catch(context.onFatal);
   } else if (config.join !== undefined) {
-    log.event('warn', 'join has no effect: without peers, nodes find each other by nats-servers');
+    log.event(
+      'warn',
+      'join has no effect: without peers, nodes find each other through nats-servers',
+    );
   }
   if (hasPeers) backups.start();
   log.event('info', 'the node serves', { node, gateway: gatewayName, http_port: gateway.httpPort });

@@ -10,7 +10,7 @@ test.each([
   [`${TARGET} http://store:8080 --user u`, '--password-file is missing'],
   [`${TARGET} http://store:8080 --user u --token-file t`, '--user'],
   [`${TARGET} http://store:8080 --ca-file c`, '--ca-file needs an https endpoint'],
-  [`${TARGET} https://store:8080 --key-file k`, 'belong together'],
+  [`${TARGET} https://store:8080 --key-file k`, 'must be used together'],
 ])('%s is refused', (line, message) => {
   expect(() => parseOptions(line.split(' '), {})).toThrow(message);
 });

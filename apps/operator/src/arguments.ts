@@ -60,7 +60,7 @@ export function parseOptions(
   const tlsFlag = TLS_FLAGS.find((flag) => given.has(flag));
   if (tlsFlag && !endpoint.startsWith('https:')) refuse(`--${tlsFlag} needs an https endpoint`);
   if (given.has('cert-file') !== given.has('key-file'))
-    refuse('--cert-file and --key-file belong together');
+    refuse('--cert-file and --key-file must be used together');
   return {
     name,
     namespace,

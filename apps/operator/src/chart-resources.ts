@@ -41,7 +41,7 @@ export class ChartResources implements Resources {
     const roster = text === undefined ? firstRoster(seed.split(' ')) : parseRoster(text);
     if (roster === undefined)
       throw new Error(
-        `The key roster of the ConfigMap ${name} is damaged. List each pod's node in the value nodeNames, upgrade, then remove that key.`,
+        `The roster key of the ConfigMap ${name} is damaged. List each pod's node in the value nodeNames, upgrade, then remove that key.`,
       );
     const expected = this.#dataOf(roster);
     return {

@@ -20,7 +20,7 @@ const GROUPS = {
 type Resource = keyof typeof GROUPS;
 
 const TIMEOUT_MS = 15_000;
-const CONFIG_REMEDY = 'Name one valid file with --kubeconfig, or run the operator in a pod.';
+const CONFIG_REMEDY = 'Specify a valid file with --kubeconfig, or run the operator in a pod.';
 
 class StatusError extends Error {
   override readonly name = 'StatusError';

@@ -51,7 +51,7 @@ export class RemoteStore implements Store {
       return error.code === 'UNAUTHENTICATED' || error.code === 'PERMISSION_DENIED'
         ? waiting(
             'AccessDenied',
-            `The store refuses the operator: ${cause}. It needs the token, or a user with cluster:read and cluster:write.`,
+            `The store denied the operator access: ${cause}. It needs the token, or a user with cluster:read and cluster:write.`,
           )
         : waiting(
             'NoMajority',
@@ -149,7 +149,7 @@ async function connect(options: StoreOptions): Promise<KvClient> {
       fetch: (url, { body, ...request }) => send(url, { ...request, ...tls, agent: false }, body),
     });
   } catch (error) {
-    const remedy = `Name a file with the ${user === undefined ? 'token' : 'password'}.`;
+    const remedy = `Specify a file with the ${user === undefined ? 'token' : 'password'}.`;
     throw new StartError('CONFIGURATION', `cannot use ${secretFile}: ${messageOf(error)}`, remedy);
   }
 }

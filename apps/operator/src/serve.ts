@@ -18,9 +18,7 @@ await runMain(async () => {
     await new Operator(options.name, api, store, log).run();
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
-    process.stderr.write(
-      `kvstore: ${error.message}. kvstore operator --help shows how it is used\n`,
-    );
+    process.stderr.write(`kvstore: ${error.message}. Run kvstore operator --help for usage\n`);
     process.exitCode = 2;
   }
 });

@@ -57,7 +57,7 @@ export function statusOf(
         ? condition('Ready', 'True', 'Reconciled', message)
         : condition('Ready', 'False', reason, message),
       store
-        ? condition('Available', 'True', 'Majority', 'A majority of the voters answers.')
+        ? condition('Available', 'True', 'Majority', 'A majority of the voters is reachable.')
         : condition(
             'Available',
             failure?.reason === 'NoMajority' ? 'False' : 'Unknown',

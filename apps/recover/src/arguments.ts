@@ -6,17 +6,17 @@ import type { RecoverOptions } from './recover-options.ts';
 
 export const HELP = `Usage: kvstore recover --data-dir DIR [--yes]
 
-For a cluster that has lost most of its nodes for ever. Makes a new cluster of one node from the data of one that is left.
-Without --yes it only says what that data has, and what may be missing. The old data is kept.
+Creates a new single-node cluster from a surviving node's data. Use it when a majority of nodes is permanently lost.
+Without --yes, only reports what the data contains and what may be missing. The old data is kept.
 
-  --data-dir <folder>   the data_dir of the node: has a folder like node-1 or standalone (default ./data)
+  --data-dir <folder>   the node's data_dir, which contains a folder like node-1 or standalone (default ./data)
   --from <folder>       the node's folder to use, if there are several
-  --without-log         uses only what storage has, if the log is damaged
-  --older-copy          the data was put back from a copy or a snapshot: skips the revisions of later writes
-  --member              for kvstore consensus and storage, Docker Compose or Kubernetes, in place of kvstore start
-  --yes                 makes the new cluster
+  --without-log         uses only the data in storage; for a node whose log is damaged
+  --older-copy          for data restored from a copy or snapshot: skips revisions that later writes may have used
+  --member              recovers for kvstore consensus and storage, Docker Compose or Kubernetes instead of kvstore start
+  --yes                 creates the new cluster
 
-For encrypted data, set its keys as for the node: by KVSTORE_ENCRYPTION_ variables, in kvstore.yaml, or with
+For encrypted data, supply the node's encryption keys in KVSTORE_ENCRYPTION_ variables, in kvstore.yaml, or with
   --encryption-key-file <file>   --encryption-previous <key,…>   --config <file>
 `;
 

@@ -33,5 +33,5 @@ export function needsMember(command: string): StartError {
 
 export const COMPOSE_START_LINES = [
   '  start it        docker compose up --detach, once the volumes of the other two nodes are removed',
-  '  let it grow     docker compose exec init kvstore member add NODE, for each of the other two nodes',
+  '  add members     docker compose exec init kvstore member add NODE, for each of the other two nodes',
 ];

@@ -82,7 +82,7 @@ function monitorFlushes(store: LsmStore, broken: (error: Error) => void): NodeJS
       new StartError(
         'DISK_FULL',
         `the new data directory cannot be written: ${flushError}`,
-        'Free space on its disk, and run it again. Nothing was changed.',
+        'Free space on its disk, and run the command again. Nothing was changed.',
       ),
     );
   }, POLL_MS);
@@ -92,7 +92,7 @@ function fenced(folder: string, why: Error): StartError {
   return new StartError(
     'DATA_DIR_DAMAGED',
     `the storage in ${folder} was found to be wrong and must not be served: ${why.message}`,
-    `Use the data of another node. If there is none, delete ${folder}/storage/g0.fenced, and run it again.`,
+    `Use the data of another node. If there is none, delete ${folder}/storage/g0.fenced, and run the command again.`,
     why,
   );
 }

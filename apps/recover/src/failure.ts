@@ -18,7 +18,7 @@ export function explainError(error: unknown, folder: string): unknown {
     return new StartError(
       'DATA_DIR_OF_NEWER_VERSION',
       `${folder} holds data that only a newer version of kvstore can read`,
-      'Run kvstore recover of that version.',
+      'Use that version to run kvstore recover.',
       error,
     );
   }

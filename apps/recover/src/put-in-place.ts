@@ -73,7 +73,7 @@ function tryMove(move: Move, from: string, to: string): void {
     throw new StartError(
       'DATA_DIR_NOT_WRITABLE',
       `cannot rename ${from} to ${to} (${errorCode(error) ?? 'unknown error'})`,
-      'Move it there yourself, then run the same command again: it goes on from here.',
+      'Move it there yourself, then run the same command again: it resumes from this step.',
       error,
     );
   }

@@ -294,9 +294,11 @@ describe('recovery refuses with a one-line reason and changes nothing, for', () 
       /cannot be read \(ENOENT\)/,
     );
     expect(await refusal({ dataDir: join(dataDir, 'standalone') })).toMatch(
-      `name the folder above it, --data-dir ${dataDir}`,
+      `specify its parent, --data-dir ${dataDir}`,
     );
-    expect(await refusal({ from: 'node-9' })).toMatch(/no data in node-9\. There is standalone/);
+    expect(await refusal({ from: 'node-9' })).toMatch(
+      /no data in node-9\. Available folders: standalone/,
+    );
     rmSync(join(dataDir, 'standalone'), { recursive: true });
     expect(await refusal()).toMatch(/is not a data directory/);
   });

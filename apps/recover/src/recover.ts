@@ -137,7 +137,7 @@ function votersOf({ recovered }: LogStore, { founders }: Survivor): readonly str
 function neverServed(path: string): StartError {
   return new StartError(
     'DATA_DIR_DAMAGED',
-    `${path} has no entry of any cluster: this node never served`,
+    `${path} contains no log entries: this node never served`,
     'Use the data of another node.',
   );
 }

@@ -49,7 +49,7 @@ export function foundText(options: RecoverOptions, found: Found): string {
   if (!isConfirmed) {
     lines.push(
       'Earlier versions may be unable to open the new cluster. Do not recover a copy that is meant for a rollback.',
-      'Nothing was changed. Make sure that the other nodes never come back, then make a new cluster of this data:',
+      'Nothing was changed. Make sure that the other nodes never come back, then create a new cluster from this data:',
       ...confirmingCommands(options, survivor).map((command) => `  ${command}`),
     );
   }
@@ -63,7 +63,9 @@ export function doneText(dataDir: string, note: RecoveryNote): string {
     `${join(dataDir, folder)} is now ${node} of a new cluster of one node (${id})`,
     `  old data        ${join(dataDir, aside)}: keep it until you have checked the new cluster and backed it up`,
     ...(existsSync(secret)
-      ? [`  old secret      ${secret}: keep it as long as audit files from before the recovery`]
+      ? [
+          `  old secret      ${secret}: keep it as long as you keep audit files from before the recovery`,
+        ]
       : []),
     ...startLines(dataDir, note),
     '',
@@ -80,7 +82,7 @@ function startLines(dataDir: string, { cluster, node, folder }: RecoveryNote): r
   const at = `--data-dir ${shellWord(dataDir)}`;
   return [
     `  start it        ${['kvstore start', at, ...names].join(' ')}`,
-    `  or let it grow  ${programLine(process.env, 'cluster', 'adopt', at)}`,
+    `  or add members  ${programLine(process.env, 'cluster', 'adopt', at)}`,
     '  before that     unless it has wait_for_init, remove `join` (--join, KVSTORE_JOIN) from its command, unit and kvstore.yaml: it names the lost cluster',
   ];
 }

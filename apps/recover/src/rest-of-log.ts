@@ -37,7 +37,7 @@ export async function applyRest(
   if (begin < cutUpTo) {
     throw new LogError(
       'LOG_CORRUPT',
-      `storage ends at entry ${begin}, and the log begins after entry ${cutUpTo}: what is between them is missing`,
+      `storage ends at entry ${begin}, and the log begins after entry ${cutUpTo}: the entries in between are missing`,
     );
   }
   const here = await log.position(begin);

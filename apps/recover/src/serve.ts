@@ -16,9 +16,7 @@ await runMain(async () => {
     process.stdout.write(await recover({ ...options, keyring }));
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
-    process.stderr.write(
-      `kvstore: ${error.message}. kvstore recover --help shows how it is used\n`,
-    );
+    process.stderr.write(`kvstore: ${error.message}. Run kvstore recover --help for usage\n`);
     process.exitCode = 2;
   }
 });

@@ -37,7 +37,7 @@ export async function findSurvivor(dataDir: string, from: string | undefined): P
   const folder = from ?? folders[0];
   if (folder === undefined) throw nothingIn(dataDir);
   if (!folders.includes(folder)) {
-    const remedy = `There is ${folders.join(', ') || 'no data at all'}.`;
+    const remedy = `Available folders: ${folders.join(', ') || 'none'}.`;
     throw new StartError('CONFIGURATION', `${dataDir} has no data in ${folder}`, remedy);
   }
   if (from === undefined && folders.length > 1) {
@@ -112,7 +112,7 @@ function namesIn(dataDir: string): readonly string[] {
     throw new StartError(
       'CONFIGURATION',
       `${dataDir} cannot be read (${errorCode(error) ?? 'unknown error'})`,
-      'Name the data directory of the node: --data-dir DIR.',
+      'Specify the data directory of the node: --data-dir DIR.',
       error,
     );
   }
@@ -120,7 +120,7 @@ function namesIn(dataDir: string): readonly string[] {
 
 function nothingIn(dataDir: string): StartError {
   const remedy = hasData(dataDir)
-    ? `This is the folder of one node: name the folder above it, --data-dir ${dirname(dataDir)}.`
-    : 'Name the one that has a folder like node-1 or standalone: --data-dir DIR.';
+    ? `This is the folder of one node: specify its parent, --data-dir ${dirname(dataDir)}.`
+    : 'Specify the directory that contains a folder like node-1 or standalone: --data-dir DIR.';
   return new StartError('CONFIGURATION', `${dataDir} is not a data directory`, remedy);
 }

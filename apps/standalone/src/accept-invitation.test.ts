@@ -61,7 +61,7 @@ const ATTEMPT_S = 25;
 const REQUESTS_OF_AN_ATTEMPT = 2;
 
 test.each<[string, (seconds: number) => number, RegExp, number]>([
-  ['never answers', () => 0, /Name a node that runs/, 75],
+  ['never answers', () => 0, /Point --join at a running node/, 75],
   ['is never ready', () => 503, /HTTP 503.*Start this node again/s, 225],
   [
     'restarts late, and then waits for a former session to expire',

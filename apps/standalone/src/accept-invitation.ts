@@ -37,7 +37,7 @@ const PAUSE_MS = 500;
 const RETRIED = new Set([0, 503, 504]);
 const UNAUTHENTICATED = 401;
 const QUIET_MS = 3_000;
-const NAME_A_NODE = 'Name a node that runs, or a gateway of its cluster, by --join.';
+const NAME_A_NODE = 'Point --join at a running node, or at a gateway of its cluster.';
 const START_AGAIN =
   'Start this node again when `kvstore status` shows that the cluster is healthy.';
 const NAME_THE_TOKEN = 'Pass the token file of the cluster with --auth-token-file.';
@@ -54,7 +54,7 @@ export async function acceptInvitation(
   addresses: readonly string[],
 ): Promise<void> {
   const { config, log } = start;
-  log.event('info', `asks ${addresses.join(', ')} to let this node in`);
+  log.event('info', `asking ${addresses.join(', ')} to let this node in`);
   const beganMs = performance.now();
   let answeredMs: number | undefined;
   const logged = new Set<string>();
@@ -100,12 +100,12 @@ export async function tryToJoin(
   const invitation = JSON.parse(body) as Invitation;
   const { node, cluster, inviter, peers, sealed_secret: sealed } = invitation;
   const secret = receiver.open(sealed);
-  if (secret === undefined || !isNodeId(node)) throw refused(address, 'its answer is damaged');
+  if (secret === undefined || !isNodeId(node)) throw refused(address, 'its response is malformed');
   const endpoints = new Map(
     peers.map((each) => {
       const [name = '', text = ''] = each.split('=');
       const endpoint = parseHostPort(text);
-      if (endpoint === undefined) throw refused(address, 'its answer is damaged');
+      if (endpoint === undefined) throw refused(address, 'its response is malformed');
       const via = name === inviter ? withoutBrackets(new URL(address).hostname) : endpoint.host;
       return [name, { ...endpoint, host: reachableHost(endpoint.host, via) }] as const;
     }),
@@ -150,7 +150,7 @@ function refuseLoopback({ linkHost, host }: Config, address: string): void {
   throw new StartError(
     'CONFIGURATION',
     `this node listens on ${own} only, where nodes on other machines cannot reach it`,
-    'Name an address of this machine with --host, or with --link-host if clients should not reach it there.',
+    'Specify an address of this machine with --host, or with --link-host if clients should not reach it there.',
   );
 }
 

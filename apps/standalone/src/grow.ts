@@ -19,7 +19,7 @@ export function obstacleTo(config: Config): string | undefined {
   const other = ['cluster', nodeIdOf(config)].find((name) => existsSync(join(dataDir, name)));
   return (
     other &&
-    `${dataDir} also has the data of a cluster (${other}): keep both, and move that one to a data_dir of its own`
+    `${dataDir} also has the data of a cluster (${other}): keep both, and move the cluster data to its own data_dir`
   );
 }
 

@@ -36,8 +36,8 @@ export async function runMember(start: ServiceStart): Promise<Alone> {
 
 function warnOfPeers({ config, log }: ServiceStart): void {
   if (config.peers === undefined) return;
-  log.event('warn', 'peers has no effect: this node is alone', {
-    remedy: 'add it to a cluster with --join, or found one with kvstore node',
+  log.event('warn', 'peers has no effect: this node is standalone', {
+    remedy: 'add it to a cluster with --join, or create one with kvstore node',
   });
 }
 
@@ -46,7 +46,7 @@ async function tryToGrow(config: Config, log: KvLogger): Promise<void> {
   try {
     await grow(config);
   } catch (error) {
-    log.event('error', 'this node cannot become a member of a cluster, and continues alone', {
+    log.event('error', 'this node cannot become a member of a cluster, and stays standalone', {
       cause: error instanceof Error ? error.message : String(error),
     });
   }

@@ -32,7 +32,7 @@ export function replaceBy(app: string, variables: Variables, options: readonly s
     const remedy = `Set ${Object.entries(variables)
       .map((pair) => pair.join('='))
       .join(' ')}, and run kvstore ${app}.`;
-    throw new StartError('CANNOT_START', 'this system cannot replace a program that runs', remedy);
+    throw new StartError('CANNOT_START', 'this system cannot replace a running process', remedy);
   }
   const program = fileURLToPath(new URL(`../../../dist/${app}/main.js`, import.meta.url));
   const words = [process.execPath, ...process.execArgv, program, ...options];

@@ -203,11 +203,11 @@ function inviter(config: Config, shutdown: Shutdown, portsInUse: () => Ports | u
       growAtExit(ports);
       // Delay the restart, so that the response is sent first.
       setTimeout(
-        () => void shutdown.run('it becomes a member of a cluster', 0).catch(crash),
+        () => void shutdown.run('it is becoming a member of a cluster', 0).catch(crash),
         RESTART_DELAY_MS,
       );
     }
-    const detail = 'This node becomes the first member of a cluster. Ask again in a few seconds.';
+    const detail = 'This node is becoming the first member of a cluster. Retry in a few seconds.';
     return failure('UNAVAILABLE', detail, { retryAfterMs: RETRY_AFTER_MS });
   };
 }
@@ -259,7 +259,7 @@ async function startServices(
     throw new StartError(
       'DATA_DIR_DAMAGED',
       `the log begins after entry ${begin}, but storage has applied entry ${appliedIndex} only: ` +
-        'what was written before is missing from storage',
+        'earlier writes are missing from storage',
       'Keep this data directory: only it has the newest writes. Restore another data_dir from a copy or a backup.',
     );
   }

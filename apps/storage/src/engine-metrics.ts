@@ -53,7 +53,7 @@ function observeValueFiles(
     'Files with large values, which segments refer to.',
     () => read().valueFiles.segments,
   );
-  gauge('value_file_bytes', 'Bytes of these files.', () => read().valueFiles.bytes);
+  gauge('value_file_bytes', 'Bytes of value files.', () => read().valueFiles.bytes);
   gauge(
     'value_bytes',
     'Bytes of the values in value files, uncompressed.',

@@ -69,7 +69,7 @@ export async function startStorage(start: ServiceStart): Promise<void> {
   if (context.incarnation === 1) {
     log.event('info', 'the data directory of this storage is new', {
       path: join(context.dataPath, ROLE),
-      consequence: 'it fetches what the cluster has, and serves from then on',
+      consequence: 'it copies the data from the cluster, then starts serving',
     });
   }
   replica.start();

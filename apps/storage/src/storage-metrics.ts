@@ -47,10 +47,10 @@ export function observeStorage(metrics: MetricRegistry, replica: Replica, group:
   gauge('keys', 'Live keys.', () => replica.status().keys);
   gauge('leases', 'Leases that are alive.', () => replica.leases);
   gauge('uploads', 'Values that are arriving in chunks.', () => replica.staged.uploads);
-  gauge('staged_bytes', 'Bytes of their chunks.', () => replica.staged.bytes);
+  gauge('staged_bytes', 'Bytes of the chunks of uploads in progress.', () => replica.staged.bytes);
   gauge(
     'chunks',
-    'Chunks of large values: those that are arriving, live ones, and those of their history.',
+    'Chunks of large values, including uploads in progress and old versions.',
     () => replica.staged.chunks,
   );
   gauge('live_bytes', 'Bytes of live keys and their values.', () => replica.status().bytes);
@@ -66,7 +66,7 @@ export function observeStorage(metrics: MetricRegistry, replica: Replica, group:
   counter('batches_applied', 'Batches applied.', () => counters.batchesApplied);
   counter(
     'entries_refused',
-    'Entries that did not continue the chain of what is applied.',
+    'Entries rejected because they did not continue the hash chain of the applied entries.',
     () => counters.entriesRefused,
   );
   counter('reads', 'Reads answered.', () => replica.readsServed);
@@ -76,7 +76,7 @@ export function observeStorage(metrics: MetricRegistry, replica: Replica, group:
   );
   counter(
     'fences',
-    'Times that the data of this storage was damaged or not the leader’s.',
+    'Times that the data of this storage was found damaged or diverged from the leader.',
     () => replica.counters.fences,
   );
   gauge(
@@ -86,7 +86,7 @@ export function observeStorage(metrics: MetricRegistry, replica: Replica, group:
   );
   gauge(
     'compared_timestamp_seconds',
-    'When this storage last finished comparing all data with the others, as Unix time; 0: not yet. The one beside the leader compares.',
+    'When this storage last finished comparing all data with the others, as Unix time; 0: not yet. The storage on the leader node runs the comparison.',
     () => replica.compared.passedAtMs / 1_000,
   );
   counter(
@@ -96,7 +96,7 @@ export function observeStorage(metrics: MetricRegistry, replica: Replica, group:
   );
   counter(
     'differences',
-    'Slices of the data of which some storage had other content.',
+    'Slices of the data that differed between storages.',
     () => replica.compared.differences,
   );
   gauge(

@@ -37,7 +37,8 @@ import { DISK_FAULT, MEMORY_STATUS, REPLICA, STORAGE_SELF, WARNINGS } from './st
 import { UnfinishedEntries } from './unfinished-entries.ts';
 
 const OPENED = Symbol('OpenedReplica');
-const REMEDY_OF_NEWER = 'Start that version, or this one on a copy from before the upgrade.';
+const REMEDY_OF_NEWER =
+  'Run the newer version, or run this version on a copy of the data from before the upgrade.';
 
 export interface StorageOptions {
   readonly memory: MemoryBudget;
@@ -107,7 +108,7 @@ async function openReplica(
   const { disk, dataPath, cluster, group, timers, clock, node, nodes, keyring } = context;
   requireCodec(config.compression);
   if (config.tuning === 'auto' && memory.poolBytes === 0) {
-    log.event('warn', 'tuning is auto, but block_cache_size is set: no memory is moved', {
+    log.event('warn', 'tuning is auto, but block_cache_size is set: memory is not rebalanced', {
       remedy: 'remove block_cache_size, or set tuning to off',
     });
   }
@@ -205,7 +206,7 @@ function requireCodec(name: keyof typeof Compression): void {
     throw new StartError(
       'CONFIGURATION',
       `compression is ${name}, and its native package cannot be loaded`,
-      'Install kvstore again on this machine, with optional dependencies.',
+      'Reinstall kvstore on this machine, with optional dependencies.',
       error,
     );
   }
@@ -248,7 +249,7 @@ function handleNotice(
     case 'foreign-data':
       log.event(
         'error',
-        `the data of ${node} is of another cluster than the one that ${notice.leader} leads: it serves nothing`,
+        `the data of ${node} belongs to a different cluster than the one that ${notice.leader} leads: it serves nothing`,
         {
           remedy:
             'keep the data directories of both clusters, and stop the node that was started with an empty or a wrong one',
@@ -256,20 +257,24 @@ function handleNotice(
       );
       return;
     case 'fenced':
-      log.event('error', `the data of ${node} is damaged or not the leader's: it is rebuilt`, {
-        cause: notice.reason,
-        consequence:
-          'the other storages serve; what was stored here stays until then, and after it beside it, with "aside" and the time in the name',
-        remedy: 'none; when it happens again, look at the disk',
-      });
+      log.event(
+        'error',
+        `the data of ${node} is damaged or has diverged from the leader: rebuilding it`,
+        {
+          cause: notice.reason,
+          consequence:
+            'the other storages keep serving; the old data is kept during the rebuild, then renamed with "aside" and a timestamp',
+          remedy: 'none; if it happens again, check the disk',
+        },
+      );
       return;
     case 'read-failed':
       log.event('error', 'a read failed with an unexpected error', { err: notice.error });
       return;
     case 'differing':
-      log.event('warn', 'some storage has other data than the others: each compares its own now', {
-        consequence: 'the one that differs from a majority says so, and is rebuilt',
-        remedy: 'none; if it happens again, look at its disk and memory',
+      log.event('warn', 'the storages hold different data: each is now comparing its own copy', {
+        consequence: 'a storage that differs from the majority logs an error, and is rebuilt',
+        remedy: 'none; if it happens again, check its disk and memory',
       });
       return;
     case 'no-majority':
@@ -302,6 +307,8 @@ function handleNotice(
       );
       return;
     case 'rebuilt':
-      log.event('info', `the data of ${node} is rebuilt: it serves again`, { index: notice.index });
+      log.event('info', `the data of ${node} has been rebuilt: it is serving again`, {
+        index: notice.index,
+      });
   }
 }

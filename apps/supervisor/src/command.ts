@@ -164,11 +164,11 @@ async function upgrade({ dataDir, timeoutMs }: UpgradeCommand): Promise<void> {
       if (reply?.kind === 'done') return reply.outdated as Outdated;
       isOfRelease = reply?.reason === NOT_UNDERSTOOD.reason;
       if (isOfRelease) return { older: services.map(({ name }) => name), last: [] };
-      throw new CommandError(reply?.reason ?? 'the cluster has ended');
+      throw new CommandError(reply?.reason ?? 'the cluster has stopped');
     },
     async untilReady(request) {
       const outcome = await waitUntilReady(request, () => runningCluster(dataDir));
-      if (outcome.kind === 'no-cluster') return ['it has ended'];
+      if (outcome.kind === 'no-cluster') return ['it has stopped'];
       return outcome.kind === 'late' ? outcome.missing : [];
     },
     async renew(names) {
@@ -316,7 +316,7 @@ async function runInForeground(command: RunCommand, env: Environment): Promise<n
   const file = await withConfigFile(options, env);
   if (file.notice !== undefined) notice(file.notice);
   if (file.options.isSecure && !options.isSecure) {
-    notice(`this cluster speaks TLS since a start with --tls: ${TLS_ENDS}`);
+    notice(`this cluster uses TLS because it was once started with --tls: ${TLS_ENDS}`);
   }
   const terminal = { out: (text: string) => process.stdout.write(text), notice };
   shrinkAfterStart();

@@ -30,7 +30,7 @@ export function adapterClient(
   const own = (kv as Partial<KvClient>).namespaceName ?? 'default';
   if (chosen === undefined && own !== 'default' && own !== byDefault) {
     warnOnce(
-      `the adapter for ${byDefault} ignores the namespace of its client: give it the option { namespace: ${shown(own)} } ` +
+      `the adapter for ${byDefault} ignores the namespace of its client: pass the option { namespace: ${shown(own)} } ` +
         `to use that one, or { namespace: ${shown(byDefault)} } to keep the keys that it has stored`,
     );
   }

@@ -197,7 +197,7 @@ export class CallOrder {
         timer = setTimeout(check, Math.min(leftMs, limitMs));
         return;
       }
-      const message = `it was not sent: earlier calls on the same key did not end within ${limitMs} ms`;
+      const message = `the call was not sent: earlier calls on the same key did not finish within ${limitMs} ms`;
       giveUp(new KvError('DEADLINE_EXCEEDED', message, { retryable: true }));
     };
     let timer = setTimeout(check, limitMs);

@@ -80,7 +80,7 @@ const checkString = rule('a string', (value) => typeof value === 'string');
 export function checkText(value: unknown, name: string): void {
   checkString(value, name);
   if ((value as string).isWellFormed()) return;
-  throw invalid(`${name} has half of a surrogate pair, which UTF-8 cannot hold: ${shown(value)}`);
+  throw invalid(`${name} has half of a surrogate pair, which UTF-8 cannot encode: ${shown(value)}`);
 }
 
 export function checkName(value: unknown, name: string): void {

@@ -96,7 +96,7 @@ export class Connection {
   /** The options have passed `CONNECTION_RULES`. */
   constructor(endpoints: readonly string[], options: ConnectionOptions) {
     const { timeout = '10s', retry = true, headers = {}, user } = options;
-    if (user !== undefined && options.token) throw invalid('give either user or token, not both');
+    if (user !== undefined && options.token) throw invalid('set either user or token, not both');
     const token = user === undefined ? options.token : userToken(user);
     this.#token = token;
     this.transport = new Transport(endpoints, {
@@ -133,7 +133,7 @@ export class Connection {
     const found: typeof WebSocket | undefined = this.#webSocket ?? globalThis.WebSocket;
     if (found === undefined) {
       const remedy =
-        "use Node.js 22 or later, or give the client the WebSocket of the package 'ws'";
+        "use Node.js 22 or later, or pass the client the WebSocket class of the package 'ws'";
       throw new KvError(
         'UNIMPLEMENTED',
         `a watch needs WebSocket, which is not available here: ${remedy}`,

@@ -37,7 +37,7 @@ export function checkTimeout(duration: unknown, name: string): void {
 export function wholeSeconds(ttl: Duration): number {
   const ms = checkDuration(ttl, 'ttl');
   if (ms % 1_000 === 0) return ms / 1_000;
-  throw invalid(`${ttl} is not a valid time to live: it needs whole seconds here`);
+  throw invalid(`${ttl} is not a valid time to live: this operation needs whole seconds`);
 }
 
 function parsed(duration: unknown): number {

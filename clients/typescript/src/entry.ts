@@ -138,7 +138,7 @@ export class Entry<Value = unknown> {
     try {
       return large ? decodeBytes(large, contentType) : decodeValue(this.#json, contentType);
     } catch (cause) {
-      const message = `the value of ${JSON.stringify(this.key)} has the type ${contentType}, but is not valid JSON: text() reads it as it is`;
+      const message = `the value of ${JSON.stringify(this.key)} has the type ${contentType}, but is not valid JSON: text() returns it unparsed`;
       throw new KvError('INVALID_ARGUMENT', message, { cause, problem: { key: this.key } });
     }
   }

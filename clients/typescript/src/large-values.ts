@@ -156,7 +156,7 @@ export class LargeValues {
     const call = { ...asked, headers: {}, isStreamed: true };
     return this.#transport.run(call, options, ({ headers, body }) => {
       if (!body)
-        throw new KvError('UNIMPLEMENTED', 'large values need a fetch whose answers have a body');
+        throw new KvError('UNIMPLEMENTED', 'large values need a fetch whose responses have a body');
       return { revision: Number(headers.get('etag')?.replaceAll('"', '')), reader: readerOf(body) };
     });
   }

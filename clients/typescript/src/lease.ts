@@ -78,11 +78,11 @@ export class Lease implements AsyncDisposable {
     const marginMs = checkDuration(margin, 'margin');
     if (keepAlive === 'connection' && marginMs > 0)
       throw invalid(
-        "margin needs keepAlive: 'timer', because only then the client knows when the lease expires",
+        "margin needs keepAlive: 'timer', because only then does the client know when the lease expires",
       );
     const ttl_seconds = wholeSeconds(ttl);
     if (marginMs > ttl_seconds * 500) {
-      const message = `the time to stop, ${margin}, must be at most half of the time to live, ${ttl}`;
+      const message = `the margin, ${margin}, must be at most half of the time to live, ${ttl}`;
       throw new KvError('INVALID_ARGUMENT', message);
     }
     const client = keepAlive === 'connection' ? connect?.() : undefined;
@@ -136,7 +136,8 @@ export class Lease implements AsyncDisposable {
         this.#endsAt = startedAt + this.#ttlMs - this.#marginMs;
         this.#limit();
       } catch (thrown) {
-        if (KvError.is(thrown, 'LEASE_NOT_FOUND')) this.#lose('the lease has ended');
+        if (KvError.is(thrown, 'LEASE_NOT_FOUND'))
+          this.#lose('the lease has expired or was revoked');
       }
     }
   }

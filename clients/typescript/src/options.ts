@@ -93,7 +93,7 @@ export function checkTags(tags: unknown, name: string): void {
   checkObject(tags, name);
   for (const [tag, text] of Object.entries(tags as object)) {
     // In a URL, the first `=` ends the name of the tag.
-    if (tag.includes('=')) throw invalid(`the name of a tag cannot have "=": ${shown(tag)}`);
+    if (tag.includes('=')) throw invalid(`the name of a tag cannot contain "=": ${shown(tag)}`);
     checkText(text, `the tag ${shown(tag)}`);
   }
 }
@@ -159,7 +159,7 @@ function noConditions(remedy: string): Rules {
 
 export const UPDATE_RULES: Rules = {
   ...PUT_RULES,
-  ...noConditions('let the function decide, which is given the entry'),
+  ...noConditions('check the entry in the update function instead'),
 };
 
 export const SET_RULES: Rules = { ...CONTENT_RULES, ...noConditions('use atomic().check()') };

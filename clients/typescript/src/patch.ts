@@ -48,7 +48,7 @@ export class Patch {
     if (typeof patch === 'string')
       throw invalid('a patch must not be a string: pass the object itself, or use put()');
     const json = isBytes(patch) ? undefined : toJson(patch);
-    if (json === undefined) throw invalid(`a patch must be a value of JSON, not ${shown(patch)}`);
+    if (json === undefined) throw invalid(`a patch must be a JSON value, not ${shown(patch)}`);
     this.#connection = connection;
     this.#place = place;
     this.#json = json;

@@ -147,7 +147,7 @@ export class Series {
     warnOfSeconds(to, 'to');
     if (typeof step === 'number') {
       warnOnce(
-        "a number as step means seconds, although times are milliseconds: write its unit, as in '60s' or '500ms'",
+        "a numeric step means seconds, although times are milliseconds: write its unit, as in '60s' or '500ms'",
       );
     }
     const request = {
@@ -217,7 +217,7 @@ function boundOf(time: Date | number): string {
 function warnOfSeconds(time: Date | number | undefined, name: string): void {
   if (typeof time !== 'number' || time < 1e9 || time >= 4e9) return;
   warnOnce(
-    `${name} looks like seconds, but is read as milliseconds, in 1970: multiply it by 1000, or give a Date`,
+    `${name} looks like seconds, but is read as milliseconds, in 1970: multiply it by 1000, or pass a Date`,
   );
 }
 

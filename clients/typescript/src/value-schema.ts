@@ -42,7 +42,7 @@ interface Reading {
 type MaybePromise<Value> = Value | Promise<Value>;
 
 const checkSchema = rule(
-  'a Standard Schema, as Zod and Valibot make them',
+  'a Standard Schema, such as a Zod or Valibot schema',
   (value) =>
     typeof (value as Partial<StandardSchema> | undefined)?.['~standard']?.validate === 'function',
 );

@@ -32,14 +32,15 @@ const encoder = new TextEncoder();
  */
 export function encodeValue(value: unknown, contentType?: string): Encoded {
   if (isBytes(value)) return { bytes: copyOf(value), contentType: contentType || BYTES };
-  if (contentType === '') throw invalid('contentType is empty: name a type, or leave it out');
+  if (contentType === '') throw invalid('contentType is empty: specify a type, or leave it out');
   if (typeof value === 'string' && !IS_JSON.test(contentType ?? TEXT)) {
     checkText(value, 'the value');
     return { text: value, contentType: contentType ?? TEXT };
   }
-  if (isByteSource(value)) throw invalid('a stream or a file is written by putStream');
+  if (isByteSource(value)) throw invalid('a stream or a file must be written with putStream');
   const text = toJson(value);
-  if (text === undefined) throw invalid(`${shown(value)} is not a value: delete removes a key`);
+  if (text === undefined)
+    throw invalid(`${shown(value)} is not a value: use delete to remove a key`);
   return { text, contentType: contentType ?? JSON_TYPE };
 }
 

@@ -77,7 +77,7 @@ test('a key that is not answered holds up only its own calls, until their timeou
   const first = kv.put('stuck', '1', { timeout: '1h', signal: giveUp.signal });
   await expect(kv.delete('stuck', { timeout: '50ms' })).rejects.toMatchObject({
     code: 'DEADLINE_EXCEEDED',
-    message: expect.stringContaining('it was not sent') as string,
+    message: expect.stringContaining('the call was not sent') as string,
   });
   await kv.put('other', '');
   await kv.deleteRange({ start: 'a', end: 'stuck' });

@@ -50,7 +50,7 @@ export function copyTargetOf(
   if (bucket === undefined) {
     if ((prefix ?? endpoint ?? region ?? accessKeyId ?? secretAccessKey) !== undefined) {
       throw configError(
-        'backup.copy_to has options of S3, and no bucket',
+        'backup.copy_to has S3 options but no bucket',
         'Set backup_copy_bucket, or remove them.',
       );
     }
@@ -59,7 +59,7 @@ export function copyTargetOf(
   if ((accessKeyId === undefined) !== (secretAccessKey === undefined)) {
     throw configError(
       'backup.copy_to has only one of access_key_id and secret_access_key_file',
-      'Set both, or neither for the credentials of the environment.',
+      'Set both, or omit both to use credentials from the environment.',
     );
   }
   return {
@@ -77,16 +77,16 @@ function targetOf(config: DestinationOptions): TargetSettings | undefined {
   if (folder !== undefined && bucket !== undefined && config.backupType === undefined) {
     throw configError(
       'backup_folder and backup_bucket are both set',
-      'Set backup_type, or one of them.',
+      'Set backup_type, or remove one of them.',
     );
   }
   if (type === undefined) return undefined;
   if (type === 'folder') {
     if (folder !== undefined) return { folder: resolve(folder) };
-    throw configError('backup_type is folder, and no folder is named', 'Set backup_folder.');
+    throw configError('backup_type is folder, but no folder is set', 'Set backup_folder.');
   }
   if (bucket === undefined) {
-    throw configError('backup_type is s3, and no bucket is named', 'Set backup_bucket.');
+    throw configError('backup_type is s3, but no bucket is set', 'Set backup_bucket.');
   }
   const { backupPrefix: prefix, backupEndpoint: endpoint, backupRegion: region } = config;
   return {
@@ -105,13 +105,13 @@ function keysOf(config: DestinationOptions, isEncrypted: boolean): readonly Back
     if (backupEncryption !== 'AES256' && !isEncrypted) return [];
     throw configError(
       backupEncryption === 'AES256'
-        ? 'backups are to be encrypted, and there is no key'
+        ? 'backup encryption is enabled, but there is no key'
         : 'the data is encrypted, and without backup_key its backups would be plain text',
-      'Make one with `openssl rand -base64 32 > backup.key`, and set KVSTORE_BACKUP_KEY_FILE=backup.key.',
+      'Generate a key with `openssl rand -base64 32 > backup.key`, and set KVSTORE_BACKUP_KEY_FILE=backup.key.',
     );
   }
   if (backupEncryption === 'none') {
-    throw configError('backup_encryption is none, and there is a key', 'Remove one of the two.');
+    throw configError('backup_encryption is none, but a key is set', 'Remove one of the two.');
   }
   const also = backupKeyAlso ? [keyOf('backup_key_also', backupKeyAlso)] : [];
   return [keyOf('backup_key', backupKey), ...also];
@@ -121,8 +121,8 @@ function keyOf(option: string, text: string): BackupKey {
   const bytes = Buffer.from(text.trim(), 'base64');
   if (bytes.length === BACKUP_KEY_BYTES) return new BackupKey(bytes);
   throw configError(
-    `${option} has ${bytes.length} bytes, and needs ${BACKUP_KEY_BYTES} in base64`,
-    'Make one with `openssl rand -base64 32`.',
+    `${option} has ${bytes.length} bytes, but must have ${BACKUP_KEY_BYTES} in base64`,
+    'Generate a key with `openssl rand -base64 32`.',
   );
 }
 

@@ -43,7 +43,7 @@ test.each([
   expect(() => checkedFields(path, recordSchema, record)).toThrow(
     expect.objectContaining({
       code: 'DAMAGED',
-      message: expect.stringContaining(`${path} has unusable fields: ${field}`) as unknown,
+      message: expect.stringContaining(`${path} has invalid fields: ${field}`) as unknown,
     }),
   );
 });

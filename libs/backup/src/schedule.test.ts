@@ -30,7 +30,7 @@ test.each([
   ['0 2 * *', 'UTC', 'the schedule "0 2 * *" is invalid'],
   ['0 0 2 * * *', 'UTC', 'has 6 parts'],
   ['0 25 * * *', 'UTC', 'Invalid value for hour: 25'],
-  ['0 0 30 2 *', 'UTC', 'no day fits it'],
+  ['0 0 30 2 *', 'UTC', 'it matches no date'],
   ['? 2 * * *', 'UTC', 'it needs five fields'],
   ['2026-12-24T00:00:00', 'UTC', 'it needs five fields'],
   ['0 2 * * *', 'Europe/Berln', 'the time zone "Europe/Berln" is unknown'],

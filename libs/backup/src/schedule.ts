@@ -16,7 +16,7 @@ export class Schedule {
     checkZone(timeZone);
     this.#cron = cronOf(line, timeZone);
     // Reject impossible dates early: February 30 parses, but no backup would ever be made.
-    if (this.#cron.nextRun() === null) throw invalid(line, 'no day fits it');
+    if (this.#cron.nextRun() === null) throw invalid(line, 'it matches no date');
   }
 
   /** The first time after `afterMs`. Undefined if there is none, which takes thousands of years. */
@@ -40,7 +40,7 @@ function invalid(line: string, why: string, cause?: unknown): BackupError {
   return new BackupError(
     'INVALID_SCHEDULE',
     `the schedule "${line}" is invalid: ${why}`,
-    'Write minute, hour, day, month and weekday, as in "30 2 * * *": every day at 2:30.',
+    'Specify minute, hour, day, month and weekday, as in "30 2 * * *": every day at 2:30.',
     cause,
   );
 }

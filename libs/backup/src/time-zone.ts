@@ -9,7 +9,7 @@ export function checkZone(timeZone: string): void {
     throw new BackupError(
       'INVALID_SCHEDULE',
       `the time zone "${timeZone}" is unknown`,
-      'Write it as in "Europe/Berlin", or "UTC".',
+      'Use an IANA name such as "Europe/Berlin", or "UTC".',
       error,
     );
   }

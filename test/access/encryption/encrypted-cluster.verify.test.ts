@@ -152,7 +152,7 @@ test(
     expect(await cluster.metric('node-1', 'kvstore_encryption_keys_differ')).toBe(1);
     const { output } = await kvstore(restOf(cluster), 'encryption', 'status');
     expect(output).toMatch(line);
-    expect(output).toContain('restart them with the same one');
+    expect(output).toContain('restart them with the same key');
     const refused = await kvstore(restOf(cluster), 'encryption', 'reseal');
     expect(refused.output).toMatch(line);
     expect(refused.code).not.toBe(0);

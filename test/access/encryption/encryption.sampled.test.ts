@@ -122,7 +122,7 @@ longTest()(
 
 longTest()('a short key file is refused before there is a data directory', async () => {
   writeFileSync(key, 'c2hvcnQ=\n');
-  expect(await refusal('--encryption-key-file', key)).toContain('5 bytes, and 32 are needed');
+  expect(await refusal('--encryption-key-file', key)).toContain('5 bytes, but 32 are needed');
   expect(existsSync(data)).toBe(false);
 });
 

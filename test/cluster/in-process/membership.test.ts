@@ -218,11 +218,11 @@ test('an impossible change is refused with the reason, and changes nothing', asy
     expect((answer as Failure).detail).toMatch(detail);
   };
   await refused({ kind: 'add', node: n4 }, 'UNAVAILABLE', /No consensus process answers as node-4/);
-  await refused({ kind: 'remove', node: n4 }, 'INVALID_ARGUMENT', /no member/);
-  await refused({ kind: 'promote', node: n4 }, 'INVALID_ARGUMENT', /no member/);
-  await refused({ kind: 'transfer', node: n4 }, 'INVALID_ARGUMENT', /no member/);
-  await refused({ kind: 'priority', node: n4, priority: 1 }, 'INVALID_ARGUMENT', /no member/);
-  await refused({ kind: 'add', node: 'X Y' as NodeId }, 'INVALID_ARGUMENT', /name of a node/);
+  await refused({ kind: 'remove', node: n4 }, 'INVALID_ARGUMENT', /not a member/);
+  await refused({ kind: 'promote', node: n4 }, 'INVALID_ARGUMENT', /not a member/);
+  await refused({ kind: 'transfer', node: n4 }, 'INVALID_ARGUMENT', /not a member/);
+  await refused({ kind: 'priority', node: n4, priority: 1 }, 'INVALID_ARGUMENT', /not a member/);
+  await refused({ kind: 'add', node: 'X Y' as NodeId }, 'INVALID_ARGUMENT', /node name must/);
   expect(rolesOf(await members({ kind: 'list' }))).toEqual(rolesOf(before));
 });
 

@@ -55,7 +55,7 @@ test('a member that lost its disk does not come back under its name, and is repl
   expect(status).toMatchObject({ healthy: false });
 
   const output = await counter.advanceDuring(command('replace', 'node-2'));
-  expect(output).toContain('node-4 stands in for node-2');
+  expect(output).toContain('node-4 has replaced node-2');
   expect(await voters()).toEqual(['node-1', 'node-3', 'node-4']);
   expect((await cluster.status()).cluster_id).toBe(founded);
   await cluster.untilEqual();
@@ -66,7 +66,7 @@ test('a member that lost its disk does not come back under its name, and is repl
   const { code, output: refusal } = await cluster.command('add', 'node-2');
   expect({ code, refusal }).toEqual({
     code: 1,
-    refusal: expect.stringContaining('names never return') as string,
+    refusal: expect.stringContaining('names are never reused') as string,
   });
 });
 
@@ -95,7 +95,7 @@ test('setting a priority reports when it takes effect, even against a transfer, 
   const leader = cluster.member(await cluster.leader()).node;
   const [preferred] = (await voters()).filter((node) => node !== leader);
   expect(await command('priority', preferred!, '5')).toMatch(
-    new RegExp(`^${preferred} has priority 5, .* ${leader}: it leads in \\d+ s`, 'm'),
+    new RegExp(`^${preferred} has priority 5, .* ${leader}: it becomes leader in \\d+ s`, 'm'),
   );
   expect(await command('members')).toMatch(new RegExp(`^${preferred} +voter +in \\d+ s +5 `, 'm'));
   const leads = async (): Promise<boolean> =>
@@ -105,7 +105,7 @@ test('setting a priority reports when it takes effect, even against a transfer, 
     `leadership goes to ${preferred} in 30 s`,
   );
   expect(await command('transfer', leader!)).toMatch(
-    new RegExp(`^${leader} leads\n${preferred} has priority 5, .* it leads in 30 s`),
+    new RegExp(`^${leader} leads\n${preferred} has priority 5, .* it becomes leader in 30 s`),
   );
   await command('priority', preferred!, '0');
 });

@@ -53,7 +53,7 @@ test('the advised size of the cache ends the misses, and the finding', async () 
       env: { KVSTORE_BLOCK_CACHE_SIZE: size, KVSTORE_TUNING: 'auto' },
     });
   let node = await start('0');
-  expect(node.output).toContain('block_cache_size is set: no memory is moved');
+  expect(node.output).toContain('block_cache_size is set: memory is not rebalanced');
   await putMany(node.rest, 'k', KEYS);
   // A stop flushes the memtable, so that reads go to segments.
   await node.stop();

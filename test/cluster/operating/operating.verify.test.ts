@@ -60,8 +60,8 @@ test('the first half hour', async () => {
     Restore: expect.stringMatching(/Restored 1 key[^]*\nblue$/),
     Grow: expect.stringMatching(/node-4 +voter[^]*node-5 +voter/),
     Shrink: expect.stringMatching(/node-5 has ended[^]*node-4 has ended/),
-    Replace: expect.stringContaining('node-6 stands in for node-3'),
-    Upgrade: 'every process is of this version already\n',
+    Replace: expect.stringContaining('node-6 has replaced node-3'),
+    Upgrade: 'every process already runs this version\n',
     'Find the slow node': expect.stringMatching(/FSYNC_P99_US[^]*node-6 [^]*leader +node-2\n/),
   });
 });

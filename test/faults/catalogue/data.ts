@@ -90,7 +90,7 @@ export const data: readonly Fault[] = [
     symptom: {
       title: 'the data of a storage is damaged',
       log: ITS_STORAGE,
-      line: "the data of NODE is damaged or not the leader's: it is rebuilt",
+      line: 'the data of NODE is damaged or has diverged from the leader: rebuilding it',
       metric: growsFromZero('kvstore_storage_fences_total'),
     },
   },
@@ -111,7 +111,7 @@ export const data: readonly Fault[] = [
         title: 'the storage beside the leader',
         writers: async ({ cluster }) => [storageBeside(await cluster.leader())],
       },
-      line: 'some storage has other data than the others: each compares its own now',
+      line: 'the storages hold different data: each is now comparing its own copy',
       metric: grows('kvstore_storage_differences_total', ({ cluster }) => cluster.names('storage')),
     },
   },
@@ -122,7 +122,7 @@ export const data: readonly Fault[] = [
     symptom: {
       title: '`identity.json` of a member cannot be read',
       log: TERMINAL,
-      line: 'PROCESS cannot start; it is started again: kvstore: PATH cannot be read (DATA_DIR_DAMAGED). …',
+      line: 'PROCESS cannot start; restarting it: kvstore: PATH cannot be read (DATA_DIR_DAMAGED). …',
       metric: memberIsSilent('consensus'),
     },
   },

@@ -20,7 +20,7 @@ const startTimeChanges: Metric = {
 
 const RESTART: Omit<Symptom, 'title'> = {
   log: TERMINAL,
-  line: 'PROCESS ended (SIGKILL); it is started again: a command killed it, or the system when memory ran out (see dmesg)',
+  line: 'PROCESS ended (SIGKILL); restarting it: it was killed by a command, or by the system when memory ran out (see dmesg)',
   metric: startTimeChanges,
 };
 

@@ -91,7 +91,7 @@ export async function expectRollingUpgrade(
   const writers = new NumberedWriters(cluster, 4, { user: ADMIN });
   expect(await cluster.commandAs(ADMIN, 'upgrade')).toEqual({
     code: 0,
-    output: expect.stringContaining('every process is of this version\n'),
+    output: expect.stringContaining('every process runs this version\n'),
   });
   await untilFeatureLevel(rest, FEATURE_LEVEL);
   expect((await writers.stop()).writes).toBeGreaterThan(0);

@@ -38,7 +38,7 @@ async function upgradeUnderLoad(cluster: ClusterProcess): Promise<readonly strin
   const writers = new NumberedWriters(cluster);
   expect(await cluster.command('upgrade')).toEqual({
     code: 0,
-    output: expect.stringContaining('every process is of this version\n'),
+    output: expect.stringContaining('every process runs this version\n'),
   });
   await writers.stop();
   await cluster.untilEqual();
@@ -73,14 +73,14 @@ test('from another build of nodes: the upgrade waits for a healthy cluster, and 
   await cluster.command('stop', 'node-3');
   expect(await cluster.command('upgrade', '--timeout', '0')).toEqual({
     code: 1,
-    output: expect.stringMatching(/nothing was changed: .*node-3 does not run/),
+    output: expect.stringMatching(/nothing was changed: .*node-3 is not running/),
   });
   await cluster.startAgain('node-3');
 
   expect(await upgradeUnderLoad(cluster)).toEqual([]);
   const upgraded = pidsOf(cluster);
   expect((await cluster.command('upgrade')).output).toBe(
-    'every process is of this version already\n',
+    'every process already runs this version\n',
   );
   expect(pidsOf(cluster)).toEqual(upgraded);
 });

@@ -15,7 +15,7 @@ const backupKey = {
   signals: [
     commandPrints('status', LOST),
     consoleNotice(LOST),
-    logLine(() => ['node-1'], { red: LOST, green: 'the secret of … is back' }),
+    logLine(() => ['node-1'], { red: LOST, green: 'the secret in … is back' }),
     alert('SecretFileLost'),
   ],
   withinSeconds: 15,

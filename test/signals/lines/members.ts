@@ -80,7 +80,7 @@ export const members: Subject = {
     { ...oneOfSeveralNats('cannot be used'), ...paused, fault: 'stop-nats-of-3' },
     { ...oneOfSeveralNats('cannot be used'), ...killed, fault: 'kill-nats-of-3' },
     {
-      ...oneOfSeveralNats('passes no messages'),
+      ...oneOfSeveralNats('does not route messages'),
       kind: 'replaced',
       example: 'a server without routes has its port',
       fault: 'unrouted-nats-of-3',
@@ -91,7 +91,7 @@ export const members: Subject = {
       example: 'two of three nodes without NATS are killed',
       fault: 'lost-majority',
       clusters: [NODES],
-      signals: [check('cluster', undefined, 'reaches no majority'), alert('NoLeader')],
+      signals: [check('cluster', undefined, 'cannot reach a majority'), alert('NoLeader')],
       withinSeconds: 15,
       mayBeUnready: 'all',
     },

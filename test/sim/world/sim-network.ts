@@ -378,7 +378,7 @@ export class Connection implements Bus {
     const receivers = network.subscribersOf(this.lane, subject);
     if (receivers === undefined || receivers.size === 0) {
       if (request !== undefined) {
-        const fail = (): void => this.fail(request, 'NO_RESPONDERS', `${subject}: nobody listens`);
+        const fail = (): void => this.fail(request, 'NO_RESPONDERS', `${subject}: no subscribers`);
         network.carry(this, this.process, this.process, subject, false, fail);
       }
       return true;

@@ -34,12 +34,12 @@ test('a later run reissues only the certificates that lack a host', () => {
 test.each([
   [[], 'name a certificate'],
   [['ann', 'CA'], 'ca is the authority'],
-  [['../ann'], 'is not a name'],
+  [['../ann'], 'is not a valid name'],
   [['a=one', 'A=two'], 'named twice'],
-  [['a='], 'is not a host'],
-  [['a=b=c'], 'is not a host'],
+  [['a='], 'is not a valid host'],
+  [['a=b=c'], 'is not a valid host'],
   [['a=10.0.0.1:8080'], 'without a port'],
-  [['a=fe80::1%eth0'], 'is not a host'],
+  [['a=fe80::1%eth0'], 'is not a valid host'],
 ])('%j is refused, and nothing is written', (words, message) => {
   expect(() => make(...words)).toThrow(message);
   expect(readdirSync(folder)).toEqual([]);

@@ -11,11 +11,11 @@ const HELP = `Usage: kvstore certificates [options] NAME[=HOST,…]…
 Creates a certificate authority (ca.crt, ca.key) once, and NAME.crt and NAME.key for each name.
 
   node-1=10.0.0.1,kv.example   for a process that is reached at these addresses and names
-  ann                          for a client; with users, it is the user of that name
+  ann                          for a client; if the store has users, it logs in as ann
 
-Certificates last a year. A later run keeps those that have their hosts and last another 30 days, and renews the others.
+Certificates are valid for a year. Later runs renew only those that expire within 30 days or are missing a listed host.
 
-  --to <folder>   where the files are (default ./tls)
+  --to <folder>   output folder (default ./tls)
 `;
 
 const OPTIONS: Options = { to: { value: 'FOLDER' } };
@@ -52,18 +52,20 @@ function subjectsOf(words: readonly string[]): readonly Subject[] {
   if (names.includes('ca')) throw new UsageError('ca is the authority: choose another name');
   const twice = names.find((name, place) => names.indexOf(name) !== place);
   if (twice === undefined) return subjects;
-  throw new UsageError(`${twice} is named twice: list its hosts with commas between them`);
+  throw new UsageError(`${twice} is named twice: list its hosts once, separated by commas`);
 }
 
 function subjectOf(word: string): Subject {
   const [name = '', ...rest] = word.split('=');
   if (!NAME.test(name)) {
-    throw new UsageError(`"${name}" is not a name: use up to 64 letters, digits and . _ - @`);
+    throw new UsageError(`"${name}" is not a valid name: use up to 64 letters, digits and . _ - @`);
   }
   const hosts = rest.length === 0 ? [] : rest.join('=').split(',');
   const wrong = hosts.find((host) => !isHost(host));
   if (wrong === undefined) return { name, hosts };
-  throw new UsageError(`"${wrong}" is not a host: use a name or an IP address, without a port`);
+  throw new UsageError(
+    `"${wrong}" is not a valid host: use a name or an IP address, without a port`,
+  );
 }
 
 /** A certificate cannot hold the zone of an IPv6 address. */

@@ -96,7 +96,9 @@ export async function runClientCommand(
   const given = readArguments(line, options, usage.includes('-- '));
   checkWords(usage, given.words, command.emptyWords?.(given));
   if (given.has('namespace') && !hasNamespace(command)) {
-    throw new UsageError(`--namespace has no effect: ${command.name} is not about one namespace`);
+    throw new UsageError(
+      `--namespace has no effect: ${command.name} does not apply to a single namespace`,
+    );
   }
   if (given.text('output') === 'table' && (command.printsTables === false || given.program[0])) {
     throw new UsageError(`-o table has no effect: ${command.name} prints no table here`);

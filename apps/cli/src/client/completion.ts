@@ -65,7 +65,7 @@ export async function completion(
   }
   if (shell === '--help' || shell === '-h') return void process.stdout.write(HELP);
   const script = Object.hasOwn(SCRIPTS, shell) ? SCRIPTS[shell] : undefined;
-  if (script === undefined) throw new UsageError('completion takes bash, zsh or fish');
+  if (script === undefined) throw new UsageError('completion expects bash, zsh or fish');
   checkWords('SHELL', line);
   process.stdout.write(script);
 }

@@ -19,7 +19,10 @@ export const SECURITY_OPTIONS: Options = {
     value: 'FILE',
     text: 'client certificate, if the store requires one; default: KVSTORE_CERT_FILE',
   },
-  'key-file': { value: 'FILE', text: 'its private key, else KVSTORE_KEY_FILE' },
+  'key-file': {
+    value: 'FILE',
+    text: 'private key of the client certificate; default: KVSTORE_KEY_FILE',
+  },
 };
 
 export function securityOf(given: Pick<Arguments, 'text'>): Promise<Security> {
@@ -45,7 +48,7 @@ export async function readSecurity(
 ): Promise<Security> {
   if (ca === undefined && cert === undefined && key === undefined) return {};
   if ((cert === undefined) !== (key === undefined)) {
-    throw new CommandError('a certificate and its key belong together: name both', ExitCode.usage);
+    throw new CommandError('a certificate and its key must be given together', ExitCode.usage);
   }
   // Imported lazily, because most commands do not need the TLS library.
   const { readAuthorities, readIdentity } = await import('@kvstore/tls');

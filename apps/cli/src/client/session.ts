@@ -127,7 +127,8 @@ const TIMEOUT_MS_MAX = millisecondsOf('24d');
 
 function checkTimeout(text: string): void {
   const ms = millisecondsOf(durationOf(text));
-  if (ms < 1 || ms > TIMEOUT_MS_MAX) throw new UsageError(`--timeout is 1ms to 24d, not ${text}`);
+  if (ms < 1 || ms > TIMEOUT_MS_MAX)
+    throw new UsageError(`--timeout must be 1ms to 24d, not ${text}`);
 }
 
 const NO_SERVER = /^(ECONNREFUSED|ENOTFOUND|EHOSTUNREACH|ENETUNREACH)$/;
@@ -161,7 +162,7 @@ function noServerAt(failed: readonly (readonly [string, NodeJS.ErrnoException])[
   if (refused !== undefined) {
     const [where, { code = '', message }] = refused;
     const remedy = UNKNOWN_AUTHORITY.test(code)
-      ? '. --ca-file or KVSTORE_CA_FILE name the authority that has signed it'
+      ? '. Pass the authority that signed it with --ca-file or KVSTORE_CA_FILE'
       : '';
     const text = `the certificate of ${where} is refused: ${message.replace(/[.]$/, '')}${remedy}`;
     return new CommandError(text, ExitCode.noServer, 'UNAVAILABLE');
@@ -178,7 +179,7 @@ function noServerAt(failed: readonly (readonly [string, NodeJS.ErrnoException])[
 export function secondsOf(text: string, what: string): number {
   const seconds = millisecondsOf(durationOf(text)) / 1_000;
   if (Number.isInteger(seconds)) return seconds;
-  throw new UsageError(`${what} is a whole number of seconds, not ${text}`);
+  throw new UsageError(`${what} must be a whole number of seconds, not ${text}`);
 }
 
 /** Parses a duration such as `30s`, or a plain number of seconds. */

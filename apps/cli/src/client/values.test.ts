@@ -29,7 +29,7 @@ describe('JSON of the command line', () => {
     ['{"a": 1e400}', '"1e400" would be rounded'],
     ['{}\n{}', 'line 2, column 1: this is not valid JSON'],
     [`{"a": ${'['.repeat(1_001)}`, 'nested more than 1000 levels'],
-    ['[]', 'it is a JSON object'],
+    ['[]', 'it must be a JSON object'],
   ])('%j is refused', async (content, message) => {
     await expect(read(content)).rejects.toThrow(message);
   });

@@ -19,7 +19,7 @@ export async function readValue(word: string, what = 'the value'): Promise<strin
   if (word === '-') return readWhole(process.stdin, tooLong);
   if (word.startsWith('@@') || !word.startsWith('@')) return word.replace(/^@@/, '@');
   const path = word.slice(1);
-  if (path === '') throw new UsageError('@ names no file: the text @ is written @@');
+  if (path === '') throw new UsageError('@ names no file: write @@ for a literal @');
   try {
     return await readWhole(createReadStream(path), tooLong);
   } catch (error) {
@@ -51,7 +51,7 @@ async function readWhole(
 export async function readObject(word: string, what: string): Promise<object> {
   const source = jsonIn(await readValue(word, what), what, { refusesLoss: true });
   if (source.startsWith('{')) return parseExactJson(source, 'json') as object;
-  throw new UsageError(`${what} is a JSON object: {…}`);
+  throw new UsageError(`${what} must be a JSON object: {…}`);
 }
 
 /** The text of the one JSON value that `value` holds. Throws `UsageError` with the position of a mistake. */

@@ -214,12 +214,12 @@ test('an added node lists the other nodes in initial_cluster, and founders keep 
 });
 
 test.each([
-  [[], 'name the nodes'],
+  [[], 'list the initial nodes'],
   [['node-1=10.0.0.1', 'node-2=10.0.0.2'], 'begins with 1, 3, 5 or 7 nodes, not 2'],
-  [['db-1=10.0.0.1'], '"db-1=10.0.0.1" is not like node-1=10.0.0.1'],
+  [['db-1=10.0.0.1'], '"db-1=10.0.0.1" must have the form node-1=10.0.0.1'],
   [['node-1=db.example'], 'with an IP address'],
   [[...THREE, 'gateway-9=10.0.0.1'], 'node-1 and gateway-9 are both on 10.0.0.1'],
-  [[...THREE, 'gateway-1=10.0.0.9'], 'gateway-1 is the gateway beside a node'],
+  [[...THREE, 'gateway-1=10.0.0.9'], "gateway-1 is already the name of a node's gateway"],
   [[...THREE, '--cluster', 'My Shop'], 'cannot be called "My Shop"'],
   [[...THREE, '--nats-port', '0'], '"0" is not a port'],
   [[...THREE, '--layout', 'node'], 'there is no layout "node"; the layouts are services and nodes'],
@@ -229,7 +229,7 @@ test.each([
   [[...THREE, '--nats-port', '0x10'], '"0x10" is not a port'],
   [[...THREE, '--nats-port', '6222'], 'are both 6222'],
   [[...THREE, 'node-1=10.0.0.9'], 'node-1 is named twice'],
-  [['node-1=10.0.0.1=4300'], 'is not like node-1=10.0.0.1'],
+  [['node-1=10.0.0.1=4300'], 'must have the form node-1=10.0.0.1'],
 ])('%j is refused, and writes nothing', (words, message) => {
   expect(() => run(...words)).toThrow(message);
   expect(readdirSync(to)).toEqual([]);

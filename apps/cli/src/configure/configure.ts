@@ -36,31 +36,31 @@ import { writeFolders } from './secure/write-folders.ts';
 const HELP = `Usage: kvstore configure [options] [NAME=ADDRESS…]
        kvstore configure --secure --backup-folder <path> [options] ADDRESS…
 
-Writes the files of every machine of a cluster into a folder for each. Copy what is in it to /etc/kvstore of that machine.
-The first time, name the machines that the cluster begins with; later, what is added. Secrets are generated once.
+Writes one configuration folder for each machine of a cluster. Copy its contents to /etc/kvstore on that machine.
+On the first run, list the initial machines; on later runs, list the machines to add. Secrets are generated once.
 
-  --to <folder>         where the folders are (default ./machines)
-  --cluster <name>      name of the cluster, the first time (default kvstore)
-  --without <name>      a node or gateway that has left, or with --secure its address; may be repeated
+  --to <folder>         output folder (default ./machines)
+  --cluster <name>      name of the cluster, set on the first run (default kvstore)
+  --without <name>      drops a node or gateway that has left (with --secure, pass its address); may be repeated
 
 A cluster without NATS, for kvstore start. Name each machine by its IP address or host name:
 
-  --secure                  with TLS, an administrator, encryption at rest and encrypted backups; later runs keep it
+  --secure                  sets up TLS, an administrator, encryption at rest and encrypted backups; kept on later runs
   --backup-folder <path>    a network folder for the backups, which every machine mounts
-  --backup-bucket <name>    or a bucket in S3
+  --backup-bucket <name>    an S3 bucket for the backups, instead of a folder
   --backup-prefix <path>    the path of the backups within the bucket
   --backup-region <name>    the region of the bucket
-  --backup-endpoint <url>   an S3 server that is not Amazon's
+  --backup-endpoint <url>   the URL of an S3-compatible server, if not Amazon S3
 
 A cluster on NATS:
 
-  node-1=10.0.0.1       a machine with a nats-server, a consensus, a storage and a gateway
+  node-1=10.0.0.1       a machine that runs a nats-server and the consensus, storage and gateway services
   gateway-4=10.0.0.4    a machine with a gateway only
 
-  --layout <layout>     services: consensus, storage and gateway are processes of their own; nodes: one process has
-                        all three. Later runs keep it, or change it: the data is the same (default services)
-  --backup <name>       the node, or the gateway without one, on whose machine backups are made
-  --token               the gateways ask for a token, which is generated in secrets/auth-token
+  --layout <layout>     services: consensus, storage and gateway run as separate processes; nodes: one process runs
+                        all three. Kept on later runs unless changed; both use the same data (default services)
+  --backup <name>       the node or standalone gateway whose machine makes the backups
+  --token               the gateways require a token, which is generated in secrets/auth-token
   --tls                 TLS for clients and between the machines; later runs renew the certificates, which last a year
   --nats-port <port>    client port of the nats-servers (default 4222)
   --route-port <port>   port on which the nats-servers connect to each other (default 6222)
@@ -100,7 +100,9 @@ export function configure(words: readonly string[]): string {
 function configureSecure(given: Arguments, to: string, before?: SecurePlan): string {
   const unused = given.options.find((name) => name in NATS_OPTIONS);
   if (unused !== undefined) {
-    throw new UsageError(`--${unused} is for a cluster on NATS, not for --secure: leave it out`);
+    throw new UsageError(
+      `--${unused} is for a cluster on NATS, not for --secure: remove the option`,
+    );
   }
   const plan = planOf(given, clusterOf(given, to, before?.cluster), before);
   return writeFolders(to, plan, before === undefined);
@@ -111,7 +113,7 @@ function configureOnNats(given: Arguments, to: string, before?: Machines): strin
   if (unused !== undefined) throw new UsageError(`--${unused} needs --secure`);
   if (before === undefined && given.words.length === 0) {
     throw new UsageError(
-      'name the nodes that the cluster begins with, as in `kvstore configure node-1=10.0.0.1 node-2=10.0.0.2 node-3=10.0.0.3`',
+      'list the initial nodes of the cluster, as in `kvstore configure node-1=10.0.0.1 node-2=10.0.0.2 node-3=10.0.0.3`',
     );
   }
   const { natsPort, routePort } = before ?? { natsPort: 4222, routePort: 6222 };

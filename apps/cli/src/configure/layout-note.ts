@@ -13,7 +13,7 @@ const UNITS: Readonly<Record<Layout, string>> = {
 export function layoutNote(before: Layout | undefined, layout: Layout): string {
   if (before !== undefined && before !== layout) {
     return [
-      `The layout was ${before}, and is ${layout} now. Copy the files to all machines. Then run on each machine that has a node, without waiting in between:`,
+      `The layout was ${before}, and is now ${layout}. Copy the files to all machines. Then run on each machine that has a node, without waiting in between:`,
       `  systemctl disable --now ${UNITS[before]}`,
       `  systemctl restart kvstore-nats && systemctl enable --now ${UNITS[layout]}`,
       '',

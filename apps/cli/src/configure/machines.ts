@@ -53,7 +53,7 @@ export function placed(machines: Machines, words: readonly string[]): Machines {
     const [name = '', address = '', ...more] = word.split('=');
     const kind = PROCESS.exec(name)?.[1];
     if (kind === undefined || isIP(address) === 0 || more.length > 0) {
-      throw new UsageError(`"${word}" is not like node-1=10.0.0.1, with an IP address`);
+      throw new UsageError(`"${word}" must have the form node-1=10.0.0.1, with an IP address`);
     }
     if (words.some((other) => other !== word && other.startsWith(`${name}=`))) {
       throw new UsageError(`${name} is named twice, with different addresses`);
@@ -114,9 +114,7 @@ function checked(machines: Machines): Machines {
   const all = machinesOf(machines);
   const { backup, natsPort, routePort } = machines;
   if (natsPort === routePort) {
-    throw new UsageError(
-      `--nats-port and --route-port are both ${natsPort}: they need a port each`,
-    );
+    throw new UsageError(`--nats-port and --route-port are both ${natsPort}: they must differ`);
   }
   if (backup !== undefined && all.every((each) => each.backup === undefined)) {
     throw new UsageError(`there is no ${backup} to make backups: name another with --backup`);
@@ -125,10 +123,14 @@ function checked(machines: Machines): Machines {
     const other = all.slice(0, place).find((each) => each.address === address);
     const names = [other, { node, gateway }].map((each) => each?.node ?? each?.gateway);
     if (other !== undefined) {
-      throw new UsageError(`${names.join(' and ')} are both on ${address}: each needs a machine`);
+      throw new UsageError(
+        `${names.join(' and ')} are both on ${address}: each needs its own machine`,
+      );
     }
     if (all.slice(0, place).some((each) => each.gateway === gateway)) {
-      throw new UsageError(`${gateway} is the gateway beside a node: choose another name`);
+      throw new UsageError(
+        `${gateway} is already the name of a node's gateway: choose another name`,
+      );
     }
   }
   return machines;

@@ -9,7 +9,7 @@ import { CommandError } from '../command-error.ts';
 const HELP = `Usage: kvstore docs [PAGE]
 
 Prints a page of the manual as Markdown. PAGE is a name, such as security, or the path that a message shows.
-Without PAGE, lists the pages and names their folder.
+Without PAGE, lists the pages and prints the path of their folder.
 `;
 /** Pages of the npm package that are outside the manual's folder. The container image does not have them. */
 const OUTER_PAGES = new Map([
@@ -59,7 +59,7 @@ function findPage(folder: string, given: string): string {
   const shortNames = names.map((each) => basename(each));
   const nearest = nearestName(basename(name), shortNames);
   const hint = nearest === undefined ? '' : `; the nearest is ${nearest}`;
-  throw new UsageError(`the manual has no page ${given}${hint}. kvstore docs lists them`);
+  throw new UsageError(`the manual has no page ${given}${hint}. kvstore docs lists the pages`);
 }
 
 function pageNames(folder: string): readonly string[] {

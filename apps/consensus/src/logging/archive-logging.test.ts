@@ -31,7 +31,7 @@ test('if there is no room, the log names the option that sets the required size'
 
 test('if there is no answer, the log says that nats-server needs a restart after a full disk', () => {
   const event = { kind: 'unavailable', error: StreamErrorKind.timeout, detail: 'late' } as const;
-  expect(told(event).fields.remedy).toMatch(/restart each whose disk was full/);
+  expect(told(event).fields.remedy).toMatch(/restart each nats-server whose disk was full/);
 });
 
 test('a transient error is logged without a remedy', () => {

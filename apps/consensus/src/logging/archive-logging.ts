@@ -10,7 +10,7 @@ export function logArchiveEvent(log: EventLog, event: ArchiverEvent): void {
       log.event('warn', message, {
         code: event.error,
         cause: event.detail,
-        consequence: 'writes go on; the archive follows when JetStream takes it again',
+        consequence: 'writes continue; the archive catches up when JetStream is available again',
         ...remedyOf(event.error),
       });
       return;
@@ -29,8 +29,8 @@ export function logArchiveEvent(log: EventLog, event: ArchiverEvent): void {
       log.event('warn', message, {
         code: event.loss,
         epoch: event.epoch,
-        consequence: 'writes go on, and the log is archived again in the next epoch',
-        remedy: 'none; when it happens again, see what else changes the streams of this cluster',
+        consequence: 'writes continue, and the log is archived again in the next epoch',
+        remedy: 'none; if it happens again, check what else changes the streams of this cluster',
       });
       return;
     case 'stream-created':
@@ -48,7 +48,7 @@ export function logArchiveEvent(log: EventLog, event: ArchiverEvent): void {
   }
 }
 
-const GIVE_RIGHTS = "let this process's user at the nats-server publish to";
+const GIVE_RIGHTS = "allow this process's NATS user to publish to";
 /** NATS accounts from the first release lack these rights. */
 const DELETE_RIGHTS = '$JS.API.STREAM.NAMES and $JS.API.STREAM.DELETE.*';
 
@@ -56,7 +56,7 @@ function remedyOf(error: StreamErrorKind): { readonly remedy?: string } {
   switch (error) {
     case StreamErrorKind.refused:
       return {
-        remedy: `start every nats-server; where one is out of room, give it disk space and a max_file_store of twice event_log_size, and ${GIVE_RIGHTS} ${DELETE_RIGHTS}`,
+        remedy: `start every nats-server; if one is out of space, give it disk space and a max_file_store of twice event_log_size, and ${GIVE_RIGHTS} ${DELETE_RIGHTS}`,
       };
     case StreamErrorKind.notEnabled:
       return {
@@ -66,7 +66,7 @@ function remedyOf(error: StreamErrorKind): { readonly remedy?: string } {
     case StreamErrorKind.timeout:
       return {
         remedy:
-          'none while a nats-server starts; when it lasts, restart each whose disk was full: JetStream stays off there',
+          'none while a nats-server is starting; if it persists, restart each nats-server whose disk was full, because its JetStream stays off',
       };
     case StreamErrorKind.key:
       return {
@@ -74,7 +74,7 @@ function remedyOf(error: StreamErrorKind): { readonly remedy?: string } {
           'give this process that key; if it is gone for good, run kvstore encryption reseal, which begins a new stream',
       };
     case StreamErrorKind.denied:
-      return { remedy: `${GIVE_RIGHTS} what deploy/nats/nats.conf lists` };
+      return { remedy: `${GIVE_RIGHTS} the subjects listed in deploy/nats/nats.conf` };
     default:
       return {};
   }

@@ -10,15 +10,15 @@ export function logClockNotice(log: EventLog, notice: ClockNotice): void {
         cause: 'the machine slept or was paused, or its clock was set',
         consequence: notice.isFollowed
           ? 'whatever was due in between has expired; new TTLs count from now'
-          : 'it keeps jumping: keys may expire early until it stops',
+          : 'the clock keeps jumping: keys may expire early until it stops',
         remedy: 'none if it happened once; otherwise synchronize the clocks (NTP)',
       });
       return;
     case 'clocks-behind':
       log.event('warn', `the clock was set back by ${roughDuration(notice.behindMs)}`, {
-        cause: 'the clocks of a majority were set',
+        cause: 'the clocks of a majority were changed',
         consequence:
-          'a time to live takes up to a ninth longer until the clock has caught up, and does not pass while the store is down',
+          'TTLs last up to a ninth longer until the clock has caught up, and do not count down while the store is down',
         remedy: 'none if the time is correct now; otherwise synchronize the clocks (NTP)',
       });
       return;
@@ -30,8 +30,8 @@ export function logClockNotice(log: EventLog, notice: ClockNotice): void {
         `the clock of ${node} is ${roughDuration(Math.abs(aheadMs))} ${way} the others`,
         {
           consequence:
-            'data and backups follow the clocks of a majority, but it may misjudge the expiry of tokens and certificates',
-          remedy: `set the clock of ${node}, and have it synchronized (NTP)`,
+            'data and backups follow the clocks of a majority, but that node may misjudge the expiry of tokens and certificates',
+          remedy: `set the clock of ${node}, and keep it synchronized (NTP)`,
         },
       );
       return;

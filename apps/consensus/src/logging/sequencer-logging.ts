@@ -30,8 +30,8 @@ export function logSequencerNotice(
       log.event('error', `the majority is lost: no answer from ${notice.silent.join(', ')}`, {
         consequence: 'no writes and no linearizable reads until enough of them are back',
         remedy: hasNats
-          ? 'start what has ended: nats-server first, then the members; and look at the network between them'
-          : 'start the members that have ended, and look at the network between them',
+          ? 'restart the stopped processes, nats-server first and then the members, and check the network between them'
+          : 'restart the members that have stopped, and check the network between them',
       });
       return;
     case 'majority-back': {
@@ -44,10 +44,10 @@ export function logSequencerNotice(
     case 'foreign-member':
       log.event(
         'error',
-        `${notice.node} is a member of another cluster of this name: its messages are refused`,
+        `${notice.node} is a member of another cluster with the same name: its messages are refused`,
         {
           remedy:
-            'keep the data directories of both clusters, and stop the node that was started with an empty or a wrong one',
+            'keep the data directories of both clusters, and stop the node that was started with an empty or wrong directory',
         },
       );
       return;
@@ -55,35 +55,35 @@ export function logSequencerNotice(
       log.event('warn', 'entries do not reach a majority although heartbeats do', {
         consequence:
           notice.action === 'resign'
-            ? 'leadership is given up'
-            : 'the connection for entries is made again',
+            ? 'this leader steps down'
+            : 'the connection for entries is reopened',
         remedy: hasNats
-          ? 'look at the load of the nats-server, and at the disks of the members'
-          : 'look at the disk and the load of each member, and at the network if there are several',
+          ? 'check the load of the nats-server, and the disks of the members'
+          : 'check the disk and the load of each member, and the network between members',
       });
       return;
     case 'disk-stalled':
       log.event('warn', 'the disk is stalled: this leader steps down', {
-        remedy: 'look at the disk of this member, and at what else writes to it',
+        remedy: 'check the disk of this member, and what else writes to it',
       });
       return;
     case 'disk-full-hands-over':
       log.event('warn', `the disk of this leader is full: leadership goes to ${notice.to}`, {
-        remedy: 'free space on this disk, or enlarge it: this member can lead again then',
+        remedy: 'free space on this disk, or enlarge it, so that this member can lead again',
       });
       return;
     case 'leadership-goes': {
       const { to, inMs, priority, own } = notice;
       const seconds = Math.ceil(inMs / 1_000);
       log.event('info', `leadership goes to ${to} in ${seconds} s, if it keeps up until then`, {
-        cause: `its priority is ${priority}, that of this leader ${own}`,
+        cause: `its priority is ${priority}, and this leader's is ${own}`,
       });
       return;
     }
     case 'held-back': {
       const { node, by, priority, own } = notice;
       log.event('warn', `leadership does not go to ${node}: ${OBSTACLES[by]}`, {
-        cause: `its priority is ${priority}, that of this leader ${own}`,
+        cause: `its priority is ${priority}, and this leader's is ${own}`,
       });
       return;
     }
@@ -102,7 +102,8 @@ export function logSequencerNotice(
       log.event('error', 'the log has reached its size limit: writes are refused', {
         bytes: notice.bytes,
         index: notice.cutPoint,
-        remedy: 'bring the storages of a majority back; the log is cut when they are durable',
+        remedy:
+          'bring the storages of a majority back; the log is compacted once they have flushed its entries',
       });
       return;
     case 'log-repaired':
@@ -112,9 +113,11 @@ export function logSequencerNotice(
       const { node, part, silentMs } = notice;
       const seconds = Math.round(silentMs / 1_000);
       log.event('warn', `no answer from the ${part} of ${node} for ${seconds} s`, {
-        cause: 'the process has ended or hangs, takes no part, or the network to it is broken',
-        consequence: 'the others go on without it, and fewer of them may fail',
-        remedy: `look at the log of the ${part} of ${node}; start it when it has ended`,
+        cause:
+          'the process has exited, hangs, is not taking part in the cluster, or is unreachable',
+        consequence:
+          'the other members continue without it, but the cluster tolerates fewer failures',
+        remedy: `check the log of the ${part} of ${node}; restart the process if it has exited`,
       });
       return;
     }
@@ -126,8 +129,9 @@ export function logSequencerNotice(
     case 'stuck':
       log.event('warn', `the ${notice.part} of ${notice.node} answers, but makes no progress`, {
         index: notice.index,
-        consequence: 'the others go on without it, and fewer of them may fail',
-        remedy: `stop no other member; look at the disk and the log of ${notice.node}`,
+        consequence:
+          'the other members continue without it, but the cluster tolerates fewer failures',
+        remedy: `do not stop any other member; check the disk and the log of ${notice.node}`,
       });
       return;
     case 'advances-again':
@@ -179,15 +183,15 @@ function readerOf({ reader, node }: Overtaken): string {
 function consequenceOf({ reader }: Overtaken): string {
   switch (reader) {
     case 'archive':
-      return 'it begins a new epoch';
+      return 'the archive begins a new epoch';
     case 'backup':
-      return 'the time in between cannot be restored; it makes a new backup';
+      return 'the time in between cannot be restored; the service makes a new backup';
     case 'consensus':
       return 'its log restarts from the base';
     case 'storage':
-      return 'it takes a snapshot from another storage';
+      return 'the storage fetches a snapshot from another storage';
     case 'snapshot':
-      return 'the snapshot that it receives ends too early: it takes another one';
+      return 'the snapshot being received is too old, so the storage fetches another one';
     default:
       return assertNever(reader);
   }

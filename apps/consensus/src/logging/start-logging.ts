@@ -21,7 +21,7 @@ export function logStartNotice(log: EventLog, notice: StartNotice): void {
       const { reporter } = notice;
       const why =
         reporter === undefined
-          ? 'it lacks entries that it has acknowledged'
+          ? 'it is missing entries that it has acknowledged'
           : `${reporter} remembers a later start of it`;
       log.event('error', `the data directory is an older copy, put back: ${why}`, {
         consequence: 'this member does not vote until it has fetched what is missing',
@@ -31,10 +31,9 @@ export function logStartNotice(log: EventLog, notice: StartNotice): void {
     }
     case 'older-copy-waits': {
       const { missing } = notice;
-      log.event('error', `an older copy is repaired when ${missing.join(', ')} has answered`, {
+      log.event('error', `an older copy is repaired once ${missing.join(', ')} has answered`, {
         nodes: missing,
-        remedy:
-          'start what is missing; or remove this member and add a node of another name in its place',
+        remedy: 'start the missing members, or replace this member with a node that has a new name',
       });
       return;
     }

@@ -60,11 +60,11 @@ export function BackupsView({ session }: { session: Session }) {
       <Ranges of={restorable} />
       {copy && (
         <p class={copy.trouble && 'notice critical'}>
-          They are copied to <code>{copy.target}</code>.{' '}
+          Backups are copied to <code>{copy.target}</code>.{' '}
           {copy.newest
             ? `The copy has ${copy.newest}, and is ${rounded((copy.lag_ms ?? 0) / 1_000)} s behind.`
-            : 'No backup is known there yet.'}{' '}
-          {copy.trouble && `Copying fails: ${copy.trouble.message}. ${copy.trouble.remedy}`}
+            : 'No backup has been found there yet.'}{' '}
+          {copy.trouble && `Copying is failing: ${copy.trouble.message}. ${copy.trouble.remedy}`}
         </p>
       )}
       {copy?.health && <Restorable name="The copy" of={copy.health} />}
@@ -77,7 +77,7 @@ export function BackupsView({ session }: { session: Session }) {
       {mayChange && (
         <button
           class="primary"
-          onClick={() => begin(() => kv.call('Backup', {}), 'A backup has begun.')}
+          onClick={() => begin(() => kv.call('Backup', {}), 'Backup started.')}
         >
           Back up now
         </button>
@@ -130,7 +130,7 @@ function Restorable({ name, of }: { name: string; of: Health }) {
       {trouble && `${name} is failing: ${trouble.message}. ${trouble.remedy} `}
       {point
         ? `${name} was proven restorable up to ${time(point)}.`
-        : `${name} has nothing that is proven restorable.`}
+        : `${name} has no verified restore point.`}
     </p>
   );
 }
@@ -166,8 +166,8 @@ function SetUp({ onCheck }: { onCheck: () => void }) {
       <p>Or with an S3 bucket:</p>
       <pre>KVSTORE_BACKUP_BUCKET=backups KVSTORE_BACKUP_REGION=eu-central-1 kvstore start</pre>
       <p>
-        The first backup is made at once, then one every day. If a destination is set already, check
-        the log of the backup service.
+        The first backup runs immediately, then one runs daily. If a destination is already set,
+        check the log of the backup service.
       </p>
       <button onClick={onCheck}>Check again</button>
     </section>

@@ -80,7 +80,7 @@ function questionOf(request: Request): string {
       ? `all keys of ${namespace}`
       : 'the whole store';
   const point = time(request.time) ?? (backup ? `backup ${backup}` : 'the latest archived state');
-  return `Restore ${keys} to ${point}?${replace ? ' The keys that are there now are deleted.' : ''}`;
+  return `Restore ${keys} to ${point}?${replace ? ' The existing keys will be deleted.' : ''}`;
 }
 
 export function RestoreProgress({ of }: { of: NonNullable<Backups['restore']> }) {
@@ -88,7 +88,7 @@ export function RestoreProgress({ of }: { of: NonNullable<Backups['restore']> })
   return (
     <div role="status">
       <p>
-        The restore of {time(since)}: {phase}.{' '}
+        Restore started at {time(since)}: {phase}.{' '}
         {phase === 'done' && `Restored ${plural(keys, 'key')} as of ${time(source?.time)}.`}
         {phase !== 'done' && phase !== 'failed' && (
           <progress aria-label="Restore" {...(all && { max: all, value: done })} />

@@ -90,7 +90,7 @@ function Summary({
     Term: count(term),
     Revision: count(status.revision),
     Keys: count(Math.max(0, ...members.map(({ storage }) => storage?.keys ?? 0))),
-    'Requests a second': count(metrics.seconds?.at(-1)?.count),
+    'Requests per second': count(metrics.seconds?.at(-1)?.count),
     Encryption: encryption && (encryption.complete ? 'on' : encryption.enabled ? 'partial' : 'off'),
     ...(status.mirror && { Role: status.mirror.role }),
     ...(status.mirror?.state && mirrorFacts(status.mirror)),
@@ -164,7 +164,7 @@ function Minutes({ metrics, span }: { metrics: Metrics; span: Span }) {
   const minutes = (metrics.minutes ?? [])
     .map((minute) => ({ ...minute, second: Date.parse(minute.at ?? '') / 1_000 }))
     .filter(({ second }) => second + 60 > from && second <= until);
-  if (minutes.length === 0) return <p>The nodes have no figures of this time.</p>;
+  if (minutes.length === 0) return <p>The nodes have no metrics for this time range.</p>;
   const times = minutes.map(({ second }) => Math.max(second, from));
   const zoom = (chosen: Span): void => showRange(rangeOf(chosen));
   const line = (name: 'writes' | 'reads' | 'commit_p99_us' | 'fsync_p99_us', scale: number) =>
@@ -172,14 +172,14 @@ function Minutes({ metrics, span }: { metrics: Metrics; span: Span }) {
   return (
     <div class="halves">
       <Plot
-        title="Cluster: operations a second"
+        title="Cluster: operations per second"
         lines={TRAFFIC}
         span={span}
         onZoom={zoom}
         data={[times, line('writes', 1 / 60), line('reads', 1 / 60)]}
       />
       <Plot
-        title="Cluster: p99 of writes in ms"
+        title="Cluster: p99 write latency in ms"
         lines={WRITE_LATENCIES}
         span={span}
         onZoom={zoom}
@@ -197,7 +197,7 @@ function Requests({ metrics: { gateway, seconds = [], operations } }: { metrics:
     <>
       <div class="halves">
         <Plot
-          title={`${gateway}, last minute: requests a second`}
+          title={`${gateway}, last minute: requests per second`}
           lines={RATES}
           data={[times, line('count'), line('errors')]}
         />
@@ -208,10 +208,10 @@ function Requests({ metrics: { gateway, seconds = [], operations } }: { metrics:
         />
       </div>
       <Table
-        title="Operations of the last minute"
+        title="Operations in the last minute"
         rows={operations}
         idOf={({ op }) => op}
-        empty="None. The requests of consoles are left out."
+        empty="None. Console requests are not counted."
         columns={[
           ['Operation', ({ op }) => op],
           ['#Requests', (row) => count(row.count)],
@@ -238,7 +238,7 @@ function Capacities({ rows }: { rows: readonly Capacity[] | undefined }) {
       title="Capacity"
       rows={rows}
       idOf={({ node, resource }) => `${node} ${resource}`}
-      empty="No node reports it."
+      empty="No node has reported its capacity."
       columns={[
         ['Node', ({ node }) => node],
         ['Resource', ({ resource }) => resource],

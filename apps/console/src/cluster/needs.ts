@@ -25,7 +25,7 @@ export function faultOf({
   const cause = fault ?? storage.fault;
   if (cause) return cause.replace('-', ' ');
   if (!healthy) return 'lags, or its disk is full';
-  return storage.healthy ? undefined : 'storage does not serve';
+  return storage.healthy ? undefined : 'storage is not serving requests';
 }
 
 export function needsOf({
@@ -45,7 +45,7 @@ export function needsOf({
   if (!leader) {
     needs.push({
       level: 'critical',
-      text: 'There is no leader, so nothing is written. More than half of the voters have to run.',
+      text: 'There is no leader, so writes are unavailable. A majority of the voters must be running.',
     });
   }
   if (open.length > 0) {
@@ -81,7 +81,7 @@ export function needsOf({
   if (pending.length > 0) {
     needs.push({
       level: 'warning',
-      text: `Some features wait until these processes run with this version: ${pending.join(', ')}.`,
+      text: `Some features are unavailable until these processes run this version: ${pending.join(', ')}.`,
     });
   }
   return needs.toSorted((a, b) => a.level.localeCompare(b.level));
@@ -97,13 +97,13 @@ function needOf({
   const [what, remedy] =
     resource === 'storage'
       ? ['its disk', 'Enlarge it, or keep less history.']
-      : ['the requests that it can serve', 'Give it more CPU, or spread reads over more nodes.'];
+      : ['its request capacity', 'Give it more CPU, or spread reads over more nodes.'];
   if (level === 'warning' || level === 'critical') {
     return { level, text: `${node} uses ${used} % of ${what}. ${remedy}` };
   }
   if (typeof days !== 'number' || days > SOON_DAYS) return undefined;
   return {
     level: 'warning',
-    text: `${node} will reach the warning for ${what} in ${days} days. ${remedy}`,
+    text: `${node} will reach the warning threshold for ${what} in ${days} days. ${remedy}`,
   };
 }

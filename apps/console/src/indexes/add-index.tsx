@@ -79,5 +79,5 @@ export function AddIndex({
 
 function fieldOf(type = '', path = ''): string {
   if (type === 'tag:' || path.startsWith('/')) return type + path;
-  throw new Error(`A JSON pointer begins with a slash: write /${path}.`);
+  throw new Error(`A JSON pointer must start with a slash: use /${path}.`);
 }

@@ -25,7 +25,7 @@ export function IndexesView({ session, query }: { session: Session; query: strin
 function Named({ session, search }: { session: Session; search: Search }) {
   return (
     <section key={JSON.stringify(search)}>
-      <p class="faint">Your roles do not allow listing the indexes. Enter the name of one.</p>
+      <p class="faint">Your roles do not allow listing the indexes. Enter an index name.</p>
       <Form onSubmit={(fields) => (location.hash = viewLink('#indexes', fields))}>
         <Field label="Namespace" name="namespace" defaultValue={search.namespace} />
         <Field label="Index" name="name" defaultValue={search.name} required />
@@ -47,7 +47,7 @@ function Listed({ session, search }: { session: Session; search: Search }) {
   const mayFind = may(standing, 'kvstore:list');
   const remove = async (namespace: string, name: string): Promise<string> => {
     await kv.call('IndexRemove', { namespace, name });
-    return `The index ${name} is removed.`;
+    return `The index ${name} was removed.`;
   };
   if (open !== undefined) {
     return (
@@ -82,7 +82,7 @@ function Listed({ session, search }: { session: Session; search: Search }) {
         title="Indexes of all namespaces"
         rows={indexes}
         idOf={({ namespace, name }) => `${namespace}/${name}`}
-        empty="There is none. An index finds keys by a JSON field or a tag."
+        empty="No indexes yet. An index finds keys by a JSON field or a tag."
         isStale={list.error !== undefined}
         wraps
         columns={[
@@ -108,7 +108,7 @@ function Listed({ session, search }: { session: Session; search: Search }) {
               <Confirm
                 label="Remove"
                 of={name}
-                question={`Remove the index ${name} of ${namespace}? The keys stay, but queries of it fail${unique ? ', and duplicates are accepted' : ''}.`}
+                question={`Remove the index ${name} of ${namespace}? The keys stay, but queries on the index will fail${unique ? ', and duplicates will be accepted' : ''}.`}
                 onConfirm={() => action.run(() => remove(namespace, name))}
               />
             ),

@@ -22,7 +22,7 @@ export function matchOf(search: Search) {
   const values = VALUE_NAMES.map((each) => search[each]);
   const eq = values.slice(0, values.findLastIndex((value) => value !== '') + 1);
   if (eq.includes('')) {
-    throw new Error('An index is searched by its first fields. Fill in the earlier ones, too.');
+    throw new Error('To search by an index field, also fill in all the fields before it.');
   }
   return { namespace, name, eq, from, to, prefix };
 }

@@ -18,8 +18,8 @@ export function Difference({ from, to }: { from: string | undefined; to: string 
     [editor, from, to],
   );
   if (editor === undefined) return null;
-  if (changes === undefined) return <p class="faint">They cannot be compared as text.</p>;
-  if (from === to) return <p class="faint">No line differs.</p>;
+  if (changes === undefined) return <p class="faint">These values cannot be compared as text.</p>;
+  if (from === to) return <p class="faint">No differences.</p>;
   return (
     <pre class="difference" tabIndex={0}>
       {changes.map(({ added, removed, value }, at) => {

@@ -42,7 +42,7 @@ export function History({ session, place, onRestore }: HistoryProps) {
         title="History"
         rows={entries}
         idOf={({ revision }) => revision}
-        empty="No version is kept."
+        empty="No versions are retained."
         columns={[
           ['From', (entry) => choice('from', entry)],
           ['To', (entry) => choice('to', entry)],

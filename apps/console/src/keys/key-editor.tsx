@@ -69,7 +69,7 @@ function Editor({ first, module, ...props }: KeyProps & { first: Seen; module: E
     ask({
       answer,
       onConfirm,
-      text: question + (isChanged ? ' Your unsaved changes are lost.' : ''),
+      text: question + (isChanged ? ' Your unsaved changes will be lost.' : ''),
     });
   const save = (): void => {
     if (invalid === undefined || hasSchema) editing.save();
@@ -180,7 +180,7 @@ function Conflict({ with: theirs, text }: { with: Entry | undefined; text: strin
       <p role="alert">
         Nothing was changed: the key was{' '}
         {theirs ? `written at revision ${theirs.revision}` : 'deleted'} after you opened it. Your
-        text differs from it like this:
+        text differs from the current value as follows:
       </p>
       <Difference from={textOf(theirs)} to={text} />
     </div>

@@ -27,7 +27,7 @@ export async function pageOf(kv: KvClient, address: Address, start: string): Pro
   const nameAt = async (cursor: string | undefined): Promise<string | undefined> => {
     for (let pages = 0; cursor !== undefined; pages++) {
       if (pages === EMPTY_PAGES_MAX)
-        throw new Error('Listing takes too long. Use a longer prefix.');
+        throw new Error('Listing the keys took too long. Use a longer prefix.');
       const probe = { ...request, cursor, limit: 1, keys_only: true };
       const found: ReplyOf<'List'> = await kv.call('List', probe);
       const name = found.prefixes?.[0] ?? found.entries?.[0]?.key;

@@ -14,5 +14,5 @@ export async function loadScript<Module>(name: 'editor' | 'plot'): Promise<Modul
   }
   const module = loaded();
   if (module !== undefined) return module;
-  throw new Error(`The ${name} is of another version than this page. Reload the page.`);
+  throw new Error(`The ${name} does not match the version of this page. Reload the page.`);
 }

@@ -13,8 +13,8 @@ test.each([
 
 test.each([
   [{ period: 'constructor' }, 'no period'],
-  [{ until: '1' }, 'not a time'],
-  [{ from: '2026-13-01' }, 'not a time'],
+  [{ until: '1' }, 'not a valid time'],
+  [{ from: '2026-13-01' }, 'not a valid time'],
   [{ from: '1971-01-01' }, 'earlier than'],
 ])('the range %j is refused', (range, cause) => {
   expect(spanOf({ ...LAST_HOUR, ...range }, NOW_MS)).toMatchObject({

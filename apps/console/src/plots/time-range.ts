@@ -25,10 +25,10 @@ export function spanOf({ period, from, until }: TimeRange, nowMs = Date.now()): 
   const length = PERIODS.get(period);
   if (length === undefined) return new Error(`There is no period "${period}". Choose another.`);
   const invalid = [from, until].find((text) => text !== '' && !isTime(text));
-  if (invalid) return new Error(`"${invalid}" is not a time such as 2026-03-01T14:30:00Z.`);
+  if (invalid) return new Error(`"${invalid}" is not a valid time. Example: 2026-03-01T14:30:00Z.`);
   const end = (until === '' ? nowMs : Date.parse(until)) / 1_000;
   const start = from === '' ? end - length : Date.parse(from) / 1_000;
-  return start < end ? [start, end] : new Error('From has to be earlier than Until.');
+  return start < end ? [start, end] : new Error('"From" must be earlier than "Until".');
 }
 
 /** The times are in UTC, so that a link shows the same in every time zone. */

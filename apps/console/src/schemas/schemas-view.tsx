@@ -31,7 +31,7 @@ function SchemaList({
   const action = useAction(list.again);
   const remove = async (prefix: string): Promise<string> => {
     await kv.call('SchemaDelete', { namespace, prefix });
-    return `The schema of ${prefix}* is deleted.`;
+    return `The schema of ${prefix}* was deleted.`;
   };
   return (
     <>
@@ -47,7 +47,7 @@ function SchemaList({
         idOf={({ prefix = '' }) => prefix}
         empty={
           <>
-            There is none. <code>kvstore schema set</code> makes the store check the values of a
+            None yet. <code>kvstore schema set</code> enables validation of the values under a
             prefix.
           </>
         }

@@ -191,8 +191,8 @@ function HotKeys({ kv }: { kv: KvClient }) {
       <Problem of={hot.error} />
       {gateway && (
         <p class="faint">
-          <span class="badge hint">Reads</span> and <span class="badge warning">writes</span> of the
-          last {seconds} s through {gateway} only. Under load they are estimates.
+          <span class="badge hint">Reads</span> and <span class="badge warning">writes</span> in the
+          last {seconds} s through {gateway} only. Under load, the counts are estimates.
         </p>
       )}
     </>

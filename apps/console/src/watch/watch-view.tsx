@@ -37,7 +37,7 @@ export function WatchView({
       <Form onSubmit={(fields) => action.run(() => start(fields))}>
         <Field label="Namespace" name="namespace" defaultValue={watched.namespace} />
         <Field label="Prefix" name="prefix" defaultValue={watched.prefix} />
-        <Field label="After revision" name="after" type="number" placeholder="the present" />
+        <Field label="After revision" name="after" type="number" placeholder="current" />
         <button class="primary">Watch</button>
       </Form>
       <Problem of={action.error} />

@@ -19,7 +19,7 @@ import type { Exchange } from './exchange.ts';
 const JWT_PARTS = 3;
 const UNKNOWN_TOKEN = failure(
   'UNAUTHENTICATED',
-  'The token has expired, or is not one of this store. Log in again, or compare it with auth_token_file.',
+  'The token has expired, or does not belong to this store. Log in again, or compare it with auth_token_file.',
 );
 
 /** A token is in the field `token`, or is an `Authorization` without a scheme. */

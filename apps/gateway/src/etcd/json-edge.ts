@@ -18,7 +18,10 @@ const STREAM_MESSAGE_BYTES_MAX = 64 * 1024;
 const API_PATH = /^\/v3(?:beta|alpha)?\/(.*)$/;
 const SLOW_BODY = failure('REQUEST_TIMEOUT', 'The body did not arrive within a minute.');
 /** Prevents cross-site request forgery from a browser that can reach the port. */
-const FROM_A_PAGE = failure('PERMISSION_DENIED', 'The etcd port takes no requests from web pages.');
+const FROM_A_PAGE = failure(
+  'PERMISSION_DENIED',
+  'The etcd port does not accept requests from web pages.',
+);
 
 export class JsonEdge {
   readonly #routes = new Map<string, Route>();

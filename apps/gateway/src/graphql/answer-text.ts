@@ -123,6 +123,6 @@ function* slicesOf(text: string): Generator<string> {
 function afterWrite({ detail }: Failure): Failure {
   return failure(
     'COMMIT_UNKNOWN',
-    `The mutation may be applied, but its result cannot be returned. ${detail}`,
+    `The mutation may have been applied, but its result cannot be returned. ${detail}`,
   );
 }

@@ -36,31 +36,31 @@ test.each([
     `{"query": "${STATUS}", "variables": {"key": "a", "key": "b"}}`,
     /has "key" twice/,
   ],
-  ['a text', '"{ status }"', /no JSON object/],
-  ['null', 'null', /no JSON object/],
-  ['an empty batch', '[]', /0 requests: a batch has 1 to 10/],
+  ['a text', '"{ status }"', /must be a JSON object/],
+  ['null', 'null', /must be a JSON object/],
+  ['an empty batch', '[]', /0 requests: a batch must have 1 to 10/],
   [
     'a long batch',
     JSON.stringify(Array.from({ length: 11 }, () => ({ query: STATUS }))),
     /11 requests/,
   ],
   ['no query', '{}', /member query is missing/],
-  ['a query that is no text', '{"query": {"a": 1}}', /member query is missing or no text/],
+  ['a query that is no text', '{"query": {"a": 1}}', /member query is missing or not a string/],
   ['a mistyped member', `{"query": "${STATUS}", "variable": {}}`, /nearest is "variables"/],
   [
     'variables in a list',
     `{"query": "${STATUS}", "variables": []}`,
-    /variables are no JSON object/,
+    /variables must be a JSON object/,
   ],
   [
     'variables as text',
     `{"query": "${STATUS}", "variables": "{}"}`,
-    /variables are no JSON object/,
+    /variables must be a JSON object/,
   ],
   [
     'a name that is no text',
     `{"query": "${STATUS}", "operationName": 1}`,
-    /operationName is no text/,
+    /operationName must be a string/,
   ],
   [
     'an unknown name',
@@ -84,7 +84,7 @@ test.each([
   [
     'deep variables',
     `{"query": "${STATUS}", "variables": ${'['.repeat(400_000)}${']'.repeat(400_000)}}`,
-    /has 400001 levels, the limit is 64/,
+    /has 400001 levels of nesting, the limit is 64/,
   ],
   ['an open string', '{"query": "{ key(key: \\"a) { key } }"}', /Unterminated string/],
   [
@@ -100,27 +100,27 @@ test.each([
   [
     'a wrong BigInt',
     '{"query": "{ key(key: \\"a\\", revision: -1) { key } }"}',
-    /integer of 0 to 2\^53-1/,
+    /integer from 0 to 2\^53-1/,
   ],
   [
     'a BigInt that is too large',
     '{"query": "{ key(key: \\"a\\", revision: 9007199254740993) { key } }"}',
-    /integer within 2\^53-1 of 0/,
+    /integer between -\(2\^53-1\) and 2\^53-1/,
   ],
   [
     'digits that are too large',
     '{"query": "query ($r: BigInt) { key(key: \\"a\\", revision: $r) { key } }", "variables": {"r": "9007199254740993"}}',
-    /integer within 2\^53-1 of 0/,
+    /integer between -\(2\^53-1\) and 2\^53-1/,
   ],
   [
     'a number that JSON rounds',
     '{"query": "query ($r: BigInt) { key(key: \\"a\\", revision: $r) { key } }", "variables": {"r": 9007199254740993}}',
-    /integer within 2\^53-1 of 0/,
+    /integer between -\(2\^53-1\) and 2\^53-1/,
   ],
   [
     'a number with digits behind the point',
     '{"query": "query ($r: BigInt) { key(key: \\"a\\", revision: $r) { key } }", "variables": {"r": 1.5}}',
-    /integer within 2\^53-1 of 0/,
+    /integer between -\(2\^53-1\) and 2\^53-1/,
   ],
   [
     'two namespaces in one transaction',
@@ -150,7 +150,7 @@ test.each([
   [
     'a value for a delete',
     '{"query": "mutation { transaction(input: {operations: [{type: DELETE, key: \\"a\\", text: \\"\\"}]}) { revision } }"}',
-    /Only a PUT has a text or a value/,
+    /Only a PUT accepts text, json or value/,
   ],
   [
     'a time to live below 0',
@@ -192,7 +192,7 @@ test('an error says what is wrong with a long value, and does not repeat it', as
 });
 
 test.each([
-  ['none', {}, /application\/json; this one has none/],
+  ['none', {}, /application\/json; this request has none/],
   [
     'that of curl',
     { 'content-type': 'application/x-www-form-urlencoded' },

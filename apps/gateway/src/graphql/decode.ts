@@ -86,7 +86,7 @@ function decodePost(request: KeyExchange, body: Uint8Array): GraphqlRequest {
   const members = jsonOf(body, 'The body', 'variables');
   if (Array.isArray(members) && (members.length === 0 || members.length > BATCH_MAX)) {
     return refuse(
-      `The body is a list of ${members.length} requests: a batch has 1 to ${BATCH_MAX}.`,
+      `The body is a list of ${members.length} requests: a batch must have 1 to ${BATCH_MAX}.`,
     );
   }
   return { body: members, timeoutMs, mayWrite: true };
@@ -94,13 +94,13 @@ function decodePost(request: KeyExchange, body: Uint8Array): GraphqlRequest {
 
 export function decodeCall(members: unknown, persisted: PersistedQueries): DecodedCall {
   if (typeof members !== 'object' || members === null || Array.isArray(members)) {
-    return refuse(`The body is no JSON object such as ${EXAMPLE}.`);
+    return refuse(`The body must be a JSON object such as ${EXAMPLE}.`);
   }
   for (const name of Object.keys(members)) {
     if (MEMBERS.includes(name) || name === IGNORED_MEMBER) continue;
     const nearest = nearestName(name, MEMBERS);
     refuse(
-      `The body has no member ${JSON.stringify(name.slice(0, 64))}; the nearest is "${nearest}".`,
+      `The body has an unknown member ${JSON.stringify(name.slice(0, 64))}; the nearest is "${nearest}".`,
     );
   }
   return callOf(members, persisted);
@@ -124,13 +124,13 @@ function callOf(
   const hasText = (query ?? '') !== '';
   const document = persistedQuery && !hasText ? persisted.textOf(hashOf(persistedQuery)) : query;
   if (typeof document !== 'string') {
-    return refuse(`The member query is missing or no text: send JSON such as ${EXAMPLE}.`);
+    return refuse(`The member query is missing or not a string: send JSON such as ${EXAMPLE}.`);
   }
   if (typeof variables !== 'object' || Array.isArray(variables) || isExactNumber(variables)) {
-    return refuse('The variables are no JSON object, such as {"key": "greeting"}.');
+    return refuse('The variables must be a JSON object, such as {"key": "greeting"}.');
   }
   if (operationName !== null && typeof operationName !== 'string') {
-    return refuse('The operationName is no text.');
+    return refuse('The operationName must be a string.');
   }
   return {
     document,
@@ -158,11 +158,13 @@ function checkType(contentType: string | undefined): void {
   const [type = '', ...parameters] = (contentType ?? '').toLowerCase().split(';');
   if (type.trim() !== 'application/json') {
     const given = type.trim() === '' ? 'none' : JSON.stringify(type.trim().slice(0, 64));
-    refuse(`Send the request as JSON, with Content-Type: application/json; this one has ${given}.`);
+    refuse(
+      `Send the request as JSON, with Content-Type: application/json; this request has ${given}.`,
+    );
   }
   const charset = parameters.find((each) => each.trim().startsWith('charset='));
   if (charset !== undefined && !/=\s*"?utf-?8"?\s*$/.test(charset)) {
-    refuse('The only charset is UTF-8.');
+    refuse('The only supported charset is UTF-8.');
   }
 }
 

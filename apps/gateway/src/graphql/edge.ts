@@ -45,7 +45,7 @@ import { GraphqlSocket } from './subscriptions/graphql-socket.ts';
 import { GraphqlStream } from './subscriptions/graphql-stream.ts';
 import type { SubscriptionParts } from './subscriptions/subscription.ts';
 
-const NEEDS_STREAM = `A subscription needs a WebSocket to /graphql that speaks graphql-transport-ws, or a request of its own with Accept: ${EVENT_STREAM}.`;
+const NEEDS_STREAM = `A subscription needs a WebSocket to /graphql that speaks graphql-transport-ws, or a separate request with Accept: ${EVENT_STREAM}.`;
 
 interface Outcome {
   readonly status: number;

@@ -17,7 +17,8 @@ const MESSAGE_MAX = 1_000;
 
 /** The message of graphql-js if comparing fields of equal names takes too long. */
 const ABORTED = 'Validation aborted.';
-const REPEATED = 'The document repeats its fields too often to be checked: name each of them once.';
+const REPEATED =
+  'The document repeats its fields too often to be checked: select each field only once.';
 
 interface AnsweredError extends GraphQLFormattedError {
   readonly extensions: Readonly<Record<string, unknown>> & { readonly code: ErrorCode };

@@ -56,7 +56,7 @@ export class GraphqlController implements OnModuleDestroy {
     );
     metrics.observedCounter(
       'kvstore_graphql_cache_misses_total',
-      'GraphQL documents that had to be parsed. It grows with the requests if clients do not use variables.',
+      'GraphQL documents that had to be parsed. Grows with every request if clients do not use variables.',
       () => this.#loaded?.documents.misses ?? 0,
     );
   }

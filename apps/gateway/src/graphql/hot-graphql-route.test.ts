@@ -45,7 +45,7 @@ test('a client that disconnects gets neither the lock that it waits for nor a la
   await once(socket.end(), 'finish');
   await gateway.request(`/api/v1/locks/held?lease=${holder}`, { method: 'DELETE' });
 
-  const gone = { message: 'The client has gone.' };
+  const gone = { message: 'The client has disconnected.' };
   expect(parseAnswer(await buffer(socket)).json()).toMatchObject({ errors: [gone, gone] });
   for (const name of ['held', 'free']) {
     const lock = await gateway.request(`/api/v1/locks/${name}`);

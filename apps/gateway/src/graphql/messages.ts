@@ -52,7 +52,7 @@ const LONE_SURROGATE = /\p{Surrogate}/u;
 
 /** Rejects a lone surrogate: it has no UTF-8 form, and another character would be stored instead. */
 export function checkedText(text: string): string {
-  return LONE_SURROGATE.test(text) ? refuse('A text holds half of a surrogate pair.') : text;
+  return LONE_SURROGATE.test(text) ? refuse('A string contains half of a surrogate pair.') : text;
 }
 
 function messageOf(schema: MessageSchema, args: Fields): Fields {

@@ -16,6 +16,8 @@ export class ValueRoom {
   countValue(bytes: number): void {
     this.#bytes += bytes;
     if (this.#bytes <= VALUE_BYTES_MAX) return;
-    refuse(`The values of one answer have at most ${VALUE_BYTES_MAX} bytes: ask for fewer.`);
+    refuse(
+      `The values of one answer may total at most ${VALUE_BYTES_MAX} bytes: request fewer values.`,
+    );
   }
 }

@@ -35,20 +35,20 @@ const cases: Case[] = [
     'a listing with a slash too many',
     `${KEYS}?prefix=a`,
     'INVALID_ARGUMENT',
-    /key is empty.*without the slash/,
+    /key is empty.*omit the trailing slash/,
   ],
   [
     'a delete of many keys with a slash too many',
     `${KEYS}?prefix=a`,
     'INVALID_ARGUMENT',
-    /key is empty.*without the slash/,
+    /key is empty.*omit the trailing slash/,
     { method: 'DELETE' },
   ],
   [
     'a prefix in the query of a watch',
     '/api/v1/watch/?prefix=a',
     'INVALID_ARGUMENT',
-    /prefix stands in the path/,
+    /prefix belongs in the path/,
   ],
   [
     'a watch of a prefix and a key',

@@ -62,7 +62,7 @@ async function* partsOf(request: IncomingMessage): AsyncGenerator<Uint8Array> {
 async function inTime(parts: AsyncIterator<Buffer>): Promise<IteratorResult<Buffer>> {
   let timer: NodeJS.Timeout | undefined;
   const stalled = new Promise<never>((_resolve, reject) => {
-    const detail = 'No further part of the value came for 30 s.';
+    const detail = 'No further part of the value arrived for 30 s.';
     const why = new FailureException(failure('REQUEST_TIMEOUT', detail));
     timer = setTimeout(() => reject(why), STALLED_MS);
   });
@@ -75,7 +75,10 @@ async function inTime(parts: AsyncIterator<Buffer>): Promise<IteratorResult<Buff
   }
 }
 
-const CUT = failure('INVALID_ARGUMENT', 'The connection ended before the body did.');
+const CUT = failure(
+  'INVALID_ARGUMENT',
+  'The connection closed before the whole body was received.',
+);
 
 class BodyReader {
   readonly #request: IncomingMessage;

@@ -51,7 +51,7 @@ function parseEntityTags(
 }
 
 function refuseTags(name: string): never {
-  const expected = 'is "*" or a list of entity tags as this API gives them, e.g. "12"';
+  const expected = 'must be "*" or a list of entity tags returned by this API, e.g. "12"';
   refuse(`${name} ${expected}.`);
 }
 
@@ -137,7 +137,7 @@ export function presentTag({ extra }: Failure): string | undefined {
 export function refuseConditions(fields: KeyFields): void {
   for (const name of ['if-match', 'if-none-match', 'if-unmodified-since'] as const) {
     if (fields.field(name) === undefined) continue;
-    refuse(`This route takes no ${name}: a condition in the header is for one key.`);
+    refuse(`This route does not accept ${name}: conditional headers apply only to a single key.`);
   }
 }
 

@@ -41,7 +41,7 @@ test.each([
 );
 
 test.each([
-  ['is not packed at all', 'plain', 'cannot be unpacked'],
+  ['is not packed at all', 'plain', 'cannot be decompressed'],
   ['unpacks to more than 4 MiB', gzipSync(Buffer.alloc(5 * 1024 * 1024)), 'larger than 4 MiB'],
 ])(
   'a value that %s is still served to clients that accept the coding',
@@ -69,8 +69,8 @@ describe('zstd of several frames', () => {
   });
 
   test.each([
-    ['the last one is cut off', [frame, frame.subarray(0, -1)], 'cannot be unpacked'],
-    ['they are too many', Array<Buffer>(1_025).fill(frame), 'cannot be unpacked'],
+    ['the last one is cut off', [frame, frame.subarray(0, -1)], 'cannot be decompressed'],
+    ['they are too many', Array<Buffer>(1_025).fill(frame), 'cannot be decompressed'],
     ['they are too large together', [halfOfTheLimit, halfOfTheLimit, frame], 'larger than 4 MiB'],
   ])('is refused if %s', async (_what, frames, why) => {
     expect(problemOf(await readBack(...frames)).detail).toContain(why);

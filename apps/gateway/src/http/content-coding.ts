@@ -17,7 +17,7 @@ import { sizeOf } from '@kvstore/service';
 import { acceptsToken } from './accept.ts';
 
 const DECOMPRESSED_BYTES_MAX = 4 * 1024 * 1024;
-const TOO_LARGE = 'is larger than 4 MiB unpacked';
+const TOO_LARGE = 'is larger than 4 MiB when decompressed';
 /** Frames are limited, because each costs a thread pool task, and may be empty. */
 const ZSTD_FRAMES_MAX = 1_024;
 
@@ -34,7 +34,7 @@ export function codingOf(field: string | undefined): string | undefined {
 /** JSON bodies must not be compressed. */
 export function refuseCoding(field: string | undefined): void {
   if (field === undefined || field.toLowerCase() === 'identity') return;
-  refuse('Content-Encoding is not supported: send the JSON as it is.');
+  refuse('Content-Encoding is not supported: send the JSON uncompressed.');
 }
 
 /**
@@ -65,7 +65,7 @@ export async function decompressedFor(
   };
   const parts = decompressParts(coding, entry.value, { afterFrame });
   const value = await joinUpTo(parts, DECOMPRESSED_BYTES_MAX).catch(() => {
-    throw notOffered(coding, 'cannot be unpacked');
+    throw notOffered(coding, 'cannot be decompressed');
   });
   if (value === undefined) throw notOffered(coding, TOO_LARGE);
   return { ...plain, value };

@@ -155,7 +155,7 @@ class Hashes {
       if (wrong === undefined) continue;
       refuse(
         `${wrong.field} does not match the body, whose ${name} is ${actual.toString('base64')}. ` +
-          'Nothing was changed. Send it again, with the digest of the bytes that are sent.',
+          'Nothing was changed. Retry with the digest of the exact bytes that you send.',
       );
     }
   }

@@ -34,7 +34,9 @@ export function integerOf(query: Query, name: string): number | undefined {
   const text = query.get(name);
   if (text === undefined) return undefined;
   const value = INTEGER.test(text) ? Number(text) : NaN;
-  return Number.isSafeInteger(value) ? value : refuse(`${name} must be an integer of 0 to 2^53-1`);
+  return Number.isSafeInteger(value)
+    ? value
+    : refuse(`${name} must be an integer from 0 to 2^53-1`);
 }
 
 export function revisionOf(query: Query, name: string): Revision | undefined {

@@ -47,7 +47,7 @@ export function parseQuery(
       return failure('INVALID_ARGUMENT', 'The query is not percent-encoded UTF-8.');
     }
     if (inPath?.has(name) === true && !Object.hasOwn(table, name)) {
-      return failure('INVALID_ARGUMENT', `The ${name} stands in the path, not in the query.`);
+      return failure('INVALID_ARGUMENT', `The ${name} belongs in the path, not in the query.`);
     }
     if (!Object.hasOwn(table, name)) return unknownParameter(name, table);
     const earlier = values.get(name);
@@ -61,7 +61,8 @@ export function parseQuery(
 function unknownParameter(name: string, table: ParameterTable): Failure {
   const nearest = nearestName(name, Object.keys(table));
   const shown = JSON.stringify(name.slice(0, 64));
-  const hint = nearest === undefined ? 'this route takes none' : `the nearest is "${nearest}"`;
+  const hint =
+    nearest === undefined ? 'this route accepts no parameters' : `the nearest is "${nearest}"`;
   return failure('INVALID_ARGUMENT', `Unknown query parameter ${shown}; ${hint}.`);
 }
 

@@ -72,7 +72,7 @@ await runMain(async () => {
     if (message.kind === 'connection') connections.serve(message.port, message.socket);
     else if (message.kind === 'nats') nats = message.nats;
     else if (message.kind === 'leave') gateway.leave();
-    else shutdown.run('the node stops', 0).catch(crash);
+    else shutdown.run('the node is stopping', 0).catch(crash);
   });
   flushCompileCache();
   shrinkAfterStart();

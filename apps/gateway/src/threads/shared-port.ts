@@ -40,7 +40,7 @@ export class SharedPort {
     this.#counts = new ConnectionCounts(thread, name);
     this.#connectionsMax = parts.connectionsMax ?? defaults.connectionsMax;
     this.#logFull = rarely(() => {
-      const full = `${this.#connectionsMax} connections are open on ${name}_port: further ones are closed`;
+      const full = `${this.#connectionsMax} connections are open on ${name}_port: new connections are closed`;
       const remedy = 'let clients share connections, raise max_connections, or add a gateway';
       log.event('error', full, { remedy });
     });

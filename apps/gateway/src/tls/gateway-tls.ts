@@ -84,14 +84,14 @@ export class GatewayTls {
       throw new StartError(
         'CONFIGURATION',
         `tls has no ${missing}`,
-        'Name the files of the certificate and its key, or set tls.enabled to false.',
+        'Set both tls.cert_file and tls.key_file, or set tls.enabled to false.',
       );
     }
     if (caFile === undefined && config.tlsClientAuth !== 'no_client_cert') {
       throw new StartError(
         'CONFIGURATION',
         `tls.client_auth is ${config.tlsClientAuth}, and there is no ca_file`,
-        'Name the file with the authority that has signed the certificates of clients.',
+        'Set tls.ca_file to the certificate authority that signs the client certificates.',
       );
     }
     const read = (): Promise<Identity> =>
@@ -108,7 +108,7 @@ export class GatewayTls {
       certificatesOf: (identity) => identity,
       mismatchOf({ cert }) {
         const lost = lostNames(first.cert, cert, config.host).join(', ');
-        return lost === '' ? undefined : `the certificate of tls no longer names ${lost}`;
+        return lost === '' ? undefined : `the TLS certificate no longer names ${lost}`;
       },
       paths: [certFile, keyFile, ...(caFile === undefined ? [] : [caFile])],
       first,
@@ -119,7 +119,7 @@ export class GatewayTls {
         const until = new Date(identity.validToMs).toISOString();
         log.event('info', `the certificate has changed: it is valid until ${until}`, {});
       },
-      unusable: 'the files of tls cannot be used: the certificate stays as it was',
+      unusable: 'the TLS files cannot be used: the current certificate stays in use',
       log,
       shutdown,
       lookMs,

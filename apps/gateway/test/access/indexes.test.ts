@@ -76,7 +76,7 @@ test('a refusal names the index', async () => {
 
 test('an index over the keys of others reveals neither its prefix, its fields nor its state', async () => {
   for (const name of ['mail', 'broken']) {
-    const refusal = `stranger lacks kvstore:list for the keys of the index ${name} in the namespace default. It has it for keys that begin with "v/".`;
+    const refusal = `stranger lacks kvstore:list for the keys of the index ${name} in the namespace default. That permission is granted for keys that begin with "v/".`;
     for (const prefix of ['', 'u/', 'v/']) {
       for (const eq of [['a'], ['a', 'b']]) {
         await expect(as('stranger').call('IndexQuery', { name, prefix, eq })).rejects.toThrow(
@@ -211,5 +211,5 @@ test('when the time runs out among other keys, only a user who may read them get
   const ask = (kv: KvClient) =>
     kv.call('IndexQuery', { namespace: 'late', name: 'n', prefix: 'u/own/' }, { retry: false });
   expect(await ask(as('admin'))).toHaveProperty('next_cursor');
-  await expect(ask(as('part'))).rejects.toThrow('no time to search the index n');
+  await expect(ask(as('part'))).rejects.toThrow('Timed out searching the index n');
 });

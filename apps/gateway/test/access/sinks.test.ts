@@ -335,7 +335,7 @@ test.each([
 );
 
 test.each<[object, RegExp]>([
-  [{ secret: 'short' }, /secret is not whsec_/],
+  [{ secret: 'short' }, /secret must be whsec_/],
   [{ secret: '${NONE}' }, /variable NONE/],
   [{ url: 'ftp://127.0.0.1/' }, /does not begin with https/],
   [{ headers: { 'Webhook-Id': 'a' } }, /webhook-id cannot be set/],

@@ -388,7 +388,7 @@ const scripts: Readonly<Record<string, readonly Step[]>> = {
     ],
     [
       { op: 'put', key: 'k'.repeat(1025) },
-      { code: 'KEY_TOO_LONG', detail: 'The key has 1025 bytes, the limit is 1024.' },
+      { code: 'KEY_TOO_LONG', detail: 'The key has 1025 bytes, but the limit is 1024.' },
     ],
     [{ op: 'put', key: 'a', namespace: 'Default' }, { code: 'INVALID_ARGUMENT' }],
     [{ op: 'put', key: 'a', contentType: 'x'.repeat(256) }, { code: 'INVALID_ARGUMENT' }],

@@ -172,11 +172,11 @@ test(
     expect(await east.call(...ADD)).toMatchObject(refused('was restored'));
     await reports(west, 'was restored');
     await east.call(...REMOVE);
-    expect(await east.call(...ADD)).toMatchObject(refused('from an earlier time'));
+    expect(await east.call(...ADD)).toMatchObject(refused('from an earlier pairing'));
 
     const fresh = await Region.start(west);
     await reports(west, 'set up again');
-    expect(await fresh.call(...ADD)).toMatchObject(refused('from an earlier time'));
+    expect(await fresh.call(...ADD)).toMatchObject(refused('from an earlier pairing'));
     await west.call(...REMOVE);
     for (const region of [fresh, west]) await region.call(...ADD);
     await settled(fresh, west);

@@ -59,7 +59,7 @@ test('a dry run names a sink whose destination the standby lacks', async () => {
   east.destinations.push('hook');
   await east.call('PUT', 'admin/sinks/out', { destination: 'hook' });
   const plan = async () => JSON.stringify(await west.mirror('promote', { dry_run: true }));
-  expect(await plan()).toContain('lacks its destination hook');
+  expect(await plan()).toContain('is not configured with its destination hook');
   west.destinations.push('hook');
   expect(await plan()).not.toContain('destination');
 });
@@ -73,7 +73,7 @@ test.each([{ skip_sinks: true }, { force: true }])(
     await until(async () => 'name' in (await west.call('GET', 'admin/sinks/out')));
     expect(await west.mirror('promote', request)).toMatchObject({
       role: 'primary',
-      detail: expect.stringContaining('lacks its destination hook'),
+      detail: expect.stringContaining('is not configured with its destination hook'),
     });
   },
 );

@@ -153,8 +153,8 @@ test.each([
   ['json: 0, value: ""', 'not both'],
   ['json: null', 'gives no value'],
   ['json: {theme: dark}', 'in quotes'],
-  ['json: 1, contentEncoding: "gzip"', 'not compressed'],
-  ['json: 1, keepTtl: true, ttlSeconds: 5', 'takes no new one'],
+  ['json: 1, contentEncoding: "gzip"', 'cannot be compressed'],
+  ['json: 1, keepTtl: true, ttlSeconds: 5', 'cannot also set a new one'],
 ])('a put with %s is refused', async (fields, reason) => {
   expect(await put(fields)).toContain(reason);
   expect((await stored()).status).toBe(404);

@@ -53,7 +53,10 @@ test('every outcome is returned as a result, never thrown', async () => {
   const refused = await served.run('Put', { ...putRequest, key: '' }, call);
   expect(refused).toMatchObject({ kind: 'failure', code: 'INVALID_ARGUMENT' });
   const late = await served.run('Put', putRequest, { ...call, timeoutMs: 0 });
-  expect(late).toMatchObject({ code: 'INVALID_ARGUMENT', detail: 'A timeout is 1 ms to 60 s.' });
+  expect(late).toMatchObject({
+    code: 'INVALID_ARGUMENT',
+    detail: 'A timeout must be 1 ms to 60 s.',
+  });
   client.write = () => Promise.reject(new TypeError('secret'));
   const broken = await served.run('Put', putRequest, call);
   expect(isFailure(broken) && broken.code).toBe('INTERNAL');

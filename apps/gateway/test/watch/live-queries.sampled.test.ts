@@ -150,10 +150,10 @@ test('a collection watches an index within its prefix, and an empty snapshot is 
 test.each([
   ['index=nope', 'has no index nope'],
   ['index=', 'index must match'],
-  ['index=owner&eq=a&eq=b', 'does not fit the index'],
-  ['index=owner&key=a', 'no key, start or end'],
+  ['index=owner&eq=a&eq=b', 'does not match the index'],
+  ['index=owner&key=a', 'not key, start or end'],
   ['index=owner&from_revision=0', 'was built later'],
-  ['from=7', 'name it with index'],
+  ['from=7', 'set index as well'],
   ['lease=0', 'lease is missing'],
   ['lease=7', 'LEASE_NOT_FOUND'],
   ['lease_only=true', 'needs lease'],

@@ -4,15 +4,15 @@ import { BACKUP_ID, type RestoreRequest } from '@kvstore/contract';
 
 export const HELP = `Usage: kvstore restore [--data-dir DIR] [--time TIME | --revision N | --backup ID]
 
-Makes the data directory of a new node from the files of a backup, and the log after it. kvstore start then serves it.
-Without a point it restores the latest state that was archived. For a cluster that runs, use kvstore backup restore.
+Creates a new node's data directory from a backup and the log archived after it. Then run kvstore start to serve the data.
+Restores the latest archived state by default. To restore into a running cluster, use kvstore backup restore.
 
-  --time <time>         as of this time, such as 2026-12-23T02:00:00Z
-  --revision <n>        as it was at this revision
-  --backup <id>         as of this backup
+  --time <time>         restores to this time, such as 2026-12-23T02:00:00Z
+  --revision <n>        restores to this revision
+  --backup <id>         restores this backup
   --from <cluster>      id or name of the old cluster, if there are several
 
-Configure it like the new node: by KVSTORE_ variables, in kvstore.yaml, or with
+Use the same settings as for the new node: in KVSTORE_ variables, in kvstore.yaml, or with
   --data-dir <folder>   --cluster <name>   --node-id <name>   --config <file>
   --backup-folder <folder>   --backup-bucket <name>   --backup-prefix <text>   --backup-endpoint <url>   --backup-region <name>
   --backup-key-file <file>   --backup-key-also-file <file>   --encryption-key-file <file>   --outbound-proxy <url>

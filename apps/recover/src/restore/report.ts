@@ -14,7 +14,8 @@ export function resultText(restored: RestoredFiles, nodeFlags: readonly string[]
     `Restored ${keysOf(keys)} as of ${source.time}, revision ${source.revision}.`,
     `They come from the cluster ${source.cluster} (${source.clusterId}), and its backup ${source.backup}.`,
     expiredKeys > 0 && `Left out ${keysOf(expiredKeys)}: their time to live had passed.`,
-    leasedKeys > 0 && `Left out ${keysOf(leasedKeys)}: they expire with leases of the old cluster.`,
+    leasedKeys > 0 &&
+      `Left out ${keysOf(leasedKeys)}: they were attached to leases of the old cluster.`,
     named('restored') && `Restored from the backup: ${named('restored')}.`,
     named('none') && `Not set in the backup: ${named('none')}.`,
     `The store is at revision ${newRevision}. Start it with these options: ${start}`,

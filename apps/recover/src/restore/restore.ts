@@ -87,7 +87,7 @@ function expectEmpty(dataDir: string): void {
   throw new BackupError(
     'NOT_EMPTY',
     `${dataDir} has the data of a node already, in ${folder}`,
-    'Name a new directory with --data-dir, or start that node and use `kvstore backup restore`.',
+    'Specify a new directory with --data-dir, or start that node and use `kvstore backup restore`.',
   );
 }
 

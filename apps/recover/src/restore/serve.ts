@@ -28,7 +28,7 @@ await runMain(async () => {
     await run(outcome.config, options.point, options.nodeFlags);
   } catch (error) {
     if (error instanceof UsageError) {
-      notice(`${error.message}. kvstore restore --help shows how it is used`);
+      notice(`${error.message}. Run kvstore restore --help for usage`);
       process.exitCode = 2;
     } else if (error instanceof BackupError) {
       notice(`Nothing was restored: ${error.message}. ${error.remedy} (${error.code})`);
@@ -45,12 +45,12 @@ async function run(
 ): Promise<void> {
   const destination = destinationOf(config, false);
   if (destination === undefined) {
-    const remedy = 'Set backup_folder or backup_bucket as the old cluster had it.';
+    const remedy = 'Set backup_folder or backup_bucket to the value that the old cluster used.';
     throw new StartError('CONFIGURATION', 'no backup destination is configured', remedy);
   }
   const dataDir = resolve(config.dataDir);
   if (statSync(dataDir, { throwIfNoEntry: false })?.isDirectory() === false) {
-    const remedy = 'Name a directory with --data-dir.';
+    const remedy = 'Specify a directory with --data-dir.';
     throw new StartError('CONFIGURATION', `the data directory ${dataDir} is a file`, remedy);
   }
   const node = nodeIdOf(config);

@@ -28,7 +28,7 @@ export function decideInit(facts: InitFacts): 'found' | 'exists' | Failure {
   if (data !== undefined) {
     return failure(
       'CONDITION_FAILED',
-      `No store is founded: ${data.cause}. Remedy: ${data.remedy}.`,
+      `No store was created: ${data.cause}. Remedy: ${data.remedy}.`,
     );
   }
   const silent = nodes.flatMap((each) =>
@@ -36,17 +36,17 @@ export function decideInit(facts: InitFacts): 'found' | 'exists' | Failure {
   );
   if (silent.length > 0) {
     return later(
-      `No store is founded while ${silent.join(', ')} may have the data of one. Start every node of join, and ask again.`,
+      `No store can be created while ${silent.join(', ')} may hold an existing store. Start every node listed in join, then retry.`,
     );
   }
   const others = nodes.flatMap((each) =>
     each.kind === 'waiting' && each.node.process !== process ? each.node : [],
   );
   if (others.some(({ founding }) => founding)) {
-    return later('Another node is carrying out kvstore init. Ask again.');
+    return later('Another node is running kvstore init. Try again.');
   }
   if (isListening) {
-    return later('This node still listens for a cluster that may expect it. Ask again.');
+    return later('This node is still checking whether an existing cluster expects it. Try again.');
   }
   return 'found';
 }

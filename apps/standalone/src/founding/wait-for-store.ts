@@ -147,7 +147,7 @@ class StoreWait {
     const hasStore = this.#nodes.some(({ kind }) => kind === 'store');
     if (lateData !== undefined && hasStore) {
       return {
-        cause: `${lateData.cause}, and the nodes of join may have another store`,
+        cause: `${lateData.cause}, and the nodes listed in join may have another store`,
         remedy:
           'if the data is that of a member, restart this node; otherwise keep the data of both, and stop the store that was started by mistake',
       };
@@ -155,7 +155,7 @@ class StoreWait {
     if (lateData !== undefined) return lateData;
     if (hasSeveralStores(this.#nodes)) {
       const remedy = 'keep the data of both, and stop the store that was started by mistake';
-      return { cause: 'the nodes of join belong to different stores', remedy };
+      return { cause: 'the nodes listed in join belong to different stores', remedy };
     }
     if (hasStore) {
       const cause = this.#joinProblem ?? 'it is joining the cluster';
@@ -177,16 +177,16 @@ class StoreWait {
     if (join !== undefined || waitForInit === 'true') {
       const remedy =
         'run kvstore init once to found a new, empty store; if there was one before, give the nodes their data directories back, or restore a backup (kvstore docs backups)';
-      return { cause: 'it waits for kvstore init', remedy };
+      return { cause: 'it is waiting for kvstore init', remedy };
     }
     return {
-      cause: 'a cluster has called for one of its members at this address',
-      remedy: `${this.#howToRejoin('auto')}; if that cluster is gone for good, kvstore init founds a new, empty store`,
+      cause: 'a cluster has tried to reach one of its members at this address',
+      remedy: `${this.#howToRejoin('auto')}; if that cluster is gone for good, kvstore init creates a new, empty store`,
     };
   }
 
   #howToRejoin(member: string): string {
     const address = `http://${hostPort('MEMBER', this.#start.config.httpPort)}`;
-    return `give it its data directory back, or start it with --join ${address} --replace-member ${member}, where MEMBER is the host of a running member`;
+    return `restore its data directory, or start it with --join ${address} --replace-member ${member}, where MEMBER is the host of a running member`;
   }
 }

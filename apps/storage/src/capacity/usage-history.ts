@@ -40,7 +40,7 @@ export class UsageHistory {
         log.event('warn', 'the usage history cannot be read: it starts over', {
           path,
           cause: error instanceof Error ? error.message : String(error),
-          consequence: 'growth is not known for some days',
+          consequence: 'growth cannot be measured for the next few days',
         });
       }
       return new UsageHistory(path, []);

@@ -113,9 +113,12 @@ test('a priority is a number after the node name', () => {
 
 test.each([
   ['priority', 'priority needs the name of a node'],
-  ['priority node-2', 'a priority is an integer of 0..4294967295: none is given'],
-  ['priority node-2 high', 'a priority is an integer of 0..4294967295: not "high"'],
-  ['priority node-2 4294967296', 'a priority is an integer of 0..4294967295: not "4294967296"'],
+  ['priority node-2', 'a priority must be an integer in 0..4294967295: none is given'],
+  ['priority node-2 high', 'a priority must be an integer in 0..4294967295: not "high"'],
+  [
+    'priority node-2 4294967296',
+    'a priority must be an integer in 0..4294967295: not "4294967296"',
+  ],
   ['priority node-2 1 2', 'unexpected argument "2"'],
   ['add gateway 2', 'unexpected argument "2"'],
   ['--ndoes 3', 'there is no option --ndoes; the nearest is --nodes'],
@@ -127,15 +130,18 @@ test.each([
   ['--no-restrat', 'there is no option --no-restrat; the nearest is --no-restart'],
   ['strat nats-1', 'unknown command "strat"; the nearest is start'],
   ['--nodes 2', 'flag --nodes has the value "2": expected 1, 3, 5 or 7'],
-  ['--nats 6', 'flag --nats has the value "6": expected an integer of 1..5'],
+  ['--nats 6', 'flag --nats has the value "6": expected an integer in 1..5'],
   ['--layout node', 'flag --layout has the value "node": expected services or nodes'],
   [
     '--layout nodes --gateways 2',
     'with --layout nodes every node is a gateway: leave --gateways out, or add --layout services',
   ],
-  ['--gateways 0', 'flag --gateways has the value "0": expected an integer of 1..16'],
-  ['--http-port 65536', 'flag --http-port has the value "65536": expected an integer of 0..65535'],
-  ['--cluster A', 'flag --cluster has the value "A": expected a name of [a-z0-9][a-z0-9-]{0,31}'],
+  ['--gateways 0', 'flag --gateways has the value "0": expected an integer in 1..16'],
+  ['--http-port 65536', 'flag --http-port has the value "65536": expected an integer in 0..65535'],
+  [
+    '--cluster A',
+    'flag --cluster has the value "A": expected a name matching [a-z0-9][a-z0-9-]{0,31}',
+  ],
   ['--nodes', '--nodes needs a value: --nodes N'],
   ['--nodes 1 --nodes 3', '--nodes is given twice, with different values'],
   ['start', 'start needs the name of a process'],
@@ -144,12 +150,12 @@ test.each([
   ['add node-4 node-5', 'unexpected argument "node-5"'],
   ['members node-4', 'unexpected argument "node-4"'],
   ['status a', 'unexpected argument "a"'],
-  ['status --nodes 3', 'status takes no flag --nodes, only --data-dir'],
-  ['stop a --no-restart', 'stop takes no flag --no-restart, only --data-dir'],
-  ['wait --nodes 3', 'wait takes no flag --nodes, only --data-dir and --timeout'],
-  ['wait --timeout 5s', 'flag --timeout has the value "5s": expected an integer of 0..86400'],
+  ['status --nodes 3', 'status does not accept --nodes, only --data-dir'],
+  ['stop a --no-restart', 'stop does not accept --no-restart, only --data-dir'],
+  ['wait --nodes 3', 'wait does not accept --nodes, only --data-dir and --timeout'],
+  ['wait --timeout 5s', 'flag --timeout has the value "5s": expected an integer in 0..86400'],
   ['--timeout 5', '--timeout is a flag of `wait` and `upgrade`'],
-  ['status --timeout 5', 'status takes no flag --timeout, only --data-dir'],
+  ['status --timeout 5', 'status does not accept --timeout, only --data-dir'],
 ])('%s is refused: %s', (line, message) => {
   expect(() => parse(line)).toThrow(new Error(message));
 });
@@ -186,7 +192,7 @@ test('`kvstore cluster` uses its own name in messages, and runs one process for 
   const of = (layout: string, program: string) =>
     expect([helpOf(env), options('', env).layout]).toEqual([
       expect.stringMatching(
-        new RegExp(`^${program}add gateway .*The data is the same \\(${layout}\\)`, 'ms'),
+        new RegExp(`^${program}add gateway .*Both use the same data \\(${layout}\\)`, 'ms'),
       ),
       layout,
     ]);

@@ -225,7 +225,7 @@ function priorityOf(word: string | undefined): number {
   const priority = /^\d{1,10}$/.test(word ?? '') ? Number(word) : NaN;
   if (priority <= PRIORITY_MAX) return priority;
   const given = word === undefined ? 'none is given' : `not ${JSON.stringify(word)}`;
-  throw new CommandError(`a priority is an integer of 0..${PRIORITY_MAX}: ${given}`);
+  throw new CommandError(`a priority must be an integer in 0..${PRIORITY_MAX}: ${given}`);
 }
 
 function clusterOptions(settings: Settings, given: Arguments): ClusterOptions {
@@ -272,7 +272,7 @@ function refuseOtherFlags(command: string, { options }: Arguments): void {
     command === 'wait' || command === 'upgrade' ? ['--data-dir', '--timeout'] : ['--data-dir'];
   const other = options.find((name) => !own.includes(`--${name}`));
   if (other === undefined) return;
-  throw new CommandError(`${command} takes no flag --${other}, only ${own.join(' and ')}`);
+  throw new CommandError(`${command} does not accept --${other}, only ${own.join(' and ')}`);
 }
 
 /** Option values together with their source, for error messages. */
@@ -303,7 +303,7 @@ class Settings {
 
   clusterName(): string {
     const { value, origin } = this.#find('cluster', 'dev');
-    if (!isNodeId(value)) throw refused(origin, value, 'a name of [a-z0-9][a-z0-9-]{0,31}');
+    if (!isNodeId(value)) throw refused(origin, value, 'a name matching [a-z0-9][a-z0-9-]{0,31}');
     return value;
   }
 
@@ -344,7 +344,7 @@ class Settings {
     const { value, origin } = this.#find(flag, String(fallback));
     const number = /^\d{1,9}$/.test(value) ? Number(value) : NaN;
     if (number >= min && number <= max) return number;
-    throw refused(origin, value, `an integer of ${min}..${max}`);
+    throw refused(origin, value, `an integer in ${min}..${max}`);
   }
 
   #find(flag: OptionName, fallback: string): { readonly value: string; readonly origin: string } {

@@ -62,7 +62,7 @@ test('a master key that no process could use is refused at once', async () => {
   await expect(outcomeOf('', flag, { KVSTORE_BACKUP_FOLDER: '/backups' })).rejects.toThrow(
     'without backup_key',
   );
-  await expect(outcomeOf('encryption: { vault: { key: a } }')).rejects.toThrow('address of Vault');
+  await expect(outcomeOf('encryption: { vault: { key: a } }')).rejects.toThrow('Vault address');
 });
 
 test("a data_dir in the file is not silently used as the cluster's data directory", async () => {

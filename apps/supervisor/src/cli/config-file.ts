@@ -101,7 +101,7 @@ function tlsOf(
   const hasOwn = isSecure && tlsCaFile === undefined;
   if (client === undefined && needsClientCertificate && !hasOwn) {
     throw new CommandError(
-      'the gateways ask for a certificate, and this command has to connect to them too: name one that they accept with KVSTORE_CERT_FILE and KVSTORE_KEY_FILE',
+      'the gateways ask for a certificate, and this command has to connect to them too: specify one that they accept with KVSTORE_CERT_FILE and KVSTORE_KEY_FILE',
     );
   }
   return {
@@ -117,7 +117,7 @@ function tlsOf(
 function elsewhere(ofFile: string, dataDir: string): string | undefined {
   if (ofFile === dataDir || dataDir !== resolve('data')) return undefined;
   return (
-    `the cluster keeps its data in ${dataDir}; data_dir of the configuration file is where \`${programLine(process.env, 'start')}\` has its own. ` +
+    `the cluster keeps its data in ${dataDir}; data_dir of the configuration file is where \`${programLine(process.env, 'start')}\` keeps its data. ` +
     `To have both there: ${clusterCommand(ofFile)}`
   );
 }

@@ -17,7 +17,7 @@ const COMMANDS = [
   ['transfer NODE', 'makes that member the leader'],
   [
     'priority NODE N',
-    'sets a priority; the member with the highest leads once it has kept up for 30 s',
+    'sets a priority; the member with the highest becomes leader after staying caught up for 30 s',
   ],
   ['upgrade', 'restarts the processes with this version, one at a time'],
 ] as const;
@@ -27,26 +27,26 @@ export function helpOf(env: Environment): string {
   const width = Math.max(...lines.map(([line = '']) => line.length)) + 3;
   return `${lines.map(([line = '', does]) => line.padEnd(width) + does).join('\n')}
 
-  --layout L        services: gateways, consensus and storages are processes of their own; nodes: one process
-                    for each node, which answers one client sooner. The data is the same (${defaultLayout(env)})
-  --nodes N         members: 1, 3, 5 or 7 (3)
-  --gateways N      gateways, 1 to 16 (1); with --layout nodes, every node has one
-  --nats N          nats-servers, up to 5; nodes need none (services: 1, nodes: 0)
+  --layout L        services: gateway, consensus and storage run as separate processes; nodes: one process
+                    per node, with lower latency for a single client. Both use the same data (${defaultLayout(env)})
+  --nodes N         number of members: 1, 3, 5 or 7 (3)
+  --gateways N      number of gateways, 1 to 16 (1); with --layout nodes, every node has one
+  --nats N          number of NATS servers, up to 5; optional with --layout nodes (services: 1, nodes: 0)
   --no-restart      does not restart a process that exits
-  --tls             TLS on all ports but those of metrics, and between the processes; later starts keep it
+  --tls             enables TLS between processes and on all ports except metrics; stays on for later starts
   --encryption-key-file F
-                    KVSTORE_ENCRYPTION_KEY_FILE, the master key of encryption at rest; every start needs it
-  --data-dir D      KVSTORE_DATA_DIR, where everything is kept (./data)
+                    KVSTORE_ENCRYPTION_KEY_FILE, master key for encryption at rest; required at every start
+  --data-dir D      KVSTORE_DATA_DIR, directory for all of the cluster's files (./data)
   --cluster NAME    KVSTORE_CLUSTER, the name of the cluster (dev)
-  --http-port P     KVSTORE_HTTP_PORT, REST port of the first gateway; the next one has P + 1 (8080)
+  --http-port P     KVSTORE_HTTP_PORT, REST port of the first gateway; the next uses P + 1 (8080)
   --grpc-port P     KVSTORE_GRPC_PORT, gRPC port of the first gateway (9090)
-  --etcd-port P     KVSTORE_ETCD_PORT, port of the first gateway for etcd's API (off)
+  --etcd-port P     KVSTORE_ETCD_PORT, etcd API port of the first gateway (off)
   --metrics-port P  KVSTORE_METRICS_PORT, metrics port of the first gateway; consensus and storage follow (2112)
   --nats-port P     port of the first nats-server (4222)
 
   --timeout S       time limit for wait, and for each step of upgrade, in seconds (120)
 
-A port of 0 gives every process a free one; cluster.json in the data directory has them all.
-The other options of ${programLine(env, 'start')} go to every process as variables, e.g. KVSTORE_CORS_ORIGINS.
+Port 0 assigns a free port to each process; cluster.json in the data directory lists the assigned ports.
+Set other ${programLine(env, 'start')} options for all processes as environment variables, e.g. KVSTORE_CORS_ORIGINS.
 `;
 }

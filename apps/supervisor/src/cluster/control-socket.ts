@@ -115,7 +115,7 @@ export async function askSupervisor(
   socket.write(`${JSON.stringify(request)}\n`);
   const line = await readLine(socket);
   socket.destroy();
-  if (line === undefined) throw new CommandError("the cluster's supervisor ended meanwhile");
+  if (line === undefined) throw new CommandError("the cluster's supervisor exited before replying");
   return JSON.parse(line) as ControlReply;
 }
 

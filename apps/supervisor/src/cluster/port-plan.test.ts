@@ -79,7 +79,7 @@ test('routes exist only between nats-servers, 2000 above their ports', async () 
 test('two processes on one port are refused, and the error names their flags', async () => {
   const base = await freeBase();
   await expect(planPorts({ ...bases, httpPort: base, grpcPort: base + 1 })).rejects.toThrow(
-    `port ${base + 1} would be of gateway-2 (--http-port) and of gateway-1 (--grpc-port)`,
+    `port ${base + 1} would be used both by gateway-2 (--http-port) and by gateway-1 (--grpc-port)`,
   );
 });
 

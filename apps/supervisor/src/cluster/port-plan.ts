@@ -213,7 +213,7 @@ export async function laterGatewayPorts(
     const isTaken = taken.has(port) || port > PORT_MAX;
     if (!isTaken && (await fault({ port, process, flag, host })) === undefined) continue;
     throw new CommandError(
-      `${process} would get port ${port}, which is not free: stop the process that uses it, or add another one by its name`,
+      `${process} would get port ${port}, which is not free: stop the process that uses it, or add it under another name`,
     );
   }
   const own = { number, http, grpc, etcd };
@@ -292,7 +292,7 @@ async function refuseUnusable(all: readonly Use[]): Promise<void> {
     const other = byPort.get(use.port);
     if (other !== undefined) {
       throw new CommandError(
-        `port ${use.port} would be of ${other.process} (${other.flag}) and of ${use.process} (${use.flag})`,
+        `port ${use.port} would be used both by ${other.process} (${other.flag}) and by ${use.process} (${use.flag})`,
       );
     }
     if (use.port > PORT_MAX) {
@@ -339,7 +339,8 @@ async function freePorts(runs: readonly Run[], random: Random): Promise<number[]
     await close(server);
     found.push(port);
   }
-  if (found.length < count) throw new CommandError(`no ${count} free ports in ${low}..${high}`);
+  if (found.length < count)
+    throw new CommandError(`cannot find ${count} free ports in ${low}..${high}`);
   return found;
 }
 

@@ -211,7 +211,7 @@ describe('a cluster', () => {
         expect.stringMatching(/^node-2-/),
       ]);
       for (const [kind, name, reason] of [
-        ['add-node', 'node-2', /names never return: add node-5/],
+        ['add-node', 'node-2', /names are never reused: add node-5/],
         ['add-node', 'consensus-1', /is not a node/],
         ['remove-node', 'node-2', /there is no node-2; there are node-1, node-3, node-4/],
       ] as const) {
@@ -340,7 +340,7 @@ describe('a cluster', () => {
     }
     expect(await add()).toMatchObject({
       kind: 'refused',
-      reason: 'there are 16 gateways already, and can be no more',
+      reason: 'there are 16 gateways already, which is the maximum',
     });
   });
 
@@ -373,7 +373,7 @@ describe('a cluster', () => {
       harness.behave('nats-1', 'stale');
       expect(await add()).toMatchObject({
         kind: 'refused',
-        reason: expect.stringContaining('did not take its new configuration') as string,
+        reason: expect.stringContaining('did not load its new configuration') as string,
       });
       harness.behave('nats-1', '');
       expect(await add()).toMatchObject({ node: 'node-4' });
@@ -422,7 +422,7 @@ describe('a cluster', () => {
       const hindrance = hinder();
       try {
         writeFileSync(join(folder, 'data'), '');
-        const data = `its data stays in ${folder}, which cannot be moved (${code}) and is yours to remove`;
+        const data = `its data stays in ${folder}, which cannot be moved (${code}) and must be removed manually`;
         expect(await remove()).toMatchObject({ kind: 'done', data });
         expect(await remove()).toMatchObject({ kind: 'done', data });
       } finally {
@@ -548,7 +548,7 @@ describe('a process that is killed', () => {
       readFileSync(join(harness.dataDir, 'logs/consensus-1.log'), 'utf8').split('starting').length;
     await eventually('a third start', () => starts() > 3);
     expect(supervisor.err).toBe(
-      'consensus-1 cannot start; it is started again: kvstore: the port 1 is in use.\n',
+      'consensus-1 cannot start; restarting it: kvstore: the port 1 is in use.\n',
     );
   });
 });
@@ -630,7 +630,7 @@ describe('from another terminal', () => {
       expect(await harness.command('wait', 'storage-2')).toEqual({
         code: 1,
         out: '',
-        err: 'kvstore: there is no node and no process "storage-2"; there are node-1, nats-1, consensus-1, storage-1, gateway-1\n',
+        err: 'kvstore: there is no node or process "storage-2"; valid names are node-1, nats-1, consensus-1, storage-1, gateway-1\n',
       });
     },
   );
@@ -704,7 +704,7 @@ describe('a supervisor that is killed', () => {
     await next.ready();
     expect(pids.filter(isAlive)).toEqual([]);
     expect(next.err).toBe(
-      'killed what an earlier start left: nats-1, consensus-1, storage-1, gateway-1\n',
+      'killed processes left over from an earlier start: nats-1, consensus-1, storage-1, gateway-1\n',
     );
   });
 });

@@ -52,7 +52,8 @@ export async function runCluster(
   const directory = new ClusterDirectory(options.dataDir);
   const lock = await lockCluster(directory);
   const left = await killLeftovers(options.dataDir);
-  if (left.length > 0) terminal.notice(`killed what an earlier start left: ${left.join(', ')}`);
+  if (left.length > 0)
+    terminal.notice(`killed processes left over from an earlier start: ${left.join(', ')}`);
   const odd = oddFolderNotice(relative(process.cwd(), options.dataDir));
   const beside = dataBeside(options.dataDir, '');
   for (const each of [odd, beside]) if (each !== undefined) terminal.notice(each);
@@ -90,7 +91,7 @@ export async function runCluster(
     crash,
   );
   await stopAsked;
-  terminal.notice('stopping; a second Ctrl-C kills');
+  terminal.notice('stopping; a second Ctrl-C kills the processes');
   stopWaiting.abort();
   await supervisor.stopAll();
   control.close();
@@ -201,7 +202,7 @@ async function announce({
   let reported = '';
   const late = setInterval(() => {
     const dead = supervisor.state.processes.filter(({ state }) => state === 'exited');
-    const missing = [...dead.map(({ name }) => `${name} does not run`), ...readiness.missing];
+    const missing = [...dead.map(({ name }) => `${name} is not running`), ...readiness.missing];
     const line = `not ready yet: ${missing.join('; ')}`;
     if (line !== reported) terminal.notice(line);
     reported = line;
@@ -213,7 +214,8 @@ async function announce({
     const gateways = plan.gateways.filter(({ name }) => isThere(name));
     terminal.out(banner({ ...plan, gateways }, options, (performance.now() - beganAt) / 1000));
   } catch (error) {
-    if (!signal.aborted) terminal.notice(`whether it is ready is not known: ${String(error)}`);
+    if (!signal.aborted)
+      terminal.notice(`cannot determine whether the cluster is ready: ${String(error)}`);
   } finally {
     clearInterval(late);
   }

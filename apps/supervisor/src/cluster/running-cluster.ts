@@ -129,7 +129,7 @@ export class RunningCluster {
     if (numbers.includes(number)) {
       if (numbers.length === 1) {
         throw new CommandError(
-          `${name} is the only gateway, and without one nobody reaches the cluster: add another one first`,
+          `${name} is the only gateway, and the cluster would be unreachable without it: add another one first`,
         );
       }
       await this.supervisor.retire(name);
@@ -174,7 +174,7 @@ export class RunningCluster {
     if (number > members.highest) return withMember(members, number);
     const next = nodeName(members.highest + 1);
     throw new CommandError(
-      `${nodeName(number)} is a name from before, and names never return: add ${next}`,
+      `${nodeName(number)} is an old name, and names are never reused: add ${next}`,
     );
   }
 
@@ -184,7 +184,7 @@ export class RunningCluster {
     const node = nodeName(members.highest);
     // Check the subfolders, because the folder itself may be a disk that was mounted for this node.
     if (PARTS.some((part) => existsSync(join(directory.dataDir, node, part)))) {
-      throw new CommandError(`${node} has a data directory already: name another node`);
+      throw new CommandError(`${node} has a data directory already: choose another name`);
     }
     if (options.layout === 'nodes') {
       const own = await laterGatewayPorts(members.highest, ports, options);
@@ -270,7 +270,7 @@ export class RunningCluster {
     const deadline = performance.now() + RELOAD_WAIT_MS;
     while (!servers.every((each) => this.#hasReloaded(each))) {
       if (performance.now() > deadline) {
-        throw new CommandError('a nats-server did not take its new configuration: see its log');
+        throw new CommandError('a nats-server did not load its new configuration: see its log');
       }
       await pause(RELOAD_POLL_MS);
     }
@@ -313,7 +313,7 @@ function setAside(dataDir: string, node: string): string {
     renameSync(from, join(removed, `${node}-${time}`));
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
-    return `its data stays in ${from}, which cannot be moved (${code ?? 'unknown error'}) and is yours to remove`;
+    return `its data stays in ${from}, which cannot be moved (${code ?? 'unknown error'}) and must be removed manually`;
   }
   return 'its data is kept below removed/';
 }

@@ -14,7 +14,7 @@ beforeAll(async () => {
 afterAll(() => server.close());
 
 test.each([
-  ['users', {}, /: No[.] KVSTORE_USER and KVSTORE_PASSWORD_FILE name a user/],
+  ['users', {}, /: No[.] KVSTORE_USER and KVSTORE_PASSWORD_FILE set the user/],
   ['a token, which is found by itself', { auth_token_file: '/none' }, /: No[.]$/],
 ])('a refusal by a store with %s says what to do', async (_what, gateway, message) => {
   const http = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;

@@ -34,7 +34,7 @@ export class Refused extends CommandError {
 
 /** These commands have no flags for credentials, but find the token file by themselves. */
 export const CREDENTIALS =
-  'KVSTORE_USER and KVSTORE_PASSWORD_FILE name a user of the store, KVSTORE_CERT_FILE and KVSTORE_KEY_FILE its certificate';
+  'KVSTORE_USER and KVSTORE_PASSWORD_FILE set the user to log in as; KVSTORE_CERT_FILE and KVSTORE_KEY_FILE set a client certificate';
 const TIMEOUT_S = 15;
 /** How long a status request waits for an unresponsive process. */
 const STATUS_TIMEOUT_S = 2;

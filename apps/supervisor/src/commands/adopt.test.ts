@@ -63,7 +63,7 @@ test('a standalone node becomes the only member of a cluster, and keeps its name
 
 test('a wrong folder is refused with a hint where to look, and nothing is created in it', async () => {
   await expect(adoptNode(join(dataDir, 'x'))).rejects.toThrow(
-    /no data of one node .* --data-dir DIR$/,
+    /no data of a standalone node .* --data-dir DIR$/,
   );
   expect(readdirSync(dataDir)).toEqual([]);
 });
@@ -106,7 +106,11 @@ test('the suggested command moves an existing cluster aside, also a second time'
 });
 
 test.each([
-  ['a node of another kind of name', { ...IDENTITY, node: 'db' }, /called db, for ever/],
+  [
+    'a node of another kind of name',
+    { ...IDENTITY, node: 'db' },
+    /called db and cannot be renamed/,
+  ],
   ['a directory of the first version', { cluster: 'dev', node: 'node-1' }, /start and stop/],
 ])('%s is refused, and stays as it was', async (_what, identity, reason) => {
   standalone(identity);

@@ -42,9 +42,9 @@ export async function adoptNode(dataDir: string): Promise<string> {
     const remedy =
       partsOfCluster(dataDir).length > 0
         ? `but that of a cluster: ${clusterCommand(dataDir)}`
-        : 'name the folder that it shows at its start: --data-dir DIR';
+        : 'specify the folder that the node prints at startup: --data-dir DIR';
     throw new CommandError(
-      `there is no data of one node alone (\`${programLine(process.env, 'start')}\`) in ${dataDir}, ${remedy}`,
+      `there is no data of a standalone node (\`${programLine(process.env, 'start')}\`) in ${dataDir}, ${remedy}`,
     );
   }
   const directory = new ClusterDirectory(dataDir);
@@ -73,7 +73,7 @@ async function adopt(alone: string, directory: ClusterDirectory): Promise<Adopte
   const number = nodeNumber(node);
   if (number === undefined) {
     throw new CommandError(
-      `the node is called ${node}, for ever, and those of a cluster are called node-1, node-2 …`,
+      `the node is called ${node} and cannot be renamed, but cluster nodes must be called node-1, node-2 …`,
     );
   }
   if (founders === undefined) {
@@ -111,7 +111,7 @@ function readIdentity(path: string): Identity {
 function nextSteps(dataDir: string, { cluster, node }: Adopted): string {
   const name = cluster === 'dev' ? [] : ['--cluster', cluster];
   return [
-    `the data of ${join(dataDir, STANDALONE)} is now that of ${node} of a cluster`,
+    `the data of ${join(dataDir, STANDALONE)} now belongs to ${node} of a cluster`,
     `  start it        ${clusterCommand(dataDir, ...name)}`,
     `  add two nodes   ${clusterCommand(dataDir, 'add')} (twice, from another terminal)`,
     '',
@@ -128,7 +128,7 @@ function refuseCluster(dataDir: string): void {
   const aside = freeName(dataDir, 'former-cluster');
   const words = [...found, 'cluster', aside].join(' ');
   throw new CommandError(
-    `${dataDir} has a cluster of its own (${found.join(', ')}). To put that one aside: ` +
+    `${dataDir} has a cluster of its own (${found.join(', ')}). To move it aside: ` +
       `(cd ${shellWord(dataDir)} && mkdir ${aside} && mv ${words})`,
   );
 }

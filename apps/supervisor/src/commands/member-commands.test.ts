@@ -192,12 +192,12 @@ test('setting a priority, or moving leadership against one, prints when the prio
   const why = 'node-2 has priority 5, which is higher than that of node-1';
   expect(lines).toEqual([
     'the priority of node-2 is 5',
-    `${why}: it leads in 30 s, if it keeps up`,
+    `${why}: it becomes leader in 30 s, if it keeps up`,
     'node-1 leads',
-    `${why}: it leads in 30 s, if it keeps up`,
+    `${why}: it becomes leader in 30 s, if it keeps up`,
     'the priority of node-2 is 5',
     `${why}, but its disk is full`,
     'the priority of node-2 is 0',
-    'node-1 leads, and goes on',
+    'node-1 remains the leader',
   ]);
 });

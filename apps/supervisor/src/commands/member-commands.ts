@@ -54,7 +54,7 @@ export async function addMember(
 }
 
 async function admit(commands: MemberCommands, node: string): Promise<void> {
-  commands.progress(`${node} runs; it is added to the members`);
+  commands.progress(`${node} is running; adding it to the members`);
   // Retry, because the node's processes may still be starting.
   await retry(() => commands.admin.add(node));
   await untilVoter(commands, node);
@@ -65,7 +65,7 @@ export async function removeMember(commands: MemberCommands, node: string): Prom
   const { members } = await retry(() => commands.admin.list());
   if (members.some((each) => each.node === node)) {
     await retry(() => commands.admin.remove(node));
-    commands.progress(`${node} is no member any more`);
+    commands.progress(`${node} is no longer a member`);
   }
   const gateways = await commands.gateways();
   const data = await commands.removeNode(node);
@@ -89,7 +89,7 @@ export async function replaceMember(commands: MemberCommands, node: string): Pro
   const replacement = await commands.addNode(undefined, node);
   await admit(commands, replacement);
   await removeMember(commands, node);
-  commands.progress(`${replacement} stands in for ${node}`);
+  commands.progress(`${replacement} has replaced ${node}`);
 }
 
 export async function transferLeadership(commands: MemberCommands, node: string): Promise<void> {
@@ -106,7 +106,7 @@ export async function setPriority(
   const members = await retry(() => commands.admin.setPriority(node, priority));
   commands.progress(`the priority of ${node} is ${priority}`);
   const lines = prospectsOf(members);
-  if (lines.length === 0) commands.progress(`${members.leader ?? 'nobody'} leads, and goes on`);
+  if (lines.length === 0) commands.progress(`${members.leader ?? 'nobody'} remains the leader`);
   for (const line of lines) commands.progress(line);
 }
 
@@ -118,7 +118,7 @@ function prospectsOf({ leader, members }: Members): readonly string[] {
   return members.flatMap(({ node, priority, leads_in_seconds: seconds, held_back: heldBack }) => {
     const why = `has priority ${priority}, which is higher than that of ${leader}`;
     if (typeof seconds === 'number')
-      return `${node} ${why}: it leads in ${seconds} s, if it keeps up`;
+      return `${node} ${why}: it becomes leader in ${seconds} s, if it keeps up`;
     return typeof heldBack === 'string' ? `${node} ${why}, but ${HELD_BACK[heldBack]}` : [];
   });
 }
@@ -216,7 +216,7 @@ async function untilVoter({ admin, progress }: MemberCommands, node: string): Pr
     }
     if (performance.now() - movedAt > STALL_MS_MAX) {
       throw new CommandError(
-        `${node} is a learner and makes no progress: see its log; it votes as soon as it has caught up`,
+        `${node} is a learner and makes no progress: see its log; it becomes a voter as soon as it has caught up`,
       );
     }
     await pause(POLL_MS);

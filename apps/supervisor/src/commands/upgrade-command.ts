@@ -45,7 +45,7 @@ export async function upgradeCluster(commands: UpgradeCommands): Promise<void> {
   if (failed.length > 0) await replace(commands, failed);
   else await requireReady(commands, 'nothing was changed');
   if (outdated.older.length === 0) {
-    return commands.progress('every process is of this version already');
+    return commands.progress('every process already runs this version');
   }
   const older = commands.processes.filter(
     ({ name }) => outdated.older.includes(name) && !failed.includes(name),
@@ -75,7 +75,7 @@ export async function upgradeCluster(commands: UpgradeCommands): Promise<void> {
       'the processes were started again, and still run the released version: the cluster runs from another checkout, so update that one and run the command there',
     );
   }
-  commands.progress('every process is of this version');
+  commands.progress('every process runs this version');
   if (pending?.length) commands.progress('new features can be used within a minute');
 }
 
@@ -87,7 +87,7 @@ async function nextNode(commands: UpgradeCommands, left: ReadonlySet<string>): P
   const successor = members.find(({ node, role }) => node !== leader && role === 'voter');
   if (successor !== undefined) {
     await commands.transfer(successor.node);
-    commands.progress(`${successor.node} leads in place of ${leader}`);
+    commands.progress(`${successor.node} took over as leader from ${leader}`);
   }
   return leader as string;
 }

@@ -62,7 +62,7 @@ test('a node is ready when both of its processes are', async () => {
     [{ storage: { applied_index: 4, healthy: true } }, ['storage-1: has applied entry 4 of 7']],
     [
       { node: 'node-2' },
-      ['consensus-1: node-1 is no member yet', 'storage-1: node-1 is no member yet'],
+      ['consensus-1: node-1 is not a member yet', 'storage-1: node-1 is not a member yet'],
     ],
   ] as const) {
     member = { ...healthy, ...part };

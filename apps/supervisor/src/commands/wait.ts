@@ -82,7 +82,7 @@ async function missingOf(
   const group = names.length === 0 && isRefusal(status) ? undefined : status;
   const faults = await Promise.all(
     processes.map(async (each) => {
-      if (each.state === 'exited') return `${each.name} does not run`;
+      if (each.state === 'exited') return `${each.name} is not running`;
       const fault =
         group !== undefined && isMember(each) ? memberFault(each, group, goals) : undefined;
       if (fault === undefined && each.app !== App.consensus && each.app !== App.storage) {
@@ -103,7 +103,7 @@ function named({ processes }: ClusterState, name: string): readonly ProcessEntry
     ...processes.map((each) => each.name),
   ]);
   throw new CommandError(
-    `there is no node and no process "${name}"; there are ${[...known].join(', ')}`,
+    `there is no node or process "${name}"; valid names are ${[...known].join(', ')}`,
   );
 }
 
@@ -114,7 +114,7 @@ async function serverFault(
   if (app === App.backup) return undefined;
   if (app === App.gateway || app === App.node) {
     const gateway = gateways.find((each) => (each.node ?? each.name) === name);
-    return gateway === undefined ? 'is not there' : notReady(gateway);
+    return gateway === undefined ? 'does not exist' : notReady(gateway);
   }
   const { hostname, port } = new URL(nats.find((each) => each.name === name)?.url ?? '');
   const socket = connect({ host: hostname, port: Number(port) });
@@ -122,7 +122,7 @@ async function serverFault(
     await once(socket, 'connect', { signal: AbortSignal.timeout(ANSWER_MS_MAX) });
     return undefined;
   } catch {
-    return 'takes no connections';
+    return 'does not accept connections';
   } finally {
     socket.destroy();
   }
@@ -163,7 +163,7 @@ function memberFault(
 ): string | undefined {
   if (typeof group === 'string') return group;
   const member = group.members.find((each) => each.node === node);
-  if (member === undefined) return `${node} is no member yet`;
+  if (member === undefined) return `${node} is not a member yet`;
   const fault = faultsOf(member).find((each) => app === App.node || each.startsWith(app));
   if (fault !== undefined) return fault;
   if (group.commit_index === null) return 'there is no leader';

@@ -37,7 +37,7 @@ export function firstGateways(count: number): readonly number[] {
 export function nextGateway(numbers: readonly number[]): number {
   const next = firstGateways(GATEWAYS_MAX).find((number) => !numbers.includes(number));
   if (next !== undefined) return next;
-  throw new CommandError(`there are ${GATEWAYS_MAX} gateways already, and can be no more`);
+  throw new CommandError(`there are ${GATEWAYS_MAX} gateways already, which is the maximum`);
 }
 
 export function withGateway({ numbers, begun }: GatewayList, number: number): GatewayList {

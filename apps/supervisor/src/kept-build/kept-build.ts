@@ -40,7 +40,7 @@ export async function keepBuild(
     for (const name of upgradesIn(folder)) rmSync(join(folder, name), { recursive: true });
     return await keep(from, join(folder, 'running'));
   } catch (error) {
-    const what = `what is ${isInCheckout(root) ? 'built' : 'installed'} while the cluster runs`;
+    const what = `anything ${isInCheckout(root) ? 'built' : 'installed'} while the cluster runs`;
     notice(`${what} changes its processes when they start again: ${String(error)}`);
     return from;
   }

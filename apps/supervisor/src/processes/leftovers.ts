@@ -24,7 +24,9 @@ export async function killLeftovers(dataDir: string): Promise<readonly string[]>
   for (const { name, pid } of left) {
     while (belongsTo(pid as number, dataDir)) {
       if (performance.now() > deadline) {
-        throw new CommandError(`${name} (pid ${pid}) of an earlier start does not end: kill it`);
+        throw new CommandError(
+          `${name} (pid ${pid}) from an earlier start has not exited: kill it`,
+        );
       }
       await pause(GONE_POLL_MS);
     }

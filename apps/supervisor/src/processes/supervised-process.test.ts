@@ -53,7 +53,7 @@ test('output is appended across restarts', async () => {
   const one = supervise(['sh', '-c', 'echo out; echo err >&2; exit 3']);
   one.start();
   await eventually('two runs', () => logOf(one) === 'out\nerr\nout\nerr\n');
-  expect(notices).toEqual(['storage-1 ended (3); it is started again']);
+  expect(notices).toEqual(['storage-1 ended (3); restarting it']);
 });
 
 test('each immediate exit increases the restart delay', async () => {
@@ -121,9 +121,7 @@ test('a missing program is reported once, and retried', async () => {
   one.start();
   expect(one.pid).toBeUndefined();
   await eventually('told', () => notices.length > 0);
-  expect(notices[0]).toMatch(
-    /^storage-1 cannot start; it is started again: spawn .*absent ENOENT$/,
-  );
+  expect(notices[0]).toMatch(/^storage-1 cannot start; restarting it: spawn .*absent ENOENT$/);
   expect(one.isWanted).toBe(true);
 });
 
@@ -136,7 +134,7 @@ test('a process whose log was deleted restarts with a new log', async () => {
   ]);
   one.start();
   await eventually('three runs', () => changes.filter(({ runs }) => runs).length === 3);
-  expect(notices).toEqual(['storage-1 ended (1); it is started again']);
+  expect(notices).toEqual(['storage-1 ended (1); restarting it']);
 });
 
 test('with restarts disabled, a process stays dead', async () => {
@@ -146,6 +144,6 @@ test('with restarts disabled, a process stays dead', async () => {
   expect(one.exit).toBe('SIGKILL');
   expect(one.isWanted).toBe(false);
   expect(notices).toEqual([
-    'storage-1 ended (SIGKILL); it stays dead: a command killed it, or the system when memory ran out (see dmesg)',
+    'storage-1 ended (SIGKILL); it will not be restarted: it was killed by a command, or by the system when memory ran out (see dmesg)',
   ]);
 });

@@ -36,7 +36,7 @@ interface Run {
 }
 
 const START_ERROR_MS = 5_000;
-const KILLED = 'a command killed it, or the system when memory ran out (see dmesg)';
+const KILLED = 'it was killed by a command, or by the system when memory ran out (see dmesg)';
 
 export class SupervisedProcess {
   #plan: ProcessPlan;
@@ -209,7 +209,7 @@ export class SupervisedProcess {
   }
 
   #reportOnce(what: string, reason?: string): void {
-    const next = this.#options.restart ? 'it is started again' : 'it stays dead';
+    const next = this.#options.restart ? 'restarting it' : 'it will not be restarted';
     const line = `${this.plan.name} ${what}; ${next}${reason === undefined ? '' : `: ${reason}`}`;
     if (this.#reported === line) return;
     this.#reported = line;

@@ -230,7 +230,7 @@ export class Supervisor {
     } catch (error) {
       if (!this.#isBehind) {
         const files = 'cluster.json or prometheus.json';
-        this.#options.notice(`${files} cannot be written, and is behind: ${String(error)}`);
+        this.#options.notice(`${files} cannot be written, and is out of date: ${String(error)}`);
       }
       this.#isBehind = true;
       this.#describing = setTimeout(() => this.#describe(), DESCRIBE_AGAIN_MS).unref();

@@ -53,7 +53,9 @@ export class KvSinkServer extends Server implements CustomTransportStrategy {
   listen(callback: () => void): void {
     for (const pattern of this.getHandlers().keys()) {
       if (pattern === '*' || !pattern.endsWith('*')) continue;
-      throw new TypeError(`The pattern ${pattern} is a prefix, and has no wildcard: remove the *`);
+      throw new TypeError(
+        `The pattern ${pattern} is matched as a prefix, and does not support wildcards: remove the *`,
+      );
     }
     const { signal } = this.#closed;
     const { sink, lock } = this.#options;
@@ -124,7 +126,7 @@ export class KvSinkServer extends Server implements CustomTransportStrategy {
         signal.throwIfAborted();
         const ms = this.#backoff.nextMs();
         const cause = (thrown as Partial<Error> | undefined)?.message ?? String(thrown);
-        this.logger.error(`${what} failed, and is retried in ${ms} ms: ${cause}`);
+        this.logger.error(`${what} failed, and will be retried in ${ms} ms: ${cause}`);
         await sleep(ms, signal);
       }
     }

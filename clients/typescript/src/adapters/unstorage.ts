@@ -85,7 +85,7 @@ export default function kvstore(options: KvDriverOptions) {
     throw invalid('the driver needs endpoints or a client');
   }
   const unused = client && CONNECTION.find((name) => options[name] !== undefined);
-  if (unused) throw invalid(`${unused} has no effect beside client: give it to that client`);
+  if (unused) throw invalid(`${unused} has no effect together with client: set it on that client`);
   const connection = Object.fromEntries(
     Object.entries(options).filter(([name]) => name in CLIENT_RULES),
   );

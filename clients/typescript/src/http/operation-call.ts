@@ -106,7 +106,8 @@ export function callOf<Name extends OperationName>(
   let value: string | Uint8Array | undefined;
   if (body === 'patch') {
     value = take('patch', checkText);
-    if (value === '') throw invalid('patch is empty: it is JSON text, such as {"theme": "dark"}');
+    if (value === '')
+      throw invalid('patch is empty: it must be JSON text, such as {"theme": "dark"}');
     headers['content-type'] = 'application/merge-patch+json';
   } else if (body !== '') {
     value = valueIn(left);

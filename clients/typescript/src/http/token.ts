@@ -18,7 +18,7 @@ export function userToken(user: User | null): string {
     throw new KvError('INVALID_ARGUMENT', 'user needs the form { username, password }');
   }
   if (username.includes(':')) {
-    throw new KvError('INVALID_ARGUMENT', 'a username with a password cannot have a colon');
+    throw new KvError('INVALID_ARGUMENT', 'a username with a password cannot contain a colon');
   }
   return BASIC + base64(new TextEncoder().encode(`${username}:${password}`));
 }

@@ -157,7 +157,7 @@ export class Transport {
     const { signal } = options;
     return new Promise((resolve, reject) => {
       const ms = this.#timeOf(options);
-      const late = new KvError('DEADLINE_EXCEEDED', `nothing came for ${ms} ms`, {
+      const late = new KvError('DEADLINE_EXCEEDED', `nothing was received for ${ms} ms`, {
         retryable: true,
       });
       const timer = setTimeout(() => reject(late), ms);

@@ -16,6 +16,6 @@ export async function socketRefusal(transport: Transport): Promise<KvError | und
   return new KvError(
     'UNAVAILABLE',
     'the store answers requests, but not the WebSocket of watches: add the origin of this page to cors_origins, ' +
-      'let a proxy pass WebSockets, or give the client a WebSocket with the TLS settings of its fetch',
+      'configure the proxy to forward WebSockets, or give the client a WebSocket with the TLS settings of its fetch',
   );
 }

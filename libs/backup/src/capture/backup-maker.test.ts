@@ -61,13 +61,13 @@ test('a storage whose flush takes long is asked again', async () => {
   const { behind, unavailable } = SnapshotRefusal;
   expect(await refusedBy(behind, behind, unavailable)).toMatchObject({
     asked: 3,
-    error: { code: 'NO_SOURCE', message: 'no storage could give its data (node-1: lost)' },
+    error: { code: 'NO_SOURCE', message: 'no storage could provide a snapshot (node-1: lost)' },
   });
 });
 
 test('a storage whose flush never finishes is not retried forever', async () => {
   expect(await refusedBy(SnapshotRefusal.behind)).toMatchObject({
     asked: 6,
-    error: { code: 'NO_SOURCE', message: 'no storage could give its data (node-1: behind)' },
+    error: { code: 'NO_SOURCE', message: 'no storage could provide a snapshot (node-1: behind)' },
   });
 });

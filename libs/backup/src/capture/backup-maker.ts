@@ -64,8 +64,8 @@ export class BackupMaker {
     const tried = [...outcomes].map((each) => each.join(': ')).join(', ') || 'none serves';
     throw new BackupError(
       'NO_SOURCE',
-      `no storage could give its data (${tried})`,
-      'Wait until the cluster is healthy: `kvstore status` shows it. The backup is retried automatically.',
+      `no storage could provide a snapshot (${tried})`,
+      'Wait until the cluster is healthy: check with `kvstore status`. The backup is retried automatically.',
     );
   }
 

@@ -30,7 +30,7 @@ export async function backupManifest(
     throw new BackupError(
       'WRONG_KEY',
       'the store is encrypted, and there is no backup_key to encrypt its backups',
-      'Make one with `openssl rand -base64 32 > backup.key`, and set KVSTORE_BACKUP_KEY_FILE=backup.key.',
+      'Generate a key with `openssl rand -base64 32 > backup.key`, and set KVSTORE_BACKUP_KEY_FILE=backup.key.',
     );
   }
   return rewrapped(state, async (key) => {

@@ -34,7 +34,7 @@ export async function ancestryOf(entry: ArchivedEntry, options: OwnLogOptions): 
   throw new BackupError(
     'NO_SOURCE',
     'the cluster does not answer, so its log cannot be compared with the archive',
-    'Wait until the cluster is healthy: `kvstore status` shows it. Backups resume automatically.',
+    'Wait until the cluster is healthy: check with `kvstore status`. Backups resume automatically.',
   );
 }
 

@@ -143,7 +143,7 @@ class IncomingFiles implements IncomingSnapshot {
   async abandon(): Promise<void> {
     const sending = this.#sending;
     this.#sending = undefined;
-    sending?.parts.fail(new Error('the backup was given up'));
+    sending?.parts.fail(new Error('the backup was aborted'));
     await sending?.done;
   }
 

@@ -296,7 +296,7 @@ export class BackupCopier {
       throw new BackupError(
         'FOREIGN_LOG',
         `the history ${history} in ${target.name} ends with entry ${last.index} of another log: the data directory was rolled back, or a copy of it is running`,
-        'Keep that folder under another path, or set backup.copy_to to another place.',
+        'Move that folder to another path, or set backup.copy_to to another destination.',
       );
     }
     const claim = new WriterClaim(found.folder, { token: randomUUID(), location }, () => undefined);

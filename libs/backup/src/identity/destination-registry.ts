@@ -88,6 +88,6 @@ function orThrow<Result extends object>(result: Result | Failure): Result {
   throw new BackupError(
     'NO_SOURCE',
     `the cluster's record of its backup destinations is unavailable (${result.code})`,
-    'Wait until the cluster is healthy: `kvstore status` shows it. Backups resume automatically.',
+    'Wait until the cluster is healthy (check with `kvstore status`). Backups resume automatically.',
   );
 }

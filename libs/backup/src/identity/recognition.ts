@@ -27,10 +27,10 @@ export async function recognize(
   const folder = await target.folderFacts?.(known.clusterId);
   if (folder && (folder.hasEmptyChild || folder.identity === known.folder)) return 'emptied';
   const own = join(target.name, known.clusterId);
-  const by = known.writer === undefined ? '' : `, which ${known.writer} has written`;
+  const by = known.writer === undefined ? '' : `, written by ${known.writer}`;
   throw new BackupError(
     'TARGET_INVALID',
-    `${target.name} is not the destination that has this cluster's backups: it lacks ${known.backup}${by}`,
+    `${target.name} is not the destination that has this cluster's backups: it does not contain ${known.backup}${by}`,
     folder === undefined
       ? 'Check the endpoint and the credentials. If the backups are gone for good, set another prefix to start over.'
       : `Mount the same file system there on every node. To start over in this folder instead, create ${own} as an empty directory.`,

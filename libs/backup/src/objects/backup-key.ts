@@ -48,10 +48,12 @@ export function keyOf(path: string, id: string, keys: readonly BackupKey[]): Bac
   const key = keys.find((each) => each.id === id);
   if (key !== undefined) return key;
   const given =
-    keys.length === 0 ? 'no key is given' : `given is ${keys.map((each) => each.id).join(', ')}`;
+    keys.length === 0
+      ? 'no key is given'
+      : `the configured keys are ${keys.map((each) => each.id).join(', ')}`;
   throw new BackupError(
     'WRONG_KEY',
     `${path} is encrypted with the key ${id}, and ${given}`,
-    `Set backup_key or backup_key_also to the key ${id}. Without it, nothing can be read of this backup.`,
+    `Set backup_key or backup_key_also to the key ${id}. This backup cannot be read without it.`,
   );
 }

@@ -6,7 +6,7 @@ export function damaged(path: string, fault: string, cause?: unknown): BackupErr
   return new BackupError(
     'DAMAGED',
     `${path} ${fault}`,
-    'Restore from another backup. Move the damaged object away: the next backup sends again what it needs.',
+    'Restore from another backup. Move the damaged object away: the next backup uploads it again if needed.',
     cause,
   );
 }
@@ -14,7 +14,7 @@ export function damaged(path: string, fault: string, cause?: unknown): BackupErr
 export function newerFormat(path: string, what: string): BackupError {
   return new BackupError(
     'NEWER_FORMAT',
-    `${path} has ${what}, which this version of kvstore does not know`,
+    `${path} has ${what}, which this version of kvstore does not support`,
     'Use the version of kvstore that wrote it, or a later one.',
   );
 }

@@ -79,7 +79,7 @@ describe('refused, each with its own message', () => {
       `WRONG_KEY: it is encrypted with the key ${key.id}, and no key is given`,
     );
     expect(await refusal(bytes, [otherKey])).toBe(
-      `WRONG_KEY: it is encrypted with the key ${key.id}, and given is ${otherKey.id}`,
+      `WRONG_KEY: it is encrypted with the key ${key.id}, and the configured keys are ${otherKey.id}`,
     );
   });
 
@@ -96,7 +96,7 @@ describe('refused, each with its own message', () => {
     const bytes = await sealed(text);
     bytes[8] = 2;
     expect(await refusal(bytes)).toBe(
-      'NEWER_FORMAT: it has the format 2, which this version of kvstore does not know',
+      'NEWER_FORMAT: it has the format 2, which this version of kvstore does not support',
     );
   });
 

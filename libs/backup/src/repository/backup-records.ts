@@ -64,7 +64,7 @@ export class BackupRecords {
       throw new BackupError(
         'NOT_FOUND',
         `${missing.length} files of the backup ${record.id} are gone from ${this.#folder.target.name}`,
-        'Make the backup again. Look for what else removes objects there, such as a lifecycle rule.',
+        'Run the backup again. Check whether something else deletes objects there, such as a lifecycle rule.',
       );
     }
     await this.#folder.writeJson(recordName(record.id), record, this.#folder.key);
@@ -88,7 +88,7 @@ export class BackupRecords {
       throw new BackupError(
         'NOT_FOUND',
         `"${id}" is not the id of a backup`,
-        'Take one from the list of backups, such as 20261223T020000Z-1042.',
+        'Use an id from the list of backups, such as 20261223T020000Z-1042.',
       );
     }
     return this.#folder.readJson(recordName(id), recordSchema);

@@ -55,7 +55,7 @@ export function checkedFields<Fields>(
   const { data, error } = schema.safeParse(fields);
   if (data !== undefined) return data;
   const places = error?.issues.map((issue) => issue.path.join('.') || issue.message) ?? [];
-  throw damaged(path, `has unusable fields: ${places.slice(0, PLACES_MAX).join(', ')}`, error);
+  throw damaged(path, `has invalid fields: ${places.slice(0, PLACES_MAX).join(', ')}`, error);
 }
 
 function parsed(path: string, bytes: Uint8Array): Readonly<Record<string, unknown>> {

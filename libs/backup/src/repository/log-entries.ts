@@ -31,14 +31,15 @@ export async function* decodeEntries(
     rest = rest.length === 0 ? Buffer.from(part) : Buffer.concat([rest, part]);
     while (rest.length >= LENGTH_BYTES) {
       const length = rest.readUInt32BE();
-      if (length > Limits.entryBytesMax + OVERHEAD_BYTES_MAX) throw damaged(path, 'has no entries');
+      if (length > Limits.entryBytesMax + OVERHEAD_BYTES_MAX)
+        throw damaged(path, 'has an invalid entry length');
       const end = LENGTH_BYTES + length;
       if (rest.length < end) break;
       yield entryOf(rest.subarray(LENGTH_BYTES, end), path);
       rest = rest.subarray(end);
     }
   }
-  if (rest.length > 0) throw damaged(path, 'ends within an entry');
+  if (rest.length > 0) throw damaged(path, 'ends in the middle of an entry');
 }
 
 function entryOf(bytes: Uint8Array, path: string): LogEntry {

@@ -57,7 +57,7 @@ describe('files', () => {
     const forged = seal(partsOf(Buffer.from('two')), { path, key: undefined });
     target.objects.set(path, await joined(forged));
     await expect(joined(plain.files.get(sha256))).rejects.toThrow(
-      refused('DAMAGED', 'does not have the SHA-256 of its name'),
+      refused('DAMAGED', 'does not match the SHA-256 in its name'),
     );
   });
 
@@ -144,7 +144,7 @@ describe('backups', () => {
     ]);
     expect(unreadable.map(({ message }) => message).sort()).toEqual([
       `${pathOf(damaged)} fails its checksum`,
-      `${pathOf(newer)} has the format 2, which this version of kvstore does not know`,
+      `${pathOf(newer)} has the format 2, which this version of kvstore does not support`,
     ]);
   });
 

@@ -136,5 +136,5 @@ async function* compared(
     hash.update(part);
     yield part;
   }
-  if (hash.digest('hex') !== sha256) throw damaged(path, 'does not have the SHA-256 of its name');
+  if (hash.digest('hex') !== sha256) throw damaged(path, 'does not match the SHA-256 in its name');
 }

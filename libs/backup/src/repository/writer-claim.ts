@@ -20,7 +20,7 @@ export interface Writer {
 
 const WRITER = 'writer.json';
 const writerSchema = z.object({ token: z.string(), location: z.string() });
-const NOBODY: Writer = { token: '', location: 'an unknown place' };
+const NOBODY: Writer = { token: '', location: 'an unknown location' };
 
 /**
  * Returns undefined if the history is empty, or version 0.1 wrote it. Throws `BackupError` if the
@@ -93,6 +93,6 @@ export function archiveLost(place: string, history: string): BackupError {
   return new BackupError(
     'ARCHIVE_LOST',
     `the backups of ${history} are gone from ${place}`,
-    'Find out what removed them. `kvstore backup list` says whether the backups have begun again.',
+    'Find out what removed them. `kvstore backup list` shows whether backups have resumed.',
   );
 }

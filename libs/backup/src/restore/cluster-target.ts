@@ -88,8 +88,8 @@ export class ClusterTarget implements RestoreTarget {
     if (role === 'primary') return;
     throw new BackupError(
       'REFUSED',
-      `the role of this store is ${role}, and only a primary takes writes`,
-      'Restore at the primary, or promote this store first.',
+      `the role of this store is ${role}, and only a primary accepts writes`,
+      'Restore on the primary, or promote this store first.',
     );
   }
 

@@ -40,7 +40,8 @@ export const TIMEOUT_MS = 10_000;
 const CHUNK_CONCURRENCY = 4;
 /** A chunked value is uploaded again if its upload has expired meanwhile. */
 const PASSING: readonly RejectCode[] = [RejectCode.uploadNotFound, RejectCode.uploadsFull];
-const VERSION_REMEDY = 'Check that all its processes run the version of kvstore that restores.';
+const VERSION_REMEDY =
+  'Check that all cluster processes run the same version of kvstore as the restore.';
 /** Remedies for refusals that concern a single key, other than refusals caused by a definition. */
 const REMEDIES: Partial<Record<RejectCode, string>> = {
   [RejectCode.featureLevel]: VERSION_REMEDY,
@@ -80,7 +81,7 @@ function expected<Kind extends OutcomeKind>(
   kind: Kind,
 ): Decided<Kind> {
   if (outcome.kind === kind) return outcome as Decided<Kind>;
-  const why = outcome.kind === 'rejected' ? outcome.detail : `it answers with ${outcome.kind}`;
+  const why = outcome.kind === 'rejected' ? outcome.detail : `unexpected outcome ${outcome.kind}`;
   if (outcome.kind === 'rejected' && PASSING.includes(outcome.code)) {
     throw new BackupError('NO_SOURCE', why, 'Restore again.');
   }
@@ -197,7 +198,7 @@ export async function uploadValue(
     const { chunks } = await write(client, chunk, 'upload');
     // An earlier chunk was late, e.g. after a leader change. The whole value is sent again.
     if (chunks <= n) {
-      const why = 'the cluster took the chunks of a value out of order';
+      const why = 'the cluster received the chunks of a value out of order';
       throw new BackupError('NO_SOURCE', why, 'Restore again.');
     }
   };
@@ -224,7 +225,7 @@ export async function uploadValue(
 export function unavailable({ code, detail }: Failure): BackupError {
   return new BackupError(
     'NO_SOURCE',
-    `the cluster does not answer the restore: ${detail} (${code})`,
-    'Wait until the cluster is healthy, and restore again: `kvstore status` shows it.',
+    `the cluster is not responding to the restore: ${detail} (${code})`,
+    'Wait until `kvstore status` shows that the cluster is healthy, then restore again.',
   );
 }

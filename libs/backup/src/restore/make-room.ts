@@ -24,7 +24,7 @@ export interface RoomOptions {
 const EMPTYING_TRIES_MAX = 5;
 const EMPTYING_PAUSE_MS = 500;
 const IDS_WARNING =
-  'This cluster has processes of an older version, so it may issue the ids of leases of the old cluster again. Finish the upgrade before you let clients in, or restart the clients that held leases or locks there.';
+  'This cluster has processes of an older version, so it may reuse lease ids of the old cluster. Finish the upgrade before you let clients in, or restart the clients that held leases or locks there.';
 
 /** `foreign` is undefined if the backup is of the cluster's own history. */
 export async function makeRoom(
@@ -88,5 +88,5 @@ async function advanceWhenEmpty(
 }
 
 function revisionWarning(present: Revision, old: Revision): string {
-  return `This cluster is in use, so it keeps its revisions: it is at ${present}, and the old cluster had reached ${old}. Restart the clients that remember a revision of the old one, or their watches miss writes.`;
+  return `This cluster is in use, so it keeps its revisions: it is at ${present}, and the old cluster had reached ${old}. Restart the clients that remember a revision of the old cluster, or their watches will miss writes.`;
 }

@@ -50,7 +50,7 @@ export async function writeCheckpoint(path: string, note: RestoreCheckpoint): Pr
     throw new BackupError(
       'SCRATCH_FAILED',
       `the restore checkpoint cannot be saved: ${(error as Error).message}`,
-      `Give ${dirname(path)} space and permissions, and restore again.`,
+      `Make sure that ${dirname(path)} is writable and has free space, then restore again.`,
       error,
     );
   }

@@ -37,7 +37,7 @@ export async function restoreSettings(
   throw new BackupError(
     'CHANGED',
     'the access rules of the cluster keep changing',
-    'Stop what changes them, and restore again.',
+    'Stop whatever is changing them, then restore again.',
   );
 }
 

@@ -61,10 +61,10 @@ export async function sourceCluster(options: SourceOptions): Promise<SourceClust
     throw new BackupError(
       'SEVERAL_CLUSTERS',
       `${target.name} has backups of ${wanted.length} clusters: ${shown(wanted, clusterId)}`,
-      'Name the id of the one to restore: "From cluster" in the console, `--from` on the command line, or `from` in a request.',
+      'Specify the id of the cluster to restore: "From cluster" in the console, `--from` on the command line, or `from` in a request.',
     );
   }
-  const others = found.length === 0 ? '' : `. It has those of ${shown(found, clusterId)}`;
+  const others = found.length === 0 ? '' : `. It has backups of ${shown(found, clusterId)}`;
   const what = from === undefined ? 'to restore here' : `of the cluster ${JSON.stringify(from)}`;
   throw new BackupError(
     'NOT_FOUND',

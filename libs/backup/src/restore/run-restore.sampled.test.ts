@@ -181,7 +181,7 @@ test.each([false, true])(
     cluster.keys.delete('busy\0key');
     expect(await cluster.lines()).toEqual(history.at(history.revision));
     expect(cluster.present > present + 1_000_000_000).toBe(!hasOlderProcesses);
-    const warnings = hasOlderProcesses ? [expect.stringContaining('ids of leases')] : [];
+    const warnings = hasOlderProcesses ? [expect.stringContaining('lease ids')] : [];
     expect(state.warnings).toEqual(warnings);
   },
 );
@@ -357,7 +357,7 @@ longTest()('a point outside of the archive is refused before anything changes', 
   const early = new Date(Date.parse(first.time) - 1).toISOString();
   const late = '2030-01-01T00:00:00.000Z';
   for (const [request, message] of [
-    [{ time: early }, `${early} is before the first backup, which is of ${first.time}`],
+    [{ time: early }, `${early} is before the first backup, which is from ${first.time}`],
     [{ revision: first.revision - 1 }, 'is before the first backup'],
     [{ time: late }, `${late} is after the end of the archived log`],
     [{ revision: history.revision + 1 }, 'is after the end of the archived log'],

@@ -125,7 +125,7 @@ function warningsOf({ state: { warnings = [] }, held = [] }: RestoreCheckpoint):
   if (held.length === 0) return warnings;
   return [
     ...warnings,
-    `Live leases have keys with the same names as ${held.length} of the backup, which were not restored. To get them, restore again when these leases have expired.`,
+    `Live leases hold keys with the same names as ${held.length} of the backup's keys, which were not restored. To get them, restore again when these leases have expired.`,
   ];
 }
 
@@ -240,7 +240,7 @@ async function compare(
   progress.update({ changedKey: { namespace: example.namespace, key } });
   throw new BackupError(
     'CHANGED',
-    `${differing} of ${keys} restored keys are not as in the backup: clients have written meanwhile`,
+    `${differing} of ${keys} restored keys differ from the backup: clients wrote to them during the restore`,
     'If these writes are not wanted, stop the clients, and restore again with `replace`.',
   );
 }

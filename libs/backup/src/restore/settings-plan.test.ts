@@ -57,7 +57,9 @@ test('a partial restore, and a backup without settings, change nothing', () => {
 });
 
 test('rules that cannot be read, or do not fit, are refused', () => {
-  expect(() => plan(settings({ users: 'later' }), settings())).toThrow('of a newer version');
+  expect(() => plan(settings({ users: 'later' }), settings())).toThrow(
+    'written by a newer version',
+  );
   const large = (name: string) => settings({ roles: [{ name: name.repeat(200_000) }] });
-  expect(() => plan(large('a'), large('b'))).toThrow('bytes together');
+  expect(() => plan(large('a'), large('b'))).toThrow('the cluster total');
 });

@@ -82,7 +82,7 @@ function rulesOf({ access }: Settings, whose: string): Rules {
   try {
     return rulesSchema.parse(JSON.parse(decodeUtf8(access.document)));
   } catch (error) {
-    const what = `the access rules of the ${whose} are of a newer version`;
+    const what = `the access rules of the ${whose} were written by a newer version`;
     throw new BackupError('REFUSED', what, 'Upgrade the backup service.', error);
   }
 }
@@ -92,7 +92,7 @@ function encodeRules(rules: Rules): Uint8Array {
   if (document.length <= ACCESS_DOCUMENT_BYTES_MAX) return document;
   throw new BackupError(
     'REFUSED',
-    `the access rules of the backup and the cluster have ${document.length} bytes together, the limit is ${ACCESS_DOCUMENT_BYTES_MAX}`,
+    `the access rules of the backup and the cluster total ${document.length} bytes, but the limit is ${ACCESS_DOCUMENT_BYTES_MAX}`,
     'Remove the roles and limits of this cluster, and restore again.',
   );
 }

@@ -57,6 +57,6 @@ function unreadable({ code, detail }: Failure, revision: Revision | undefined): 
   return new BackupError(
     'NO_SOURCE',
     `the cluster cannot be read: ${detail}`,
-    'Wait until the cluster is healthy: `kvstore status` shows it.',
+    'Wait until the cluster is healthy (check with `kvstore status`).',
   );
 }

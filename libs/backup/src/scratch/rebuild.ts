@@ -129,8 +129,8 @@ async function backupsBefore(
       : [time, first.time];
   throw new BackupError(
     'OUT_OF_RANGE',
-    `${wanted} is before the first backup, which is of ${begin}`,
-    `Restore ${begin}, or something later.`,
+    `${wanted} is before the first backup, which is from ${begin}`,
+    `Restore ${begin}, or a later point.`,
   );
 }
 
@@ -140,7 +140,7 @@ function notThere(wanted: string, backups: readonly BackupRecord[]): (error: unk
     const ids = backups.slice(0, NAMED_MAX).map(({ id }) => id);
     const { cluster } = backups[0] as BackupRecord;
     const what = `the cluster ${cluster.name} (${cluster.id}) has no complete backup ${wanted}`;
-    throw new BackupError('NOT_FOUND', what, `Its newest ones are ${ids.join(', ')}.`, error);
+    throw new BackupError('NOT_FOUND', what, `The newest backups are ${ids.join(', ')}.`, error);
   };
 }
 

@@ -155,10 +155,10 @@ longTest()('a point outside of backup and log names what there is', async () => 
   const cases = [
     [
       at(revision - 1),
-      `revision ${revision - 1} is before this backup, which begins with ${revision}`,
+      `revision ${revision - 1} is before this backup, which starts at ${revision}`,
     ],
     [at(end.revision + 1), `ends at revision ${end.revision}`],
-    [atTime(logTime - 1), `before this backup, which begins with ${iso(logTime)}`],
+    [atTime(logTime - 1), `before this backup, which starts at ${iso(logTime)}`],
     [atTime(end.logTime + 1), `ends at time ${iso(end.logTime)}`],
   ] as const;
   await within(last(), async (scratch) => {

@@ -121,7 +121,7 @@ function foreign(index: LogIndex, cause?: unknown): BackupError {
   return new BackupError(
     'FOREIGN_LOG',
     `entry ${index} of the archived log does not follow this backup`,
-    'Check that backup and log are of one cluster. Or restore from a later backup.',
+    'Check that the backup and the log are from the same cluster, or restore from a later backup.',
     cause,
   );
 }

@@ -15,13 +15,13 @@ export type RestorePoint =
 export function expectNotBefore({ origin }: ScratchStore, point: RestorePoint): void {
   if (point.kind === 'revision' && point.revision < origin.revision) {
     throw outOfRange(
-      `revision ${point.revision} is before this backup, which begins with ${origin.revision}`,
+      `revision ${point.revision} is before this backup, which starts at ${origin.revision}`,
       'Restore from an earlier backup.',
     );
   }
   if (point.kind === 'time' && point.time < origin.logTime) {
     throw outOfRange(
-      `${iso(point.time)} is before this backup, which begins with ${iso(origin.logTime)}`,
+      `${iso(point.time)} is before this backup, which starts at ${iso(origin.logTime)}`,
       'Restore from an earlier backup.',
     );
   }

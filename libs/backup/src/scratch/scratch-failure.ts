@@ -29,7 +29,11 @@ export function scratchFailure(folder: string, error: unknown): unknown {
     return new BackupError('WRONG_KEY', what, remedy, error);
   }
   if (error instanceof DiskError) {
-    return failed(error.message, `Give ${folder} space and permissions, and restore again.`, error);
+    return failed(
+      error.message,
+      `Make sure that ${folder} is writable and has free space, then restore again.`,
+      error,
+    );
   }
   const isDamage =
     error instanceof SegmentError || error instanceof ManifestError || error instanceof DecodeError;

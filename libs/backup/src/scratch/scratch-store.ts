@@ -183,7 +183,7 @@ export class ScratchStore {
       return await this.#store.receive(own ?? manifest);
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
-      const what = `the list of files of the backup cannot be read: ${error.message}`;
+      const what = `the backup's file list cannot be read: ${error.message}`;
       const remedy = 'Restore with the version of kvstore that made the backup, or another backup.';
       throw new BackupError('DAMAGED', what, remedy, error);
     }

@@ -43,8 +43,8 @@ export class CachedList {
     }
     throw new BackupError(
       'TARGET_UNREACHABLE',
-      `${this.#place} does not answer in time, so its backups cannot be listed now`,
-      'Check that it runs and is reachable from this machine. Backups resume automatically.',
+      `${this.#place} did not respond in time, so its backups cannot be listed now`,
+      'Check that it is running and reachable from this machine. Backups resume automatically.',
     );
   }
 }

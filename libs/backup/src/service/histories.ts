@@ -218,7 +218,7 @@ export class Histories {
       new BackupError(
         'NEW_HISTORY',
         `the history ${parent.id} in ${target.name}${where} ${why}. The history ${id} begins with a full backup`,
-        'A restore now asks for `--from`. Give a copy its own backup destination. Keep both histories until you know which one has the writes that you need.',
+        'A restore now requires `--from`. Give a copy its own backup destination. Keep both histories until you know which one has the writes that you need.',
       ),
     );
   }

@@ -126,7 +126,7 @@ export class RestoreService {
     if (this.#progress !== undefined && hasEnded(this.#progress.note)) await this.#running;
     const isInterrupted = this.#loaded !== undefined && !hasEnded(this.#loaded);
     if (this.#running !== undefined || isInterrupted) {
-      throw new BackupError('BUSY', 'a restore runs already', 'Wait until it has ended.');
+      throw new BackupError('BUSY', 'a restore is already running', 'Wait until it has finished.');
     }
     const savedMs = clock.wallMs();
     const state = { ...WAITING, since: new Date(savedMs).toISOString() };
@@ -183,7 +183,8 @@ export class RestoreService {
       await progress.save();
       progress.begin('choosing');
       await retrier.until(async () => {
-        if (!(await logClock.sync())) throw unavailable(failure('NO_LEADER', 'no leader answers'));
+        if (!(await logClock.sync()))
+          throw unavailable(failure('NO_LEADER', 'no leader is responding'));
       });
       await runRestore({
         ...this.#options,
@@ -254,7 +255,7 @@ function superseded(): BackupError {
 function tooOld({ savedMs }: RestoreCheckpoint): BackupError {
   return new BackupError(
     'BUSY',
-    `a restore was interrupted ${new Date(savedMs).toISOString()}, and is too old to resume`,
+    `a restore was interrupted at ${new Date(savedMs).toISOString()}, and is too old to resume`,
     'Restore again with `replace`.',
   );
 }

@@ -6,17 +6,17 @@ type Meaning = readonly [code: BackupErrorCode, remedy: string];
 
 const MISSING: Meaning = [
   'TARGET_INVALID',
-  'Create the folder, or mount the file system that it is on. For a restore, name the folder that has the backups.',
+  'Create the folder, or mount the file system that it is on. For a restore, specify the folder that contains the backups.',
 ];
-const FULL: Meaning = ['TARGET_FULL', 'Make space there, or keep fewer backups.'];
+const FULL: Meaning = ['TARGET_FULL', 'Free up space there, or keep fewer backups.'];
 const DENIED: Meaning = [
   'TARGET_DENIED',
-  'Let the user that kvstore runs as read and write the folder.',
+  'Give the user that runs kvstore read and write access to the folder.',
 ];
-const READ_ONLY: Meaning = ['TARGET_DENIED', 'Mount the file system so that it can be written.'];
+const READ_ONLY: Meaning = ['TARGET_DENIED', 'Mount the file system read-write.'];
 const LINK: Meaning = [
   'TARGET_INVALID',
-  'Put the files themselves there: kvstore follows no link inside the folder.',
+  'Put the files themselves there: kvstore does not follow symbolic links inside the folder.',
 ];
 
 const MEANINGS: ReadonlyMap<string | undefined, Meaning> = new Map([
@@ -34,7 +34,7 @@ const MEANINGS: ReadonlyMap<string | undefined, Meaning> = new Map([
 /** All other errors are retryable, because an unavailable network drive returns many codes, including EIO. */
 const OTHER: Meaning = [
   'TARGET_UNREACHABLE',
-  'Look at the disk or the network drive that the folder is on.',
+  'Check the disk or the network drive that the folder is on.',
 ];
 
 export function folderError(error: unknown, what: string): BackupError {
@@ -45,5 +45,5 @@ export function folderError(error: unknown, what: string): BackupError {
 
 export function linkError(path: string): BackupError {
   const [code, remedy] = LINK;
-  return new BackupError(code, `${path} is not a folder of its own`, remedy);
+  return new BackupError(code, `${path} is not a real directory`, remedy);
 }

@@ -166,7 +166,7 @@ export class FolderTarget implements BackupTarget {
       await this.#calls.run(async () => {
         const found = await stat(this.#root);
         if (found.isDirectory()) return this.#mount?.check(found);
-        const remedy = 'Name a folder for the backups.';
+        const remedy = 'Specify a folder for the backups.';
         throw new BackupError('TARGET_INVALID', `${this.name} is not a folder`, remedy);
       });
     } catch (error) {

@@ -63,8 +63,8 @@ test.each([
   [301, 'PermanentRedirect', 'TARGET_INVALID', 'the bucket is in another region'],
   [501, 'NotImplemented', 'TARGET_INVALID', 'the server refuses the request'],
   [403, 'InvalidObjectState', 'TARGET_INVALID', 'the object is in an archive'],
-  [404, 'NoSuchUpload', 'TARGET_UNREACHABLE', 'the server does not answer as it should'],
-  [503, 'SlowDown', 'TARGET_UNREACHABLE', 'the server does not answer as it should'],
+  [404, 'NoSuchUpload', 'TARGET_UNREACHABLE', 'the server is not responding correctly'],
+  [503, 'SlowDown', 'TARGET_UNREACHABLE', 'the server is not responding correctly'],
   [400, 'InvalidRequest', 'TARGET_INVALID', 'the server refuses the request'],
 ])('%i %s is %s: %s', async (status, s3Code, code, message) => {
   refuse(status, s3Code);
@@ -208,7 +208,7 @@ test('reports a missing region, an unknown host name and an untrusted certificat
   });
   const lookup = Object.assign(new Error('getaddrinfo ENOTFOUND s3'), { code: 'ENOTFOUND' });
   expect(s3Error(lookup, 's3://b').message).toBe(
-    's3://b: there is no host of that name (Error: getaddrinfo ENOTFOUND s3)',
+    's3://b: the host name cannot be resolved (Error: getaddrinfo ENOTFOUND s3)',
   );
   const own = Object.assign(new Error('self-signed'), { code: 'DEPTH_ZERO_SELF_SIGNED_CERT' });
   expect(s3Error(own, 's3://b')).toMatchObject({
@@ -261,11 +261,11 @@ test('a listing comes page by page, and one that would hide objects is an error'
     'continuation-token=2',
   ]);
   serve(page(['b', 'a']));
-  await expect(listed(target, '')).rejects.toThrow('its listing has no order');
+  await expect(listed(target, '')).rejects.toThrow('its listing is not sorted');
   serve(page(['a'], '1'), page([], '1'));
-  await expect(listed(target, '')).rejects.toThrow('its listing does not go on');
+  await expect(listed(target, '')).rejects.toThrow('its listing does not advance');
   serve(page(['a'], ''));
-  await expect(listed(target, '')).rejects.toThrow('its listing does not go on');
+  await expect(listed(target, '')).rejects.toThrow('its listing does not advance');
 });
 
 test('a download fails if its connection keeps breaking, or if it restarts from the beginning', async () => {
@@ -275,7 +275,7 @@ test('a download fails if its connection keeps breaking, or if it restarts from 
       .write('abc', () => response.destroy());
   };
   await expect(contentOf(target.get('c/a'))).rejects.toMatchObject({
-    message: expect.stringContaining('does not send the part of an object that it is asked for'),
+    message: expect.stringContaining('did not return the requested byte range'),
   });
   answer = (_request, response) => {
     response.writeHead(200, { 'content-length': 10, etag: '"a"' }).flushHeaders();

@@ -120,6 +120,6 @@ function checkedUrl(endpoint: string): URL {
   throw new BackupError(
     'TARGET_INVALID',
     `${JSON.stringify(endpoint)} is not a valid S3 endpoint`,
-    'Give it as https://HOST or https://HOST:PORT, and the credentials separately.',
+    'Use the form https://HOST or https://HOST:PORT, and set the credentials separately.',
   );
 }

@@ -38,7 +38,7 @@ export async function* download(
     }
     if (at > 0 && answer.ContentRange?.startsWith(`bytes ${at}-`) !== true) {
       (answer.Body as Readable).destroy();
-      throw new Error('the server does not send the part of an object that it is asked for');
+      throw new Error('the server did not return the requested byte range');
     }
     IfMatch = answer.ETag;
     const end = at + (answer.ContentLength ?? Number.NaN);

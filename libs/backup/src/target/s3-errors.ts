@@ -41,18 +41,18 @@ const NO_REGION: Meaning = [
 ];
 const NO_HOST: Meaning = [
   'TARGET_INVALID',
-  'there is no host of that name',
+  'the host name cannot be resolved',
   'Correct the endpoint or the region.',
 ];
 const NOT_S3: Meaning = [
   'TARGET_INVALID',
   'the endpoint is not an S3 server',
-  'Correct the endpoint: it is the address of the API, not that of a console.',
+  'Correct the endpoint: it must be the address of the S3 API, not of a web console.',
 ];
 const CERTIFICATE: Meaning = [
   'TARGET_INVALID',
   'the certificate of the server is not trusted',
-  'Name the file with its CA in NODE_EXTRA_CA_CERTS.',
+  'Set NODE_EXTRA_CA_CERTS to the file that contains its CA certificate.',
 ];
 const CLOCK: Meaning = [
   'TARGET_DENIED',
@@ -62,22 +62,22 @@ const CLOCK: Meaning = [
 const FULL: Meaning = [
   'TARGET_FULL',
   'the server is full, or a quota is used up',
-  'Make space there, or keep fewer backups.',
+  'Free up space there, or keep fewer backups.',
 ];
 const REPLACED: Meaning = [
   'TARGET_UNREACHABLE',
-  'the object was replaced while it was read',
+  'the object was replaced while it was being read',
   'Repeat it.',
 ];
 const UNREACHABLE: Meaning = [
   'TARGET_UNREACHABLE',
-  'the server does not answer as it should',
-  'Check that it runs and is reachable from this machine.',
+  'the server is not responding correctly',
+  'Check that it is running and reachable from this machine.',
 ];
 /** Swift answers 503 when its disks are full, as it does when it is overloaded. */
 const FAILING: Meaning = [
   'TARGET_UNREACHABLE',
-  'the server does not answer as it should',
+  'the server is not responding correctly',
   'Check its log: it may be overloaded, or out of space.',
 ];
 const ARCHIVED: Meaning = [
@@ -88,7 +88,7 @@ const ARCHIVED: Meaning = [
 const REFUSED: Meaning = [
   'TARGET_INVALID',
   'the server refuses the request',
-  'Check that the server supports what its message names.',
+  'Check that the server supports the feature mentioned in its message.',
 ];
 
 const MEANINGS: ReadonlyMap<string, Meaning> = new Map([

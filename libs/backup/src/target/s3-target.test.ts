@@ -125,7 +125,7 @@ withSwift('with a real S3 server (KV_PEERS: folder of .ci/install-peers)', () =>
     };
     await expect(reading()).rejects.toMatchObject({
       code: 'TARGET_UNREACHABLE',
-      message: expect.stringContaining('replaced while it was read'),
+      message: expect.stringContaining('replaced while it was being read'),
     });
     await target.close();
   });

@@ -27,7 +27,7 @@ export async function openS3Target(
 ): Promise<BackupTarget> {
   const { bucket, prefix = '' } = settings;
   if (!/^(arn:.+|\w[\w.-]+)$/.test(bucket)) {
-    const remedy = 'Give the name alone, and a folder in the bucket as the prefix.';
+    const remedy = 'Specify only the bucket name. Use the prefix for a folder in the bucket.';
     throw new BackupError(
       'TARGET_INVALID',
       `${JSON.stringify(bucket)} is not a valid bucket name`,
@@ -36,7 +36,7 @@ export async function openS3Target(
   }
   const folders = prefix.split('/').filter((name) => name !== '');
   if (folders.some((name) => name === '.' || name === '..')) {
-    const remedy = 'Give the names of folders in the bucket, with slashes between them.';
+    const remedy = 'Use folder names separated by slashes.';
     throw new BackupError(
       'TARGET_INVALID',
       `${JSON.stringify(prefix)} is not a valid prefix`,
@@ -132,13 +132,13 @@ class S3Target implements BackupTarget {
         const path = Key.slice(this.#prefix.length);
         // Others may keep objects there too, and consoles make empty ones for folders.
         if (!isObjectPath(path)) continue;
-        if (path <= last) throw this.#listsBadly('its listing has no order');
+        if (path <= last) throw this.#listsBadly('its listing is not sorted');
         last = path;
         if (path > after) yield { path, bytes: Size };
       }
       const { IsTruncated, NextContinuationToken: next } = page;
       if (IsTruncated && (!next || next === ContinuationToken)) {
-        throw this.#listsBadly('its listing does not go on');
+        throw this.#listsBadly('its listing does not advance to the next page');
       }
       ContinuationToken = IsTruncated ? next : undefined;
     } while (ContinuationToken !== undefined);

@@ -232,7 +232,7 @@ export function decodeStored(payload: Uint8Array): Stored {
   const repairTerm = term(reader.u64());
   reader.end();
   if (vote === '') return { state: { term: storedTerm, vote: undefined }, repairTerm };
-  if (!isNodeId(vote)) throw new DecodeError('a vote for what is no node');
+  if (!isNodeId(vote)) throw new DecodeError('the vote has an invalid node id');
   return { state: { term: storedTerm, vote }, repairTerm };
 }
 

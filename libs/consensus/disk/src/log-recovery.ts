@@ -258,7 +258,7 @@ class LogRecovery {
   #check(segment: LogSegment, record: LogRecord, previous: LogPosition | undefined): void {
     const { entry, sequence, synced } = record;
     const fail = (what: string): LogError => this.#corrupt(segment.path, what);
-    if (sequence !== this.#nextSequence) throw fail(`record ${sequence} stands here`);
+    if (sequence !== this.#nextSequence) throw fail(`record ${sequence} is out of sequence here`);
     if (synced >= sequence)
       throw fail('the record claims to have been durable before it was written');
     if (previous === undefined) throw fail(`entry ${entry.index} does not continue the log`);

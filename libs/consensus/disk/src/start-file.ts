@@ -201,7 +201,7 @@ export function decodeStarts(payload: Uint8Array): StoredStarts {
   const count = smallOf(reader, NODES_MAX);
   while (others.size < count) {
     const node = decodeUtf8(reader.bytes8());
-    if (!isNodeId(node) || others.has(node)) throw new DecodeError('not another node');
+    if (!isNodeId(node) || others.has(node)) throw new DecodeError('invalid or duplicate node id');
     others.set(node, markOf(reader));
   }
   reader.end();

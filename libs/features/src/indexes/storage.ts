@@ -18,7 +18,7 @@ function observeIndexes(metrics: MetricRegistry, replica: Replica, labels: Label
         labels: { ...labels, kv_namespace: index.namespace, index: index.name },
       })),
     );
-  observe('keys', 'Keys that an index has.', ({ rows }) => rows);
+  observe('keys', 'Number of keys in the index.', ({ rows }) => rows);
   observe('building', '1 while an index is being built.', ({ phase }) => phase === 'building');
   observe('failed', '1 if the build of an index has failed.', ({ phase }) => phase === 'failed');
 }

@@ -40,12 +40,12 @@ export const regionOptions = {
     path,
     'File with the token for the other region, or for the source of an edge.',
   ),
-  mirrorUser: mirrorRow('user', text('name'), 'A user of the other store, in place of a token.'),
+  mirrorUser: mirrorRow('user', text('name'), 'User name for the other store, instead of a token.'),
   mirrorPasswordFile: mirrorRow('password_file', path, 'File with the password of `mirror.user`.'),
   mirrorCaFile: mirrorRow(
     'ca_file',
     path,
-    'CA certificates that are used to verify the other store; unset: those of the system.',
+    'CA certificates that are used to verify the other store; unset: the system CAs.',
   ),
   mirrorCertFile: mirrorRow('cert_file', path, 'A client certificate for the other store.'),
   mirrorKeyFile: mirrorRow('key_file', path, 'Private key for `mirror.cert_file`.'),
@@ -82,7 +82,7 @@ export const regionOptions = {
   failoverCaFile: failoverRow(
     'ca_file',
     path,
-    'CA certificates that are used to verify the witness; unset: those of the system.',
+    'CA certificates that are used to verify the witness; unset: the system CAs.',
   ),
   failoverCertFile: failoverRow('cert_file', path, 'A client certificate for the witness.'),
   failoverKeyFile: failoverRow('key_file', path, 'Private key for `failover.cert_file`.'),
@@ -117,7 +117,10 @@ function mirrorFault(config: RegionConfig): Fault | undefined {
   const { follow, followNamespace, prefix, mirrorPeer, mirrorTokenFile, mirrorUser } = config;
   const { mirrorPasswordFile, mirrorCaFile, mirrorCertFile, mirrorKeyFile } = config;
   if (follow && mirrorPeer) {
-    return fault('follow makes an edge, and mirror.peer a region', 'Set only one of them.');
+    return fault(
+      'follow makes this store an edge, but mirror.peer makes it a region',
+      'Set only one of them.',
+    );
   }
   if (!follow && (prefix ?? followNamespace) !== undefined) {
     return fault('prefix and follow_namespace have no effect without follow', 'Add --follow URL.');
@@ -127,10 +130,10 @@ function mirrorFault(config: RegionConfig): Fault | undefined {
     return fault('the options under mirror have no effect without mirror.peer or follow');
   }
   if ((mirrorUser === undefined) !== (mirrorPasswordFile === undefined)) {
-    return fault('mirror.user and mirror.password_file are needed together');
+    return fault('mirror.user and mirror.password_file must be set together');
   }
   if ((mirrorCertFile === undefined) !== (mirrorKeyFile === undefined)) {
-    return fault('mirror.cert_file and mirror.key_file are needed together');
+    return fault('mirror.cert_file and mirror.key_file must be set together');
   }
   return mirrorUser !== undefined && mirrorTokenFile !== undefined
     ? fault('mirror.token_file and mirror.user are two ways to log in', 'Set only one of them.')
@@ -159,10 +162,10 @@ function failoverFault(config: RegionConfig): Fault | undefined {
   }
   if (peer === undefined) return fault('failover.witness needs mirror.peer, the other region');
   if (witness.some((url) => peer.includes(url))) {
-    return fault('failover.witness names the other region', 'Name a third store, at a third site.');
+    return fault('failover.witness names the other region', 'Use a third store, at a third site.');
   }
   if ((cert === undefined) !== (key === undefined)) {
-    return fault('failover.cert_file and failover.key_file are needed together');
+    return fault('failover.cert_file and failover.key_file must be set together');
   }
   const waitMs = Math.ceil(config.failoverPromise * WAIT_PER_PROMISE_MIN);
   if (config.failoverWait >= waitMs) return undefined;

@@ -127,7 +127,9 @@ test('an awaited record times out if no destination accepts it', async () => {
   });
   expect(await audit.recordNow(put('a'))).toBe(false);
   await eventually('it is known to fail', () => metric('failing', 'webhook') === 1);
-  expect(audit.failing).toMatch(/^audit records do not reach http:[/\d.:]+: it answers with 503$/);
+  expect(audit.failing).toMatch(
+    /^audit records do not reach http:[/\d.:]+: the receiver responded with 503$/,
+  );
   await audit.close();
 });
 

@@ -59,7 +59,7 @@ async function probe(destination: Destination): Promise<void> {
         ? ['is in use by another gateway or destination', 'Give each a path of its own.']
         : [
             `cannot be written (${errorCode(error) ?? (error as Error).message})`,
-            'Name a file in a folder that this user may write to.',
+            'Choose a file in a folder that this user may write to.',
           ];
     throw new StartError(
       'CONFIGURATION',

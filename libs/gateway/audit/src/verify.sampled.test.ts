@@ -197,6 +197,6 @@ test('a record torn by a crash is not a fault, and the next start appends after 
   expect(await verify([linesIn(path)])).toMatchObject({
     records: 6,
     faults: [],
-    notes: ['file-0:4: an incomplete record, as a crash leaves it'],
+    notes: ['file-0:4: an incomplete record, probably left by a crash'],
   });
 });

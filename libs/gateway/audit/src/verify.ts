@@ -157,7 +157,7 @@ class Verifier {
 
   #judgeIncomplete(place: string, next: Signed | 'incomplete' | undefined): void {
     const isAtEnd = next === 'incomplete' || next?.offset !== undefined;
-    if (isAtEnd) this.#note(`${place}: an incomplete record, as a crash leaves it`);
+    if (isAtEnd) this.#note(`${place}: an incomplete record, probably left by a crash`);
     else this.#fault(`${place}: the record was changed`);
   }
 
@@ -222,7 +222,7 @@ class Verifier {
           `${place}: missing before this one: ${recordsText(end.seq + 1, first.seq - 1)}`,
         );
       } else if (first.seq <= end.seq) {
-        const twice = `${place}: record ${first.seq} is there twice`;
+        const twice = `${place}: record ${first.seq} appears twice`;
         if (isOfFile(first)) this.#fault(twice);
         else this.#note(twice);
       } else if (isOfFile(first) && first.offset === undefined) {

@@ -69,7 +69,7 @@ export class GuardedChecks {
       });
     }
     if (this.#running.waiting >= WAITING_MAX) {
-      return failure('OVERLOADED', 'too many passwords wait to be checked', {
+      return failure('OVERLOADED', 'too many passwords are waiting to be checked', {
         retryAfterMs: 1_000,
       });
     }

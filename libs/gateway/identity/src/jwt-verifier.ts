@@ -116,7 +116,7 @@ export class JwtVerifier {
     const { keys, tls } = this.#options;
     const refused = refusedAddress(keys, ['https', 'http']);
     if (refused !== undefined) {
-      const remedy = 'Name the jwks_uri of the identity provider, which begins with https://.';
+      const remedy = 'Specify the jwks_uri of the identity provider, which begins with https://.';
       throw wrong(`the address of the keys for tokens ${refused}`, remedy);
     }
     const limits = { bytesMax: KEYS_BYTES_MAX, timeoutMs: KEYS_TIMEOUT_MS };

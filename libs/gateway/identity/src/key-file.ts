@@ -31,7 +31,7 @@ export async function readKeySet(path: string): Promise<KeySet> {
     return keySetIn(bytes);
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
-    const remedy = 'Save what the jwks_uri of the identity provider sends.';
+    const remedy = 'Save the response from the identity provider’s jwks_uri to this file.';
     const message = `${what} cannot be used: ${error.message}`;
     throw new StartError('CONFIGURATION', message, remedy, error);
   }
@@ -41,11 +41,11 @@ export async function readKeySet(path: string): Promise<KeySet> {
 function unreadable(what: string, error: unknown): StartError {
   const code = errorCode(error) ?? 'unknown error';
   return code === 'ENOENT'
-    ? new StartError('CONFIGURATION', `${what} is not there`, 'Correct the path.', error)
+    ? new StartError('CONFIGURATION', `${what} does not exist`, 'Correct the path.', error)
     : new StartError(
         'CONFIGURATION',
         `${what} cannot be read (${code})`,
-        'Let the user of this process read it.',
+        'Give this process permission to read it.',
         error,
       );
 }

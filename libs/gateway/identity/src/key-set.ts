@@ -14,7 +14,7 @@ const RSA_BITS_MIN = 2_048;
 export function keySetIn(bytes: Uint8Array): KeySet {
   const text = decodeText(bytes);
   if (/^\s*-----BEGIN /.test(text)) {
-    throw new DecodeError('it is a key or a certificate in PEM, and no JWKS');
+    throw new DecodeError('it is a key or a certificate in PEM, not a JWKS');
   }
   const set = parse(text);
   if (isRecord(set) && 'jwks_uri' in set) {

@@ -34,7 +34,7 @@ test('invalid options fail startup', () => {
     [{ url: 'ldap://directory.test', startTls: false }, 'is not encrypted and leaves this machine'],
     [{ url: 'ldaps://directory.test', startTls: true }, 'is encrypted from the start'],
     [{ url: 'https://directory.example.org' }, 'does not begin with ldaps:// or ldap://'],
-    [{ groups: ['admins'] }, 'the group admins in ldap.group_roles is no DN'],
+    [{ groups: ['admins'] }, 'the group admins in ldap.group_roles is not a DN'],
     [{ groups: ['cn=a'], userDn: '{username}@corp.test' }, 'needs ldap.user_base'],
     [{ userBase: PEOPLE }, 'ldap.user_base is used only with'],
     [{ userDn: PEOPLE }, 'has no {username}'],

@@ -128,7 +128,7 @@ function checkGroupOptions({ groups = [], userBase }: LdapOptions, { isDn }: Bin
   const bare = groups.find((group) => !group.includes('='));
   if (bare !== undefined) {
     const remedy = `Write it as cn=${bare},ou=groups,dc=example,dc=org.`;
-    throw wrong(`the group ${bare} in ldap.group_roles is no DN`, remedy);
+    throw wrong(`the group ${bare} in ldap.group_roles is not a DN`, remedy);
   }
   const needsBase = groups.length > 0 && !isDn;
   if (needsBase && userBase === undefined) {
@@ -144,14 +144,14 @@ function serverOf({ url, startTls, tls, timeoutMs = TIMEOUT_MS }: LdapOptions): 
   const refused = refusedAddress(url, ['ldaps', 'ldap'], startTls !== false);
   const target = targetOf(url);
   if (refused !== undefined || target === undefined) {
-    const remedy = 'Name it as ldaps://HOST, or as ldap://HOST with StartTLS.';
+    const remedy = 'Specify it as ldaps://HOST, or as ldap://HOST with StartTLS.';
     throw wrong(`the address of the LDAP server ${refused}`, remedy);
   }
   const { scheme, host, port } = target;
   if (scheme === 'ldaps') {
     if (startTls === true) {
       const remedy = 'Remove ldap.start_tls, or begin ldap.url with ldap://.';
-      throw wrong('ldap.start_tls is set, and ldaps:// is encrypted from the start', remedy);
+      throw wrong('ldap.start_tls is set, but ldaps:// is encrypted from the start', remedy);
     }
     return { host, port: Number(port || 636), security: 'ldaps', tls, timeoutMs };
   }

@@ -74,7 +74,7 @@ test('a provider that fails is logged once, asked again, and changes no keys', a
   expect(taken).toEqual([setOf('a')]);
   expect(logged).toHaveLength(1);
   expect(logged[0]).toContain('it answers with the status 500');
-  expect(logged[0]).toContain('the known ones stay valid');
+  expect(logged[0]).toContain('the known keys stay valid');
 });
 
 test('a provider that has never answered is asked every 5 s', async () => {

@@ -41,11 +41,11 @@ export class ProviderKeys {
     this.#warn = rarely(() =>
       log.event('warn', 'the keys of the identity provider cannot be fetched', {
         cause: this.#fault instanceof Error ? this.#fault.message : String(this.#fault),
-        consequence: this.#keys ? 'the known ones stay valid' : 'every token is refused',
+        consequence: this.#keys ? 'the known keys stay valid' : 'every token is refused',
         remedy:
           this.#fault instanceof ProxyError
             ? 'Check outbound_proxy, and whether that proxy works and can reach the provider.'
-            : 'See whether the address is right, and the provider can be reached from here.',
+            : 'Check that the address is correct and that the provider is reachable from this machine.',
       }),
     );
     shutdown.add('keys of the identity provider', async () => {

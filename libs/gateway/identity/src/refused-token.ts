@@ -28,7 +28,7 @@ const CAUSES: ReadonlyMap<string | undefined, string> = new Map([
 ]);
 
 const CLAIMS: ReadonlyMap<unknown, string> = new Map([
-  ['iss', 'the token is of another issuer'],
+  ['iss', 'the token is from another issuer'],
   ['exp', 'the token does not say when it expires'],
 ]);
 

@@ -221,7 +221,7 @@ export class Calls {
     crashIfInvariant(error);
     const fields = { operation, request_id: requestId, err: error };
     this.#parts.log.event('error', 'request failed', fields);
-    return failure('INTERNAL', 'An unexpected error; search the log for the request id.');
+    return failure('INTERNAL', 'An unexpected error occurred; search the log for the request id.');
   }
 
   #traced<Result>(call: TraceableCall, work: (trace: Trace | undefined) => Result): Result {

@@ -40,7 +40,7 @@ export class PendingRequests<Answer = Uint8Array> {
       this.#last = (this.#last % ID_MAX) + 1;
       const id = this.#last;
       if (!send(id)) {
-        reject(new BusError('NOT_SENT', `${subject}: the bus took no message`));
+        reject(new BusError('NOT_SENT', `${subject}: the bus did not accept the message`));
         return;
       }
       const nowMs = performance.now();

@@ -43,6 +43,7 @@ export function decodeCommitNotice(body: Uint8Array): CommitNotice {
   const lastTerm = term(reader.u64());
   const routes = reader.list(reader.u16(), decodeRoute);
   reader.end();
-  if (firstIndex === 0 || firstIndex > lastIndex) throw new DecodeError('a notice of no entries');
+  if (firstIndex === 0 || firstIndex > lastIndex)
+    throw new DecodeError('a commit notice has an invalid index range');
   return { clusterTag, firstIndex, lastIndex, lastTerm, routes };
 }

@@ -106,8 +106,8 @@ function readRequest(reader: ByteReader): CompareRequest {
     from: reader.bytes16(),
   } as const;
   const { pairs, bytes, oldest } = request;
-  if (pairs > PAIRS_MAX || bytes > BYTES_MAX) throw new DecodeError('too large a slice');
-  if (oldest > request.revision) throw new DecodeError('a sum of no revision');
+  if (pairs > PAIRS_MAX || bytes > BYTES_MAX) throw new DecodeError('the slice is too large');
+  if (oldest > request.revision) throw new DecodeError("the checksum's revision range is empty");
   return request;
 }
 

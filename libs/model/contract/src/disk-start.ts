@@ -34,8 +34,9 @@ export function decodeDiskStart(value: unknown): DiskStart {
   const { node, clusterId, isRepaired } = (value ?? {}) as Partial<
     Record<keyof DiskStart, unknown>
   >;
-  if (typeof node !== 'string' || !isNodeId(node)) throw new DecodeError('a start of no node');
-  if (typeof clusterId !== 'string') throw new DecodeError('a start in no cluster');
+  if (typeof node !== 'string' || !isNodeId(node))
+    throw new DecodeError('a start record has an invalid node id');
+  if (typeof clusterId !== 'string') throw new DecodeError('a start record has no cluster id');
   return { ...decodeOwnStart(value), node, clusterId, isRepaired: isRepaired === true };
 }
 

@@ -16,14 +16,17 @@ const PRINTABLE = /^[\x20-\x7e]+$/;
 export function checkKeyLength(bytes: number): Failure | undefined {
   if (bytes === 0) return invalid('The key is empty.');
   if (bytes <= Limits.keyBytesMax) return undefined;
-  return failure('KEY_TOO_LONG', `The key has ${bytes} bytes, the limit is ${Limits.keyBytesMax}.`);
+  return failure(
+    'KEY_TOO_LONG',
+    `The key has ${bytes} bytes, but the limit is ${Limits.keyBytesMax}.`,
+  );
 }
 
 export function checkMediaType(contentType: string): Failure | undefined {
   const fits = contentType.length <= Limits.contentTypeBytesMax && PRINTABLE.test(contentType);
   if (fits) return undefined;
   return invalid(
-    `A content type is 1 to ${Limits.contentTypeBytesMax} printable ASCII characters.`,
+    `A content type must be 1 to ${Limits.contentTypeBytesMax} printable ASCII characters.`,
   );
 }
 
@@ -37,18 +40,19 @@ export function isContentCoding(name: string): name is ContentCoding {
 
 export function checkContentEncoding(name: string | undefined): Failure | undefined {
   if (name === undefined || isContentCoding(name)) return undefined;
-  return invalid(`A content encoding is one of ${CONTENT_CODINGS.join(', ')}.`);
+  return invalid(`A content encoding must be one of ${CONTENT_CODINGS.join(', ')}.`);
 }
 
 export function checkTags(tags: readonly Tag[]): Failure | undefined {
   if (tags.length === 0) return undefined;
-  if (tags.length > Limits.tagsMax) return invalid(`A key has at most ${Limits.tagsMax} tags.`);
+  if (tags.length > Limits.tagsMax)
+    return invalid(`A key can have at most ${Limits.tagsMax} tags.`);
   const names = new Set<string>();
   for (const { name, value } of tags) {
     if (!TAG_NAME.test(name)) return invalid('A tag name must match [a-z0-9._-]{1,64}.');
     if (names.has(name)) return invalid(`The tag ${name} is given twice.`);
     if (LONE_SURROGATE.test(value) || isLonger(value, Limits.tagValueBytesMax)) {
-      return invalid(`A tag value is at most ${Limits.tagValueBytesMax} bytes of UTF-8.`);
+      return invalid(`A tag value must be at most ${Limits.tagValueBytesMax} bytes of UTF-8.`);
     }
     names.add(name);
   }
@@ -58,7 +62,7 @@ export function checkTags(tags: readonly Tag[]): Failure | undefined {
 export function checkTtl(ttlMs: number | 'keep' | undefined): Failure | undefined {
   if (ttlMs === undefined || ttlMs === 'keep') return undefined;
   if (Number.isSafeInteger(ttlMs) && ttlMs >= 1 && ttlMs <= Limits.ttlMsMax) return undefined;
-  return invalid('A time to live is 1 ms to 36500 days.');
+  return invalid('A time to live must be from 1 ms to 36500 days.');
 }
 
 /** Encodes only a text that may be too long: a UTF-16 unit takes up to three bytes. */

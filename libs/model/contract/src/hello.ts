@@ -118,11 +118,12 @@ function termOf(value: unknown): number {
 }
 
 function disksOf(value: unknown): Readonly<Record<NodeId, string>> {
-  if (typeof value !== 'object' || value === null) throw new DecodeError('not disks by node');
+  if (typeof value !== 'object' || value === null)
+    throw new DecodeError('not a map of node ids to disk ids');
   const isWhole = Object.entries(value).every(
     ([node, disk]) => isNodeId(node) && typeof disk === 'string',
   );
-  if (!isWhole || Array.isArray(value)) throw new DecodeError('not disks by node');
+  if (!isWhole || Array.isArray(value)) throw new DecodeError('not a map of node ids to disk ids');
   return value as Readonly<Record<NodeId, string>>;
 }
 

@@ -86,10 +86,10 @@ const PRIORITY_MAX = 0xffff_ffff;
 /** Called where a request is decoded, and where it is answered. */
 export function checkMemberRequest(request: MemberRequest): Failure | undefined {
   if ('node' in request && !isNodeId(request.node)) {
-    return failure('INVALID_ARGUMENT', 'The name of a node is [a-z0-9][a-z0-9-]{0,31}.');
+    return failure('INVALID_ARGUMENT', 'A node name must match [a-z0-9][a-z0-9-]{0,31}.');
   }
   if (request.kind !== 'priority') return undefined;
   const { priority } = request;
   if (Number.isSafeInteger(priority) && priority >= 0 && priority <= PRIORITY_MAX) return undefined;
-  return failure('INVALID_ARGUMENT', `A priority is an integer of 0 to ${PRIORITY_MAX}.`);
+  return failure('INVALID_ARGUMENT', `A priority must be an integer from 0 to ${PRIORITY_MAX}.`);
 }

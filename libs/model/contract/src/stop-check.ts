@@ -68,7 +68,7 @@ export async function checkStop(
   { list, status, pause }: StopEvidence,
 ): Promise<StopVerdict | undefined> {
   if (list === undefined) {
-    const reasons = ['No leader answers, so no node can be spared. See `kvstore status`.'];
+    const reasons = ['No leader answers, so no node can be stopped safely. See `kvstore status`.'];
     return { can_stop: false, reasons, warnings: [] };
   }
   const { members = [] } = list;
@@ -103,7 +103,7 @@ function judge(node: string, list: Listed, status: Status, index: number): StopV
   const needed = Math.floor(voters.length / 2) + 1;
   const reasons: string[] = [];
   if (members.some(({ change }) => change === 'leaving')) {
-    reasons.push('The voters are changing. Ask again in a moment.');
+    reasons.push('The voters are changing. Try again in a moment.');
   } else if (others.length < needed) {
     reasons.push(`With fewer than 3 voters, the store is unavailable while ${node} is down.`);
   } else if (voters.includes(node) && fit < needed) {
@@ -111,7 +111,8 @@ function judge(node: string, list: Listed, status: Status, index: number): StopV
     reasons.push(`Without ${node}, ${count}.`);
   }
   const lostKey = status.ownWarnings?.find(({ topic }) => topic === 'master-key');
-  if (lostKey !== undefined) reasons.push(`${node} could not start again, because ${lostKey.text}`);
+  if (lostKey !== undefined)
+    reasons.push(`${node} would not be able to start again, because ${lostKey.text}`);
   const warnings = warningsOf(node, others.length > 0 && list.leader === node, status);
   return reasons.length === 0
     ? { can_stop: true, reasons, warnings: [...faultLines(node), ...unfit, ...warnings] }
@@ -144,7 +145,7 @@ function warningsOf(node: string, leadsOthers: boolean, status: Status): readonl
   }
   if (leadsOthers) {
     warnings.push(
-      `${node} leads, so writes pause for an election. To avoid that, run \`kvstore leader transfer\` first.`,
+      `${node} is the leader, so writes pause for an election. To avoid that, run \`kvstore leader transfer\` first.`,
     );
   }
   const { node: maker, standby = [] } = status.backups ?? {};

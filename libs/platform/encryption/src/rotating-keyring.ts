@@ -138,7 +138,7 @@ export class RotatingKeyring implements Keyring {
     if (master !== undefined) return master;
     throw new KeyUnavailableError(
       masterKey,
-      `the data is encrypted with the master key ${masterKey}, and this process has ${this.#current.wrapped.masterKey}`,
+      `the data is encrypted with the master key ${masterKey}, but this process has ${this.#current.wrapped.masterKey}`,
       'Set the key of this cluster; after a change of keys, add the old one to encryption.previous until `kvstore encryption reseal` has finished. The data is unchanged.',
     );
   }
@@ -253,7 +253,7 @@ function onlyInMemory(refusal: KeyUnavailableError): KeyUnavailableError {
   return new KeyUnavailableError(
     refusal.masterKey,
     `a key of the stored data is left only in memory, so reseal before any restart: ${refusal.message}`,
-    'Restart no member. Run `kvstore encryption reseal`, or restore the former master key in the key service.',
+    'Do not restart any member. Run `kvstore encryption reseal`, or restore the former master key in the key service.',
     refusal,
   );
 }
@@ -270,7 +270,7 @@ async function verified(master: MasterKey, key: DataKey): Promise<DataKey> {
   const { masterKey } = key.wrapped;
   throw new KeyUnavailableError(
     masterKey,
-    `the master key ${masterKey} decrypts a data key to other bytes than it has encrypted`,
+    `the master key ${masterKey} does not decrypt a data key back to its original bytes`,
     'Check the key service.',
   );
 }

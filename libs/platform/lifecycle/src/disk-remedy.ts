@@ -14,9 +14,9 @@ const REMEDIES: ReadonlyMap<string, DiskRemedy> = new Map([
   ['EDQUOT', full('Free space, or raise the disk quota of this user.')],
   ['EACCES', unusable('Give this user write permission on the data directory')],
   ['EPERM', unusable('Make this user the owner of the data directory')],
-  ['EROFS', unusable('Mount the file system of data_dir writable')],
-  ['ENOTDIR', unusable('Remove the file that stands where data_dir has a directory')],
-  ['ELOOP', unusable('Remove the symbolic link of data_dir that leads back to itself')],
+  ['EROFS', unusable('Mount the file system of data_dir read-write')],
+  ['ENOTDIR', unusable('Remove the file that is in place of a directory in the data_dir path')],
+  ['ELOOP', unusable('Remove the symbolic link loop in the data_dir path')],
   ['ENAMETOOLONG', unusable('Move the data directory to a shorter path')],
   ['EMFILE', other('Raise the limit of open files, e.g. with ulimit -n 4096.')],
   ['ENFILE', other('Raise the limit of open files of this machine (fs.file-max).')],
@@ -44,7 +44,10 @@ function full(remedy: string): DiskRemedy {
 }
 
 function unusable(remedy: string): DiskRemedy {
-  return { code: 'DATA_DIR_NOT_WRITABLE', remedy: `${remedy}, or set data_dir to another one.` };
+  return {
+    code: 'DATA_DIR_NOT_WRITABLE',
+    remedy: `${remedy}, or set data_dir to another directory.`,
+  };
 }
 
 function other(remedy: string): DiskRemedy {

@@ -53,7 +53,7 @@ export class Shutdown {
   onSignals(): void {
     for (const signal of stopSignals()) process.on(signal, () => this.signal(signal));
     onReopenSignal(() =>
-      this.#log.event('info', 'got SIGHUP, which reopens audit files and reloads no options'),
+      this.#log.event('info', 'got SIGHUP, which reopens audit files but does not reload options'),
     );
   }
 

@@ -45,7 +45,7 @@ test.each([
   ['EACCES', 'DATA_DIR_NOT_WRITABLE', 'permission'],
   ['EPERM', 'DATA_DIR_NOT_WRITABLE', 'owner'],
   ['EROFS', 'DATA_DIR_NOT_WRITABLE', 'Mount'],
-  ['ENOTDIR', 'DATA_DIR_NOT_WRITABLE', 'the file that stands where'],
+  ['ENOTDIR', 'DATA_DIR_NOT_WRITABLE', 'the file that is in place of'],
   ['ENAMETOOLONG', 'DATA_DIR_NOT_WRITABLE', 'shorter'],
   ['EMFILE', 'CANNOT_START', 'ulimit -n'],
   ['EIO', 'CANNOT_START', 'Check the disk'],

@@ -131,7 +131,7 @@ function fromMissingCode(error: unknown): StartError | undefined {
   if (!(missing instanceof Error)) return undefined;
   return new StartError(
     'CANNOT_START',
-    `the package of kvstore was replaced or is incomplete: ${missing.message}`,
+    `the kvstore package was replaced or is incomplete: ${missing.message}`,
     'Finish the installation, and start this process again. Its data is not affected.',
     error,
   );

@@ -29,7 +29,8 @@ export function optionType<T>(
 ): OptionType<T> {
   const read = (given: unknown): T | Invalid => {
     // The message mentions `~`, because users write `data_dir: ~` to mean the home folder.
-    if (given === null) return new Invalid('it is empty for YAML, as ~ is without quotes');
+    if (given === null)
+      return new Invalid('it is empty: YAML reads a missing value or an unquoted ~ as null');
     if (!isScalar(given)) return new Invalid('expected one value');
     return parse(String(given)) ?? new Invalid(`expected ${expected}`);
   };
@@ -95,14 +96,14 @@ export const path = text('path');
 export const host = optionType('address', HOST_EXPECTED, hostValue);
 
 export function integer(label: string, min: number, max: number): OptionType<number> {
-  return optionType(label, `an integer of ${min}..${max}`, (value) => {
+  return optionType(label, `an integer in ${min}..${max}`, (value) => {
     const number = /^\d{1,16}$/.test(value) ? Number(value) : NaN;
     return number >= min && number <= max ? number : undefined;
   });
 }
 
 /** A fraction. */
-export const share = optionType('number', 'a number of 0..1, such as 0.1', (value) => {
+export const share = optionType('number', 'a number from 0 to 1, such as 0.1', (value) => {
   const number = /^(0|1|[01]?[.]\d{1,9})$/.test(value) ? Number(value) : NaN;
   return number <= 1 ? number : undefined;
 });
@@ -148,7 +149,7 @@ export function alwaysTrue(reason: string): OptionType<true> {
 }
 
 /** Cluster and node names go into file names and bus subjects. */
-export const name = optionType('name', 'a name of [a-z0-9][a-z0-9-]{0,31}', (value) =>
+export const name = optionType('name', 'a name matching [a-z0-9][a-z0-9-]{0,31}', (value) =>
   isNodeId(value) ? (value as string) : undefined,
 );
 
@@ -157,7 +158,7 @@ const NAMES_MAX = 31;
 /** A list of distinct names. */
 export const names = listType(
   'name,…',
-  `1..${NAMES_MAX} distinct names of [a-z0-9][a-z0-9-]{0,31}, comma-separated`,
+  `1..${NAMES_MAX} distinct names matching [a-z0-9][a-z0-9-]{0,31}, comma-separated`,
   (list) => {
     const valid = list.every(isNodeId) && list.length <= NAMES_MAX;
     return valid && new Set(list).size === list.length ? list : undefined;
@@ -195,14 +196,14 @@ function gatewayOrigin(value: string): string | undefined {
   return new URL(value).origin;
 }
 
-export const namespace = optionType('namespace', 'a name of [a-z0-9][a-z0-9._-]{0,62}', (value) =>
-  /^[a-z0-9][a-z0-9._-]{0,62}$/.test(value) ? value : undefined,
+export const namespace = optionType(
+  'namespace',
+  'a name matching [a-z0-9][a-z0-9._-]{0,62}',
+  (value) => (/^[a-z0-9][a-z0-9._-]{0,62}$/.test(value) ? value : undefined),
 );
 
-export const keyPrefix = optionType(
-  'prefix',
-  'the beginning of keys, at most 1024 bytes',
-  (value) => (value !== '' && Buffer.byteLength(value) <= 1024 ? value : undefined),
+export const keyPrefix = optionType('prefix', 'a key prefix of at most 1024 bytes', (value) =>
+  value !== '' && Buffer.byteLength(value) <= 1024 ? value : undefined,
 );
 
 /** The URL of an OTLP receiver. A user and password are refused, because they would end up in logs. */
@@ -261,10 +262,14 @@ function isNetwork(value: string): boolean {
 
 const PROXY_HEADERS = ['x-forwarded-for', 'x-forwarded-client-cert'] as const;
 
-export const proxyHeaders = listType('header,…', `some of ${PROXY_HEADERS.join(', ')}`, (list) => {
-  const names = list.map((each) => each.toLowerCase());
-  return names.every((each) => PROXY_HEADERS.some((known) => known === each)) ? names : undefined;
-}) as OptionType<readonly (typeof PROXY_HEADERS)[number][]>;
+export const proxyHeaders = listType(
+  'header,…',
+  `one or more of ${PROXY_HEADERS.join(', ')}`,
+  (list) => {
+    const names = list.map((each) => each.toLowerCase());
+    return names.every((each) => PROXY_HEADERS.some((known) => known === each)) ? names : undefined;
+  },
+) as OptionType<readonly (typeof PROXY_HEADERS)[number][]>;
 
 /** The TLS 1.3 cipher suites that every OpenSSL has, the fastest first. */
 export const CIPHER_SUITES = [
@@ -273,8 +278,11 @@ export const CIPHER_SUITES = [
   'TLS_CHACHA20_POLY1305_SHA256',
 ] as const;
 
-export const cipherSuites = listType('suite,…', `some of ${CIPHER_SUITES.join(', ')}`, (list) =>
-  list.every((each) => CIPHER_SUITES.some((known) => known === each)) ? list : undefined,
+export const cipherSuites = listType(
+  'suite,…',
+  `one or more of ${CIPHER_SUITES.join(', ')}`,
+  (list) =>
+    list.every((each) => CIPHER_SUITES.some((known) => known === each)) ? list : undefined,
 );
 
 const AUDIT_EVENTS = [
@@ -284,8 +292,10 @@ const AUDIT_EVENTS = [
   'data_access',
 ] as const;
 
-export const auditEvents = listType('event,…', `some of ${AUDIT_EVENTS.join(', ')}`, (list) =>
-  list.every((each) => AUDIT_EVENTS.some((known) => known === each)) ? list : undefined,
+export const auditEvents = listType(
+  'event,…',
+  `one or more of ${AUDIT_EVENTS.join(', ')}`,
+  (list) => (list.every((each) => AUDIT_EVENTS.some((known) => known === each)) ? list : undefined),
 ) as OptionType<readonly (typeof AUDIT_EVENTS)[number][]>;
 
 /** A duration from one second to one day, parsed to milliseconds. */

@@ -96,7 +96,7 @@ export async function readBody(response: IncomingMessage, bytesMax: number): Pro
   let bytes = 0;
   for await (const chunk of response as AsyncIterable<Buffer>) {
     bytes += chunk.length;
-    if (bytes > bytesMax) throw new LimitError('TOO_LARGE', 'its answer is too large');
+    if (bytes > bytesMax) throw new LimitError('TOO_LARGE', 'the response is too large');
     chunks.push(chunk);
   }
   return Buffer.concat(chunks);

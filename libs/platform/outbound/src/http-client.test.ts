@@ -98,7 +98,7 @@ withOpenssl('a new connection uses replaced files, or else the last usable ones'
   expect(await shownName()).toBe('CN=third');
   expect(logged).toEqual([
     expect.stringContaining('JSON'),
-    expect.stringContaining('cut off'),
+    expect.stringContaining('truncated'),
     expect.stringContaining('mismatch'),
     'info',
   ]);

@@ -37,7 +37,7 @@ export async function judgedAddresses(
       throw new AddressRefused(`${name} resolves to ${address}, which ${refused}`);
     if (isLocal && !isLoopback(address)) {
       throw new AddressRefused(
-        `${name} resolves to ${address}, and what is not encrypted may not leave this machine`,
+        `${name} resolves to ${address}, but unencrypted traffic may not leave this machine`,
       );
     }
   }

@@ -118,7 +118,7 @@ function isPipe(path: string): boolean {
 }
 
 function bytesIn(snapshot: Snapshot, path: string): Buffer {
-  const found = snapshot.get(path) ?? new Error(`${path} was not read at the start`);
+  const found = snapshot.get(path) ?? new Error(`${path} was not read at startup`);
   if (Buffer.isBuffer(found)) return found;
   throw found;
 }

@@ -3,8 +3,8 @@ import { judgedAddresses, judgedDialOptions } from './judged-lookup.ts';
 import { refusedAddress, refusedResolved } from './refused-address.ts';
 
 const LINK_LOCAL = expect.stringContaining('link-local or metadata');
-const MANY = expect.stringContaining('many machines');
-const NONE = expect.stringContaining('no particular machine');
+const MANY = expect.stringContaining('multicast or broadcast');
+const NONE = expect.stringContaining('unspecified address');
 const READABLE = expect.stringContaining('not encrypted');
 
 test.each([

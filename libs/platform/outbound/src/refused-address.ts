@@ -80,7 +80,7 @@ function isEncrypted(kind: string): boolean {
 
 const REFUSED = [
   {
-    why: 'is a link-local or metadata address, where clouds keep the credentials of machines',
+    why: 'is a link-local or metadata address, where cloud providers serve machine credentials',
     ranges: rangesOf(
       ['169.254.0.0', 16],
       ['fe80::', 10],
@@ -90,9 +90,9 @@ const REFUSED = [
       ['100.100.100.200', 32],
     ),
   },
-  { why: 'stands for no particular machine', ranges: rangesOf(['0.0.0.0', 8], ['::', 128]) },
+  { why: 'is an unspecified address', ranges: rangesOf(['0.0.0.0', 8], ['::', 128]) },
   {
-    why: 'stands for many machines (multicast or broadcast)',
+    why: 'is a multicast or broadcast address',
     ranges: rangesOf(['224.0.0.0', 4], ['255.255.255.255', 32], ['ff00::', 8]),
   },
 ] as const;

@@ -85,7 +85,7 @@ export function reloading<Files extends TlsFiles>(
 function usable<Files extends TlsFiles>(files: Files, current: TlsFiles): Files {
   const { ca, cert, key } = files;
   if (ca !== undefined && !hasWholeCertificates(String(ca))) {
-    throw new Error('the file of the authorities is empty, cut off or not in PEM');
+    throw new Error('the CA file is empty, truncated or not in PEM format');
   }
   createSecureContext({ cert, key });
   const refusal = refusedReplacement(current, files, Date.now());

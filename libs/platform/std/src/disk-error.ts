@@ -64,7 +64,7 @@ const UNNAMED: ReadonlyMap<unknown, readonly [code: string, message: string]> = 
   [-122, ['EDQUOT', 'disk quota exceeded']],
   [-69, ['EDQUOT', 'disk quota exceeded']],
   [-117, ['EUCLEAN', 'the file system is damaged']],
-  [-74, ['EBADMSG', 'a checksum of the file system is wrong']],
+  [-74, ['EBADMSG', 'file system checksum mismatch']],
   [-37, ['ENOLCK', 'no locks available']],
 ]);
 

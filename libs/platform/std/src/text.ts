@@ -28,7 +28,8 @@ export function decodeText(bytes: Uint8Array): string {
     const name = encoding?.startsWith('utf-16') ? 'UTF-16' : 'UTF-8';
     throw fault(replaced, '\uFFFD', `is not ${name}`);
   }
-  if (text.includes('\0')) throw fault(text, '\0', 'has a NUL, as UTF-16 without its mark has');
+  if (text.includes('\0'))
+    throw fault(text, '\0', 'has a NUL, which suggests UTF-16 without a byte-order mark');
   return text;
 }
 

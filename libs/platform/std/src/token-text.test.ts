@@ -22,9 +22,9 @@ test('a token as PowerShell saves it', () => {
 test.each([
   ['an empty file', '', 'there is no token'],
   ['only line ends', '\n\n', 'there is no token'],
-  ['a short token', `${ONE}\nsecret\n`, 'line 2 has 6 characters, and a token at least 16'],
-  ['a scheme before the token', `Bearer ${ONE}`, 'line 1 has a space within'],
-  ['a letter that no header has', `${ONE}é`, 'no header field can carry'],
+  ['a short token', `${ONE}\nsecret\n`, 'line 2 has 6 characters, but a token needs at least 16'],
+  ['a scheme before the token', `Bearer ${ONE}`, 'line 1 contains a space'],
+  ['a letter that no header has', `${ONE}é`, 'not allowed in an HTTP header'],
   ['a long token', 'a'.repeat(1_025), 'more than 1024 characters'],
   ['three tokens', `${ONE}\n${TWO}\n${ONE}3`, 'there are 3 tokens, the limit is 2'],
 ])('%s is an error that shows no token', (_, text, part) => {

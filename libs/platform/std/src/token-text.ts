@@ -45,10 +45,10 @@ function parse(bytes: Uint8Array, lengthMax: number): Tokens {
 }
 
 function faultOf(token: string, lengthMax: number): string | undefined {
-  if (/\s/.test(token)) return 'has a space within: the token stands alone, without "Bearer"';
-  if (!VISIBLE.test(token)) return 'has a character that no header field can carry';
+  if (/\s/.test(token)) return 'contains a space: write only the token, without "Bearer"';
+  if (!VISIBLE.test(token)) return 'has a character that is not allowed in an HTTP header';
   if (token.length < LENGTH_MIN) {
-    return `has ${token.length} characters, and a token at least ${LENGTH_MIN}`;
+    return `has ${token.length} characters, but a token needs at least ${LENGTH_MIN}`;
   }
   return token.length > lengthMax ? `has more than ${lengthMax} characters` : undefined;
 }

@@ -66,9 +66,9 @@ withOpenssl(
     openssl(...words, '-keyout', weakKey, '-out', weak);
     const { certFile, keyFile } = own;
     const wrong: readonly [Parameters<typeof filesOf>[0], string][] = [
-      [{ cert: none }, `cert_file: ${none} is not there`],
+      [{ cert: none }, `cert_file: ${none} does not exist`],
       [{ cert: noise }, `cert_file: ${noise} has no certificate that can be read`],
-      [{ cert: keyFile }, `cert_file: ${keyFile} has no certificate, but a private key`],
+      [{ cert: keyFile }, `cert_file: ${keyFile} has no certificate, only a private key`],
       [{ key: certFile }, `key_file: ${certFile} has no private key`],
       [{ key: noise }, `key_file: ${noise} has no key that can be read`],
       [{ key: encrypted }, `key_file: ${encrypted} is encrypted with a passphrase`],

@@ -38,7 +38,7 @@ export async function readIdentity({ cert, key, ca }: IdentityFiles): Promise<Id
     throw fault(
       key,
       `is not the key of ${cert.path}`,
-      'Name the key that belongs to the certificate.',
+      'Specify the key that belongs to the certificate.',
     );
   }
   const identity = {

@@ -50,8 +50,8 @@ function certificatesIn(file: NamedFile, bytes: Buffer): Certificates {
   } catch (error) {
     throw fault(file, 'has no certificate that can be read', AS_PEM, error);
   }
-  const what = `has no certificate, but a ${blocks[0]?.type.toLowerCase()}`;
-  throw fault(file, what, 'Name the file with the certificate.');
+  const what = `has no certificate, only a ${blocks[0]?.type.toLowerCase()}`;
+  throw fault(file, what, 'Specify the file that contains the certificate.');
 }
 
 export async function readKey(file: NamedFile): Promise<KeyObject> {
@@ -59,7 +59,7 @@ export async function readKey(file: NamedFile): Promise<KeyObject> {
   const blocks = blocksOf(bytes);
   const block = blocks.find(({ type }) => type.endsWith('PRIVATE KEY'));
   if (block === undefined && blocks.length > 0) {
-    throw fault(file, 'has no private key', 'Name the file with the key.');
+    throw fault(file, 'has no private key', 'Specify the file that contains the key.');
   }
   if (block !== undefined && /\bENCRYPTED\b/.test(block.pem)) {
     const remedy = `Save it without the passphrase: openssl pkey -in ${file.path} -out server.key`;
@@ -91,8 +91,13 @@ async function read(file: NamedFile): Promise<Buffer> {
 
 function unreadable(file: NamedFile, error: unknown): StartError {
   const code = errorCode(error) ?? 'unknown error';
-  if (code === 'ENOENT') return fault(file, 'is not there', 'Correct the path.', error);
-  return fault(file, `cannot be read (${code})`, 'Let the user of this process read it.', error);
+  if (code === 'ENOENT') return fault(file, 'does not exist', 'Correct the path.', error);
+  return fault(
+    file,
+    `cannot be read (${code})`,
+    'Make the file readable by the user that runs this process.',
+    error,
+  );
 }
 
 /** Returns an empty list if the file is not PEM. */

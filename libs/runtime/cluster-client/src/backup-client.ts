@@ -64,7 +64,7 @@ export class BackupClient {
     const deadlineMs = clock.monotonicMs() + timeoutMs;
     const missing = failure(
       'UNAVAILABLE',
-      `No backup service answers as ${backup}. It runs where backup_folder or backup_bucket is set. If one is set, see kvstore status and the log of that process.`,
+      `No backup service answers as ${backup}. The service runs only where backup_folder or backup_bucket is set. If either is set, see kvstore status and the log of that process.`,
     );
     for (let tries = 1; ; tries++) {
       const leftMs = deadlineMs - clock.monotonicMs();

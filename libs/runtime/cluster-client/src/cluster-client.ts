@@ -378,7 +378,7 @@ export class ClusterClient implements KvClient, FeedSource {
     const { data, control } = this.#options.lanes;
     if (data.status !== 'connected' || control.status !== 'connected') {
       return this.#options.isMesh === true
-        ? 'this node reaches no majority of the members'
+        ? 'this node cannot reach a majority of the members'
         : 'not connected to a nats-server';
     }
     if (this.#routing.leader === undefined) {

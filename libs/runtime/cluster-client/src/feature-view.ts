@@ -88,7 +88,7 @@ export function levelRequirement(names: readonly string[]): string {
   const list = names.join(', ');
   if (needsUpgrade(names)) return `the whole cluster upgraded, and some of it is not: ${list}`;
   const remedy = names.some((name) => name.endsWith(SILENT))
-    ? 'start what is missing, or remove its member'
+    ? 'start the missing processes, or remove their members'
     : 'try again in a minute';
   return `every process of the cluster to report its version once; ${remedy}: ${list}`;
 }

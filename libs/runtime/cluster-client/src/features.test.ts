@@ -172,7 +172,11 @@ test('a silent member counts as old: a request waits while the member may be sta
 });
 
 test.each([
-  ['new', 2, /^this needs every process .* start what is missing.*: storage node-2 \(no answer\)$/],
+  [
+    'new',
+    2,
+    /^this needs every process .* start the missing processes.*: storage node-2 \(no answer\)$/,
+  ],
   ['old', 1, /^this needs the whole cluster upgraded.*, storage node-3$/],
 ])('a missing process among %s ones gets the remedy that fits', async (_, knows, detail) => {
   cluster.members['node-2']!.storage = 'silent';

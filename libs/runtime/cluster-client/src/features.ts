@@ -119,7 +119,7 @@ export class Features {
       return Promise.resolve(this.#why(level));
     }
     if (this.#waiters.size >= WAITERS_MAX) {
-      const detail = 'too many requests wait for the feature level of the cluster to rise';
+      const detail = 'too many requests are waiting for the feature level of the cluster to rise';
       return Promise.resolve(failure('OVERLOADED', detail, { retryAfterMs: RETRY_AFTER_MS }));
     }
     return new Promise((resolve) => {
@@ -205,7 +205,7 @@ export class Features {
     const those = this.#view === undefined ? [] : lacking(this.#view, level);
     const detail =
       those.length === 0
-        ? 'whether every process of the cluster is new enough for this was not found out in time'
+        ? 'timed out checking whether every process of the cluster is new enough for this'
         : `this needs ${levelRequirement(namesOf(those))}`;
     return failure('UNAVAILABLE', detail, { retryAfterMs: RETRY_AFTER_MS });
   }

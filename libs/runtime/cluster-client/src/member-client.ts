@@ -112,7 +112,7 @@ export class MemberClient {
 function unknown(): Failure {
   return failure(
     'COMMIT_UNKNOWN',
-    'The change was started, but its outcome is unknown: list the members, or ask again, which is harmless.',
+    'The change was started, but its outcome is unknown: list the members, or retry, which is safe.',
   );
 }
 

@@ -50,7 +50,7 @@ function compacted(oldest: number): Failure {
 }
 
 function future(asked: Revision | undefined, present: Revision): Failure {
-  const detail = `revision ${asked} is above the store's revision ${present}: it has not come yet, or is of another history`;
+  const detail = `revision ${asked} is above the store's revision ${present}: it does not exist yet, or belongs to another history`;
   return failure('INVALID_ARGUMENT', detail);
 }
 
@@ -61,6 +61,6 @@ export function overloaded(): Failure {
 export function readFailed(): Failure {
   return failure(
     'INTERNAL',
-    'A storage met an unexpected error during this read. Its log has the cause.',
+    'A storage hit an unexpected error during this read. Its log has the cause.',
   );
 }

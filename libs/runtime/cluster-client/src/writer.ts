@@ -665,7 +665,7 @@ function commitUnknown(): Failure {
 function lateBehindHeavyWrites(): Failure {
   return failure(
     'DEADLINE_EXCEEDED',
-    'the time ran out behind writes that cause much work: nothing was written; send fewer at a time, or raise the timeout',
+    'the time ran out while queued behind expensive writes: nothing was written; send fewer at a time, or raise the timeout',
   );
 }
 

@@ -47,7 +47,7 @@ test.each([
     '--ttl needs a value, and -- looks like an option. If it is the value, write --ttl=--',
   ],
   ['-ojson', 'there is no option -ojson; after -- it is an ordinary argument'],
-  ['--prefix=a', '--prefix takes no value'],
+  ['--prefix=a', '--prefix does not accept a value'],
 ])('%s is refused', (line, message) => {
   expect(() => read(line)).toThrow(new Error(message));
 });

@@ -76,7 +76,7 @@ export class Arguments {
     const text = this.text(option);
     if (text === undefined) return undefined;
     const number = wholeNumber(text, `--${option}`);
-    if (number < min) throw new UsageError(`--${option} is at least ${min}, not ${text}`);
+    if (number < min) throw new UsageError(`--${option} must be at least ${min}, not ${text}`);
     return number;
   }
 }
@@ -98,7 +98,7 @@ export function readArguments(
       const [, written = word, inline] = /^(--?[^=]+)=(.*)$/s.exec(word) ?? [];
       const [name, option] = optionOf(written, options);
       if (option.value === undefined && inline !== undefined) {
-        throw new UsageError(`${written} takes no value`);
+        throw new UsageError(`${written} does not accept a value`);
       }
       const earlier = given.get(name) ?? [];
       const next = line[token.index + 1];
@@ -113,7 +113,7 @@ export function readArguments(
     if (other !== undefined) throw conflict(`--${name}`, `--${other}`);
   }
   if (positionals === program && !program[0]) {
-    throw new UsageError('the program to start is missing: name it after --');
+    throw new UsageError('the program to start is missing: specify it after --');
   }
   return new Arguments(words, program, given);
 }
@@ -233,5 +233,5 @@ export function checkWords(
 export function wholeNumber(text: string, what: string): number {
   const number = /^-?\d+$/.test(text) ? Number(text) : NaN;
   if (Number.isSafeInteger(number)) return number;
-  throw new UsageError(`${what} is a whole number, not ${JSON.stringify(text)}`);
+  throw new UsageError(`${what} must be a whole number, not ${JSON.stringify(text)}`);
 }

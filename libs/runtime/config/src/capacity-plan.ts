@@ -112,7 +112,7 @@ export const capacityPlan: OptionType<CapacityPlan> = {
       }
       const plan = growthOf(metric, values);
       if (plan instanceof Invalid) return plan;
-      if (metric.part in plans) return new Invalid(`${String(name)} is there twice`);
+      if (metric.part in plans) return new Invalid(`${String(name)} is listed twice`);
       if (plan.warning > plan.critical) {
         return new Invalid(`threshold_warning of ${String(name)} is above its threshold_critical`);
       }

@@ -62,7 +62,7 @@ function optionList(title: string, options: readonly OptionDescription[]): strin
 function topicList(topics: readonly ConfigTopic[]): string {
   const lines = topics.map(({ name, title }) => `  ${name.padEnd(TOPIC_WIDTH)}${title}`);
   return [
-    `--version prints the version. --help ${ALL} lists every option, and --help TOPIC those of one topic:`,
+    `--version prints the version. --help ${ALL} lists every option, and --help TOPIC lists the options of one topic:`,
     ...lines,
   ].join('\n');
 }

@@ -209,7 +209,7 @@ test('a complete storage section is accepted, except for settings that could los
   });
   const error = await failure({ files: { 'kvstore.yaml': block(false) } });
   expect(error.message).toBe(
-    'badger_config.sync_writes in kvstore.yaml has the value false: expected true: an acknowledged write is never lost, so it is on disk before its answer; remove the option, or set it to true',
+    'badger_config.sync_writes in kvstore.yaml has the value false: expected true: an acknowledged write is never lost, so it is on disk before it is acknowledged; remove the option, or set it to true',
   );
 });
 
@@ -230,12 +230,12 @@ batching: { write_batch_size: 8, write_batch_bytes: 4KB, read_batch_size: 16 }
 });
 
 test.each([
-  ['--max-connections=0', 'an integer of 1..1000000'],
+  ['--max-connections=0', 'an integer in 1..1000000'],
   ['--max-idle-time=500ms', 'a duration from 1s to 1d'],
   ['--keep-alive-time=2d', 'a duration from 1s to 1d'],
-  ['--write-batch-size=513', 'an integer of 1..512'],
+  ['--write-batch-size=513', 'an integer in 1..512'],
   ['--write-batch-bytes=1MB', 'from 1KB to 256KB'],
-  ['--read-batch-size=0', 'an integer of 1..512'],
+  ['--read-batch-size=0', 'an integer in 1..512'],
 ])('%s is refused with its range', async (flag, range) => {
   expect((await failure({ argv: [flag] })).message).toContain(range);
 });
@@ -401,12 +401,12 @@ test.each<[string, Inputs, RegExp]>([
     { files: { 'kvstore.yaml': 'badger_config:\n\u00a0\u00a0num_memtables: 2' } },
     /kvstore\.yaml: .*line 2 has a no-break/,
   ],
-  ['a key without a value', { files: { 'kvstore.yaml': 'host:' } }, /null: it is empty for YAML/],
+  ['a key without a value', { files: { 'kvstore.yaml': 'host:' } }, /null: it is empty: YAML/],
   ['a list within a list', { files: { 'kvstore.yaml': 'nats_url: [[a]]' } }, /expected one value/],
   [
     'a star without quotes',
     { files: { 'kvstore.yaml': 'host: a\ncors_origins: *\n' } },
-    /at line 2, column 15 \(write "\*" with its quotes\)$/,
+    /at line 2, column 15 \(write "\*" in quotes\)$/,
   ],
   ['broken YAML', { files: { 'kvstore.yaml': 'a: [1' } }, /kvstore\.yaml: /],
   [

@@ -137,7 +137,7 @@ function nodeAtOwnAddress({ nodeId, peers, linkAddress }: Config): string {
   throw new StartError(
     'CONFIGURATION',
     `peers has ${own.length === 0 ? 'no node' : 'several nodes'} at link_address ${linkAddress}`,
-    'Name this node in peers, or set node_id.',
+    'List this node in peers, or set node_id.',
   );
 }
 
@@ -164,7 +164,7 @@ function parse(option: OptionRow<unknown>, setting: Setting, sources: ConfigSour
   const given = JSON.stringify(setting.value);
   // A URL may contain a password.
   const isSecret = option.secret || (option.type.label.startsWith('url') && given.includes('@'));
-  const shown = isSecret ? 'a wrong value' : `the value ${given}`;
+  const shown = isSecret ? 'an invalid value' : `the value ${given}`;
   throw configurationError(`${setting.origin} has ${shown}: ${value.reason}`);
 }
 

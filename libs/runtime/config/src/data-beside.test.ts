@@ -21,7 +21,9 @@ test("each layout gets a notice about the other layout's data, and none if there
   write('standalone/consensus/identity.json');
   write('logs/consensus-1.log');
   expect(dataBeside(dataDir, STANDALONE)).toBeUndefined();
-  expect(dataBeside(dataDir, 'node-1')).toContain(`${dataDir}/standalone has the data of one node`);
+  expect(dataBeside(dataDir, 'node-1')).toContain(
+    `${dataDir}/standalone has the data of a standalone node`,
+  );
   write('node-1/consensus/identity.json');
   write('db/consensus/identity.json');
   expect(dataBeside(dataDir, STANDALONE)).toContain(

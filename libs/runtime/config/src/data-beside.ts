@@ -27,8 +27,8 @@ export function dataBeside(dataDir: string, folder: string): string | undefined 
   if (folder !== STANDALONE) {
     if (!existsSync(join(dataDir, STANDALONE, 'identity.json'))) return undefined;
     return (
-      `${join(dataDir, STANDALONE)} has the data of one node alone, which is not in this cluster: ` +
-      `\`${programLine(process.env, 'start')}\` serves it, \`${programLine(process.env, 'cluster', 'adopt')}\` makes a cluster of it`
+      `${join(dataDir, STANDALONE)} has the data of a standalone node, which is not in this cluster: ` +
+      `\`${programLine(process.env, 'start')}\` serves it, \`${programLine(process.env, 'cluster', 'adopt')}\` turns it into a cluster`
     );
   }
   const members = memberFolders(dataDir);

@@ -91,7 +91,7 @@ describe('capacity_planning', () => {
     ['[{ name: storage_growth, threshold_warning: 0.8 }]', 'expected something like "80%"'],
     ['[{ name: storage_growth, threshold_warning: 95% }]', 'is above its threshold_critical'],
     ['[{ name: storage_growth, projection_quarters: 4 }]', 'projection_quarters'],
-    ['[{ name: storage_growth }, { name: storage_growth }]', 'storage_growth is there twice'],
+    ['[{ name: storage_growth }, { name: storage_growth }]', 'storage_growth is listed twice'],
   ])('%s is refused', async (metrics, why) => {
     await expect(planOf(metrics)).rejects.toThrow(why);
   });

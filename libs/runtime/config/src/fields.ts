@@ -52,7 +52,8 @@ export class Fields {
     const value = this.names.includes(field) ? this.#values[field] : unset;
     if (value === undefined) return this.refuse(`${field} is missing`);
     if (typeof value === 'number') return String(value);
-    if (typeof value !== 'string' || value === '') return this.refuse(`${field} needs some text`);
+    if (typeof value !== 'string' || value === '')
+      return this.refuse(`${field} must be a non-empty string`);
     return value.replaceAll(/\$\{(\w+)\}/g, (_, variable: string) => {
       const cause = `${field} needs the environment variable ${variable}, which is not set`;
       return this.#sources.env[variable] || this.refuse(cause, 'Set it for every gateway.');
@@ -67,7 +68,9 @@ export class Fields {
 
   size(field: string, unset: string): number {
     const bytes = parseByteSize(this.text(field, unset)) ?? 0;
-    return bytes >= SIZE_MIN ? bytes : this.refuse(`${field} is not a size from 64KB, as ${unset}`);
+    return bytes >= SIZE_MIN
+      ? bytes
+      : this.refuse(`${field} must be a size of at least 64KB, such as ${unset}`);
   }
 
   path(field: string): string {
@@ -77,7 +80,8 @@ export class Fields {
 
   mapping(field: string): Fields {
     const value = this.#values[field] ?? {};
-    if (typeof value !== 'object' || Array.isArray(value)) this.refuse(`${field} is not a mapping`);
+    if (typeof value !== 'object' || Array.isArray(value))
+      this.refuse(`${field} must be a mapping`);
     const origin = `${field} of ${this.origin}`;
     return new Fields(value as Mapping, origin, this.#manual, this.#sources);
   }
@@ -100,7 +104,7 @@ export class Fields {
   tlsFiles(hasTls: boolean, read: ReadFile): TlsFiles {
     const [ca, cert, key] = TLS_FIELDS.map((field) => {
       if (!this.names.includes(field)) return undefined;
-      if (!hasTls) this.refuse(`${field} has no effect, because the address has no TLS`);
+      if (!hasTls) this.refuse(`${field} has no effect, because the address does not use TLS`);
       const path = this.path(field);
       let pem: Buffer;
       try {
@@ -108,10 +112,12 @@ export class Fields {
       } catch (error) {
         return this.refuse(`${field} ${path} cannot be read (${errorCode(error)})`);
       }
-      return pem.includes('-----BEGIN ') ? pem : this.refuse(`${field} ${path} is not in PEM`);
+      return pem.includes('-----BEGIN ')
+        ? pem
+        : this.refuse(`${field} ${path} is not in PEM format`);
     });
     if ((cert === undefined) !== (key === undefined)) {
-      this.refuse('cert_file and key_file are needed together');
+      this.refuse('cert_file and key_file must be set together');
     }
     try {
       if (cert !== undefined) createSecureContext({ cert, key });

@@ -27,14 +27,14 @@ export function pathValue(
   if (home === null) {
     return {
       message: `${origin} has the value ${JSON.stringify(value)}, which only a shell understands`,
-      remedy: 'Write the whole path, or ~/… for the home folder.',
+      remedy: 'Use an absolute path, or ~/… for the home folder.',
     };
   }
   const folder = sources.env['HOME'] || sources.env['USERPROFILE'];
   if (!folder) {
     return {
-      message: `${origin} has the value ${JSON.stringify(value)}, and HOME, which names the home folder, is not set`,
-      remedy: 'Set HOME, or write the whole path.',
+      message: `${origin} has the value ${JSON.stringify(value)}, but HOME, which names the home folder, is not set`,
+      remedy: 'Set HOME, or use an absolute path.',
     };
   }
   return join(folder, home[1] ?? '');
@@ -45,7 +45,7 @@ export function oddFolderNotice(dataDir: string): string | undefined {
   if (!SHELL_SYNTAX.test(dataDir)) return undefined;
   const [folder] = dataDir.split(/[/\\]/);
   return (
-    `the data is in ${resolve(dataDir)}, because there is a folder called "${folder}" here; to have it elsewhere, ` +
-    'stop, move it there and set data_dir to the whole path'
+    `the data is in ${resolve(dataDir)}, because there is a folder called "${folder}" here; to store it elsewhere, ` +
+    'stop the process, move the data and set data_dir to its absolute path'
   );
 }

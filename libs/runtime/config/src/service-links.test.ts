@@ -82,6 +82,6 @@ test.each([
 
 test('an invalid port that does not come from a Service is reported as an invalid port', async () => {
   await expect(load({ KVSTORE_HTTP_PORT: '10.0.0.1:80' })).rejects.toMatchObject({
-    message: expect.stringContaining('expected an integer of 0..65535'),
+    message: expect.stringContaining('expected an integer in 0..65535'),
   });
 });

@@ -27,7 +27,7 @@ export async function yamlLeaves(
   }
   if (fault !== undefined) {
     const message = fault.message.replace(/:?\n.*$/s, '');
-    const hint = fault.code === 'BAD_ALIAS' ? ' (write "*" with its quotes)' : invisibleHint(text);
+    const hint = fault.code === 'BAD_ALIAS' ? ' (write "*" in quotes)' : invisibleHint(text);
     throw refused(`${path}: ${message}${hint}`);
   }
   const root: unknown = document.toJS({ maxAliasCount: 0 });

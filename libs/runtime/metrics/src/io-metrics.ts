@@ -8,13 +8,13 @@ import type { MetricRegistry } from './metric-registry.ts';
 export function observeIo(registry: MetricRegistry): void {
   const counter = (name: string, help: string, read: () => number | undefined): void =>
     registry.observedCounter(`process_${name}_bytes_total`, help, read);
-  counter('disk_read', 'Bytes that the process has read from disks, not from their cache.', () =>
+  counter('disk_read', 'Bytes that the process has read from disks, excluding cache hits.', () =>
     diskBytes('read_bytes'),
   );
   counter('disk_written', 'Bytes that the process has written to disks.', () =>
     diskBytes('write_bytes'),
   );
-  const whose = 'by the container of the process, or else by its whole machine.';
+  const whose = "by the process's container, or by the whole machine if there is none.";
   counter('network_receive', `Bytes received over IPv4 ${whose}`, () => networkBytes('InOctets'));
   counter('network_transmit', `Bytes sent over IPv4 ${whose}`, () => networkBytes('OutOctets'));
 }

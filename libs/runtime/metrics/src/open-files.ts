@@ -35,8 +35,8 @@ export function monitorOpenFiles({
   if (max === undefined) return () => undefined;
   const warn = rarely(() => {
     log.event('error', `all ${max} file descriptors are in use: further connections are reset`, {
-      cause: 'the limit of open files is too low for so many connections',
-      remedy: 'raise it: ulimit -n 65536 before the start, or LimitNOFILE of the systemd unit',
+      cause: 'the limit of open files is too low for this many connections',
+      remedy: 'raise it: ulimit -n 65536 before starting, or LimitNOFILE in the systemd unit',
     });
   });
   const accepted = (message: unknown): void => {

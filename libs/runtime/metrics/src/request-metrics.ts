@@ -9,7 +9,7 @@ export type RequestCode = 'OK' | ErrorCode;
 
 const NAME = 'kvstore_request_duration_seconds';
 const HELP =
-  'Time from the arrival of a request to its answer. Protocols are rest, grpc and graphql.';
+  'Time from the arrival of a request to its response. Protocols are rest, grpc, graphql and etcd.';
 const BOUNDS_SECONDS = [
   0.000_25, 0.000_5, 0.001, 0.002_5, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 60,
 ];

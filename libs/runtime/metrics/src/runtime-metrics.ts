@@ -24,7 +24,7 @@ export function observeThread(registry: MetricRegistry, labels: Labels = {}): ()
   registry.observe(
     'summary',
     'nodejs_eventloop_delay_seconds',
-    'How long turns of the event loop took within the last one to two minutes; quantile 1 is the longest.',
+    'Duration of event loop iterations in the last one to two minutes; quantile 1 is the longest.',
     () =>
       recent.observations(1e-9).map((each) => ({ ...each, labels: { ...each.labels, ...labels } })),
   );

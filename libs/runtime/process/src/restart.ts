@@ -8,7 +8,7 @@ import { crash } from '@kvstore/std';
  */
 export function restartForNewStore(shutdown: Shutdown): void {
   shutdown
-    .restart('the store is gone, and another one of its name is running', reExec)
+    .restart('the store is gone, and another store with the same name is running', reExec)
     .catch(crash);
 }
 

@@ -114,7 +114,7 @@ export function runService<Values>(
       ? { ...outcome.config, ...(await withNames(outcome.config, outcome.set, log)) }
       : outcome.config;
     const { systemFile } = outcome;
-    if (systemFile !== undefined) log.event('info', `the configuration is that of ${systemFile}`);
+    if (systemFile !== undefined) log.event('info', `using the configuration in ${systemFile}`);
     const odd = oddFolderNotice(config.dataDir);
     if (odd !== undefined) log.event('warn', odd);
     for (const unused of unusedFlagWarnings(config, process.argv)) log.event('warn', unused);

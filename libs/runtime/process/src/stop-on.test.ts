@@ -5,7 +5,7 @@ import { stopOn } from './stop-on.ts';
 test.each([
   [new StartError('DATA_DIR_DAMAGED', 'an old copy', 'Start it again.'), 'an old copy', true],
   [new DiskError('DISK_FULL', '/data/x: no space left'), '/data/x: no space left', true],
-  [new TypeError('a bug'), 'the process cannot go on and stops', false],
+  [new TypeError('a bug'), 'the process is stopping because of a fatal error', false],
 ])('%s is reported in one line, with a remedy where there is one', (error, line, isKnown) => {
   const exit = jest.spyOn(process, 'exit').mockReturnValue(undefined as never);
   const event = jest.fn();

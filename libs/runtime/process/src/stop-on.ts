@@ -9,7 +9,7 @@ export function stopOn(log: EventLog): (error: unknown) => void {
   return (error) => {
     const known = asStartError(error);
     if (known === undefined)
-      log.event('fatal', 'the process cannot go on and stops', { err: error });
+      log.event('fatal', 'the process is stopping because of a fatal error', { err: error });
     else log.event('fatal', known.message, { code: known.code, remedy: known.remedy });
     process.exit(1);
   };

@@ -27,7 +27,7 @@ export function compressSnappy(bytes: Uint8Array): Uint8Array {
 
 export function decompressSnappy(bytes: Uint8Array, rawLength: number): Uint8Array {
   if (rawLength > bytes.length * SNAPPY_EXPANSION_MAX || snappyLength(bytes) !== rawLength) {
-    throw new RangeError('a block of another length');
+    throw new RangeError('unexpected uncompressed block length');
   }
   snappy ??= load('snappy') as typeof Snappy;
   return snappy.uncompressSync(bytes, COPIED) as Buffer;
@@ -42,7 +42,7 @@ export function compressLz4(bytes: Uint8Array): Uint8Array {
 
 export function decompressLz4(bytes: Uint8Array, rawLength: number): Uint8Array {
   if (rawLength > bytes.length * LZ4_EXPANSION_MAX) {
-    throw new RangeError('a block of another length');
+    throw new RangeError('unexpected uncompressed block length');
   }
   lz4 ??= load('lz4-napi') as typeof Lz4;
   const prefixed = Buffer.allocUnsafe(LZ4_PREFIX_BYTES + bytes.length);
@@ -67,7 +67,7 @@ function load(name: string): unknown {
   try {
     return createRequire(import.meta.url)(name);
   } catch (error) {
-    const remedy = 'install kvstore again on this machine, with optional dependencies';
+    const remedy = 'reinstall kvstore on this machine, with optional dependencies';
     throw new DiskError('OTHER', `the package ${name} cannot be loaded: ${remedy}`, error);
   }
 }

@@ -206,6 +206,6 @@ describe('in a process of its own', () => {
       for (const [codec, length] of [[${Compression.snappy}, 100], [${Compression.snappy}, 2 ** 32 - 1], [${Compression.lz4}, 2 ** 32 - 1]]) {
         try { decompress(codec, Uint8Array.of(255, 255, 255, 255, 15, 0, 0), length) } catch (error) { console.log(error.cause.message) }
       }`;
-    expect(run(code).split('\n')).toEqual(Array(3).fill('a block of another length'));
+    expect(run(code).split('\n')).toEqual(Array(3).fill('unexpected uncompressed block length'));
   });
 });

@@ -33,5 +33,5 @@ test('work that was given up fails at its next step, even if it is hurried', () 
   hurry.begin();
   hurry.end();
   work();
-  expect(() => duty.step()).toThrow('given up');
+  expect(() => duty.step()).toThrow('cancelled');
 });

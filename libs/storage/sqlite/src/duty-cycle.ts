@@ -53,7 +53,7 @@ export class DutyCycle {
   step(): boolean {
     if (performance.now() - this.#sliceFrom < SLICE_MS) return false;
     const ended = Atomics.wait(this.#state, 0, AT_EASE, REST_MS);
-    if (Atomics.load(this.#state, 0) === GIVEN_UP) throw new Error('the work was given up');
+    if (Atomics.load(this.#state, 0) === GIVEN_UP) throw new Error('the work was cancelled');
     this.#sliceFrom = performance.now();
     return ended !== 'not-equal';
   }

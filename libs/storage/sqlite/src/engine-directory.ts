@@ -113,7 +113,7 @@ export class EngineDirectory implements EngineFiles {
   }
 
   unfence(): Promise<void> {
-    return classified('ending the fence of the storage', () => this.#endFence());
+    return classified('unfencing the storage', () => this.#endFence());
   }
 
   setAside(): Promise<void> {

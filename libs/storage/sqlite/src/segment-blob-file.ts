@@ -92,12 +92,13 @@ export class SegmentBlobFile implements SegmentSource {
       const header = decodeHeader(this.#at(descriptor, HEADER_AT, HEADER_BYTES));
       const { compression, salt, directoryAt, blocks, directoryChecksum } = header;
       if ((salt === undefined) !== (secret === undefined)) {
-        throw new DecodeError('not encrypted as the manifest says');
+        throw new DecodeError('encryption does not match the manifest');
       }
       const cipher = secret && new SegmentCipher(secret, salt);
       const length = directoryBytes(blocks) + (cipher === undefined ? 0 : TAG_BYTES);
       const stored = this.#data(descriptor, directoryAt, length);
-      if (crc32c(stored) !== directoryChecksum) throw new DecodeError('checksum of the directory');
+      if (crc32c(stored) !== directoryChecksum)
+        throw new DecodeError('directory checksum mismatch');
       const entries = cipher?.decrypt(DIRECTORY_NUMBER, stored) ?? stored;
       return { descriptor, compression, directory: new BlockDirectory(entries, blocks), cipher };
     } catch (error) {
@@ -127,7 +128,7 @@ export class SegmentBlobFile implements SegmentSource {
     if (offset + length > this.#bytes) throw new DecodeError('beyond the end of the file');
     const bytes = Buffer.allocUnsafeSlow(length);
     const read = readSync(descriptor, bytes, 0, length, offset);
-    if (read < length) throw new DecodeError('the file is cut short');
+    if (read < length) throw new DecodeError('the file is truncated');
     return bytes;
   }
 }

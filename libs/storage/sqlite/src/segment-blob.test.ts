@@ -152,7 +152,7 @@ test('a file that was cut short while it is open is damaged', async () => {
   expect(() => source.block(segment.blocks - 1)).toThrow(
     expect.objectContaining({
       code: 'SEGMENT_CORRUPT',
-      message: `${segment.file}: block ${segment.blocks - 1} cannot be read (the file is cut short)`,
+      message: `${segment.file}: block ${segment.blocks - 1} cannot be read (the file is truncated)`,
     }),
   );
   source.close();

@@ -150,7 +150,7 @@ test('all parts of a merge that is abandoned fail, and those of the next one do 
   ];
   const abandoned = parts.map((part) => directory.merge(part).catch(String));
   directory.abandonMerge();
-  for (const error of await Promise.all(abandoned)) expect(error).toContain('given up');
+  for (const error of await Promise.all(abandoned)) expect(error).toContain('cancelled');
   const merged = await Promise.all(parts.map((part) => directory.merge(part)));
   expect(merged.flatMap(({ segments }) => segments)).toMatchObject([
     { entries: 44_445 },

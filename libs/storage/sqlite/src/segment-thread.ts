@@ -176,7 +176,7 @@ export class SegmentThread {
         reject(new SegmentThreadError(`the segment worker ${reason}`, { cause }));
       };
       const failed = (error: unknown): void => lost(`failed: ${String(error)}`, error);
-      const ended = (code: number): void => lost(`ended with code ${code}`);
+      const ended = (code: number): void => lost(`exited with code ${code}`);
       worker.on('message', answered).on('error', failed).on('exit', ended);
       worker.ref();
       worker.postMessage(task, []);

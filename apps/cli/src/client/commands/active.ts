@@ -19,7 +19,7 @@ const add: ClientCommand = {
     const namespace = namespaceArgument(session, given);
     const { active = {} } = await session.kv.call('ActiveAdd', { namespace });
     await session.output.document(session.output.isJson ? { ...active } : activeRow(active));
-    notice('unless you have done so, add it in the other region, too');
+    notice('add the namespace in the other region, too, if you have not already');
   },
 };
 
@@ -38,7 +38,7 @@ const remove: ClientCommand = {
   name: 'active remove',
   usage: '[NAMESPACE]',
   operations: ['ActiveRemove'],
-  details: `${DEFAULT} Writes in its backlog are never sent: wait until \`active list\` shows none.`,
+  details: `${DEFAULT} Writes still in the backlog will never be sent, so first wait until \`active list\` shows an empty backlog.`,
   async run(session, given) {
     const namespace = namespaceArgument(session, given);
     const { existed = false } = await session.kv.call('ActiveRemove', { namespace });

@@ -15,7 +15,7 @@ const du: ClientCommand = {
   details: 'Sizes count keys and values, as quotas do. History is not included.',
   options: {
     delimiter: { value: 'TEXT', text: 'separator of folder names, / by default' },
-    keys: { text: 'the largest keys, without folders', excludes: ['delimiter'] },
+    keys: { text: 'list the largest keys instead of folders', excludes: ['delimiter'] },
     limit: { value: 'N', text: `rows: ${ROWS_DEFAULT} by default, at most 1000` },
     revision: REVISION,
   },
@@ -47,11 +47,11 @@ const aggregate: ClientCommand = {
   name: 'aggregate',
   usage: '[PREFIX]',
   operations: ['Aggregate'],
-  summary: 'Counts and adds up a field of JSON values, at one revision',
+  summary: 'Counts and sums a field of JSON values, at one revision',
   details:
     'Without options, each value must be a number. Keys that are skipped are reported with the reason.',
   options: {
-    field: { value: 'POINTER', text: 'the number in each value, such as /price' },
+    field: { value: 'POINTER', text: 'the numeric field to aggregate, such as /price' },
     'group-by': { value: 'POINTER', text: 'one row for each value of this field' },
     revision: REVISION,
   },
@@ -78,7 +78,7 @@ const top: ClientCommand = {
   operations: ['HotKeys'],
   summary: 'Shows the keys that were read and written most in the last minute',
   details:
-    'Each gateway counts its own requests: name all gateways in --endpoints, and their figures are added up. ' +
+    'Each gateway counts its own requests: list all gateways in --endpoints to get the totals. ' +
     'Under load the figures are estimates. Without --namespace, all namespaces are covered.',
   options: { limit: { value: 'N', text: `rows: ${ROWS_DEFAULT} by default, at most 100` } },
   async run(session, given) {

@@ -19,7 +19,7 @@ export const auditVerify: ClientCommand = {
   operations: ['AuditAnchors'],
   summary: 'Checks that no record of an audit log was changed, removed or reordered',
   details:
-    'Name all files of all gateways, in any order, as in audit*.log*. The exit code is 1 if anything is found.',
+    'Pass the files of all gateways, in any order, as in audit*.log*. The exit code is 1 if any fault is found.',
   options: {
     'audit-key-file': {
       value: 'FILE',
@@ -29,11 +29,11 @@ export const auditVerify: ClientCommand = {
     gateway: {
       value: 'NAME',
       isRepeatable: true,
-      text: 'a gateway whose records the files must have; default: all that have anchors',
+      text: 'a gateway whose records must be in the files; default: all gateways that have anchors',
     },
     offline: {
       excludes: ['endpoints', 'token-file', 'user', 'timeout'],
-      text: 'asks the store for no anchors, and so cannot notice that the end was cut off',
+      text: 'do not fetch anchors from the store; a truncated log then goes undetected',
     },
   },
   async run(session, given) {
@@ -80,7 +80,7 @@ function keyFilesOf(given: Arguments): readonly string[] {
   const named = process.env['KVSTORE_AUDIT_KEY_FILE'];
   if (named) return [named];
   throw new UsageError(
-    '--audit-key-file is missing: name audit.key_file, or without one the cluster secret, such as data/cluster-secret',
+    '--audit-key-file is missing: pass audit.key_file or, if that is not set, the cluster secret, such as data/cluster-secret',
   );
 }
 

@@ -13,7 +13,7 @@ const POLL_MS = 100;
 const QUIET_MAX = 10;
 const UNEXPLAINED = {
   code: 'UNAVAILABLE',
-  message: 'it failed: the log of the backup service says why',
+  message: 'the job failed: see the log of the backup service for the cause',
   remedy: 'Retry the command',
 };
 
@@ -149,7 +149,7 @@ async function verifyAll(session: Session): Promise<void> {
   const before = destinationsOf(await backupsOf(session));
   if (before.length === 0) {
     throw new CommandError(
-      'the backup service does not verify its destinations. Set backup_verify to true, and upgrade it if it is older than this command',
+      'the backup service does not verify its destinations. Set backup_verify to true, and upgrade the service if it is older than this command',
       ExitCode.failed,
       'INVALID_SETTINGS',
     );
@@ -186,7 +186,8 @@ async function verifyAll(session: Session): Promise<void> {
 /** A failed verification starts a repair, which clears its error. */
 function repairSince(before: Backups['health'], after: Backups['health']): Backups['trouble'] {
   if (!after?.repaired || after.repaired_at === before?.repaired_at) return undefined;
-  const remedy = 'A new backup was made. Verify this one again to see whether it is repaired, too.';
+  const remedy =
+    'A new backup was made. Verify the damaged backup again to see whether it was repaired, too.';
   return { code: 'DAMAGED', message: after.repaired, remedy };
 }
 

@@ -31,7 +31,7 @@ const call: ClientCommand = {
   operations: [],
   summary: 'Runs any operation of the API, with its fields as JSON',
   printsTables: false,
-  details: `It answers as JSON. Operations: ${DECLARED.join(', ')}.`,
+  details: `The reply is printed as JSON. Operations: ${DECLARED.join(', ')}.`,
   async run({ kv, output }, line) {
     const [given = '', text = '{}'] = line.words;
     const name = DECLARED.find((each) => each.toLowerCase() === given.toLowerCase());
@@ -104,7 +104,7 @@ function warnOfEmptyPuts(request: object): void {
 function checkRequest(name: Declared, request: object, given: Arguments): void {
   const namespace = given.text('namespace');
   if (namespace !== undefined && (!takesNamespace(name) || name === 'Restore')) {
-    throw new UsageError(`--namespace has no effect: ${name} has no field namespace`);
+    throw new UsageError(`--namespace has no effect: ${name} has no namespace field`);
   }
   if (namespace !== undefined && 'namespace' in request && request.namespace !== namespace) {
     throw conflict(`--namespace ${namespace}`, 'another namespace in the request');

@@ -88,7 +88,7 @@ function verdictOf({ enabled, complete, processes }: Encryption): string {
     return 'A member has no master key, and stores data in plain text: restart it with the key, then run `kvstore encryption reseal`.';
   }
   if (new Set(answered.map(({ master_key }) => master_key)).size > 1) {
-    return 'The members have different master keys: restart them with the same one and the others in encryption.previous, then run `kvstore encryption reseal`.';
+    return 'The members have different master keys: restart them with the same key, list the other keys in encryption.previous, then run `kvstore encryption reseal`.';
   }
   return complete === true
     ? 'All data is encrypted with the current master key.'

@@ -73,7 +73,7 @@ const MATCH_OPTIONS: Options = {
     isRepeatable: true,
     mayBeEmpty: true,
   },
-  from: { value: 'VALUE', text: 'the field after these has at least this value' },
+  from: { value: 'VALUE', text: 'inclusive lower bound of the first field without --eq' },
   to: { value: 'VALUE', text: 'exclusive upper bound of the first field without --eq' },
   prefix: { value: 'PREFIX', text: 'only keys with this prefix' },
 };
@@ -93,14 +93,14 @@ const watch: ClientCommand = {
   operations: [],
   summary: 'Prints each change of the result of an index query, or starts a program for it',
   details:
-    'A key that enters the result or changes in it is a put, and one that leaves it is a delete. The program gets the same input and variables as with `kvstore watch`, and KVSTORE_LEFT=true if the key still exists but no longer matches.',
+    'A key that starts to match, or changes while it matches, is reported as a put. A key that stops matching is reported as a delete. The program gets the same input and variables as with `kvstore watch`, and KVSTORE_LEFT=true if the key still exists but no longer matches.',
   options: {
     ...MATCH_OPTIONS,
     current: {
       text: 'first report the currently matching keys as changes',
       excludes: ['from-revision'],
     },
-    'from-revision': { value: 'N', text: 'changes above this revision' },
+    'from-revision': { value: 'N', text: 'changes after this revision' },
     ...DELIVERY_OPTIONS,
   },
   async run(session, given) {
@@ -131,7 +131,7 @@ const query: ClientCommand = {
     ...MATCH_OPTIONS,
     count: { text: 'print only the number of matching keys' },
     limit: { value: 'N', text: 'maximum number of keys' },
-    reverse: { text: 'from the highest value to the lowest one' },
+    reverse: { text: 'sort in descending order' },
     revision: { value: 'N', text: 'as of this revision' },
   },
   async run({ kv, output }, given) {

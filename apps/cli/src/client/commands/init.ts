@@ -14,7 +14,9 @@ export const init: ClientCommand = {
   async run({ kv, output }) {
     const { founded = false, members } = await kv.call('Init', {});
     if (members !== undefined && !(await untilVoters(kv, members))) {
-      notice(`warning: not all of the ${members} nodes have joined yet: their logs say why`);
+      notice(
+        `warning: not all of the ${members} nodes have joined yet: see their logs for the cause`,
+      );
     }
     if (output.isJson) return output.json({ founded });
     await output.write(

@@ -90,7 +90,7 @@ const put: ClientCommand = {
   usage: 'KEY VALUE [KEY VALUE]…',
   operations: ['Put', 'BatchPut'],
   summary: 'Writes keys',
-  details: `${VALUE_HELP} Several keys are written independently: txn writes all or none.`,
+  details: `${VALUE_HELP} Several keys are written independently; use txn to write them atomically.`,
   options: {
     ttl: { value: 'DURATION', text: 'time to live: 30s, 15m, 24h, 7d; 0 never expires' },
     lease: { value: 'ID', text: 'the key expires with this lease' },
@@ -99,7 +99,10 @@ const put: ClientCommand = {
       text: 'the values are JSON: false, 5, \'"text"\', \'{"a":1}\'',
       excludes: ['content-type'],
     },
-    'content-type': { value: 'TYPE', text: 'text/plain for text, else application/octet-stream' },
+    'content-type': {
+      value: 'TYPE',
+      text: 'default: text/plain for text, otherwise application/octet-stream',
+    },
     'if-absent': { text: 'only if the key does not exist', excludes: ['if-revision', 'if-exists'] },
     ...CONDITIONS,
   },
@@ -177,7 +180,7 @@ async function warnOfNewType(
   if (before === now) return false;
   const flag = before === JSON_TYPE ? '--json' : `--content-type ${before}`;
   notice(
-    `warning: the type of ${key} changed from ${before} to ${now}. To keep it, write the value again with ${flag}`,
+    `warning: the type of ${key} changed from ${before} to ${now}. To keep the old type, write the value again with ${flag}`,
   );
   return true;
 }
@@ -275,7 +278,9 @@ const incr: ClientCommand = {
   operations: [],
   summary: 'Adds to an integer, and prints the sum',
   details: 'A missing key counts as 0. BY is 1 by default, and may be negative.',
-  options: { ttl: { value: 'DURATION', text: 'a key that this creates expires after it' } },
+  options: {
+    ttl: { value: 'DURATION', text: 'time to live of the key, if this command creates it' },
+  },
   async run({ kv, output }, given) {
     const [key = '', by = '1'] = given.words;
     const ttl = given.text('ttl');

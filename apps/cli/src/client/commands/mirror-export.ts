@@ -66,6 +66,6 @@ async function fromListing(kv: KvClient, change: Change) {
 
 function explainCompaction(error: unknown): never {
   if (!KvError.is(error, 'REVISION_COMPACTED')) throw error;
-  const remedy = '--from prints the later writes, and `kvstore export` the present keys';
+  const remedy = '--from prints the later writes, and `kvstore export` the current keys';
   throw new CommandError(`${error.message.replace(/[.]$/, '')}. ${remedy}`, undefined, error.code);
 }

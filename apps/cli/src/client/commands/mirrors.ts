@@ -35,10 +35,12 @@ const follow: ClientCommand = {
   usage: '',
   operations: ['MirrorFollow'],
   options: {
-    discard: { text: 'replace its keys, even if the peer lacks their writes' },
-    wait: { text: 'until it has copied all keys, or is failing' },
+    discard: {
+      text: "replace this store's keys, even if that loses writes the peer does not have",
+    },
+    wait: { text: 'wait until all keys are copied, or copying fails' },
     'dry-run': {
-      text: 'at a demoted store: only name the users and definitions that differ at the peer',
+      text: "on a demoted store: only list the users and definitions that differ from the peer's",
     },
   },
   async run(session, given) {
@@ -52,7 +54,7 @@ const follow: ClientCommand = {
       .catch(explainVersion);
     while (given.has('wait') && reply.mirror?.state && typeof reply.mirror.age_ms !== 'number') {
       const { state, detail } = reply.mirror;
-      if (state === 'failing') throw new CommandError(`${detail} It retries by itself`);
+      if (state === 'failing') throw new CommandError(`${detail} The mirror retries automatically`);
       await sleep(POLL_MS);
       reply = await session.kv.call('MirrorStatus', {}).catch(explainLogin);
     }
@@ -101,9 +103,10 @@ const exportWrites: ClientCommand = {
   usage: '',
   operations: [],
   printsTables: false,
-  summary: 'Prints the writes of a demoted store that its successor may lack, as JSON lines',
+  summary:
+    'Prints the writes of a demoted store that may be missing from the new primary, as JSON lines',
   details:
-    'The lines are changes as `kvstore changes` prints them, of all namespaces and in order, with large values. Keys of leases are left out. Users and definitions that differ in the other region are named on stderr.',
+    'Each line is a change in the format of `kvstore changes`. The output covers all namespaces, in order, and includes large values. Leased keys are left out. Users and definitions that differ in the other region are listed on stderr.',
   options: {
     from: {
       value: 'REVISION',
@@ -117,7 +120,7 @@ const exportWrites: ClientCommand = {
     const { mirror = {} } = await session.kv.call('MirrorStatus', {});
     if (mirror.role !== 'demoted') {
       throw new CommandError(
-        `the role of this store is ${mirror.role}: run it at the former primary, after \`kvstore mirror demote\``,
+        `the role of this store is ${mirror.role}: run this command on the former primary, after \`kvstore mirror demote\``,
       );
     }
     const from = given.number('from', 1) ?? mirror.lost_from;
@@ -183,7 +186,7 @@ function explainVersion(error: unknown): never {
 function explainLogin(error: unknown): never {
   if (!KvError.is(error, 'UNAUTHENTICATED') && !KvError.is(error, 'PERMISSION_DENIED')) throw error;
   throw new CommandError(
-    'this store follows now, and has the users of its primary. To wait for the keys, run the command again as one of them, without --discard',
+    'this store is now a mirror, and has the users of its primary. To wait for the keys, run the command again as one of those users, without --discard',
   );
 }
 

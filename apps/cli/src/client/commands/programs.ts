@@ -24,7 +24,7 @@ const env: ClientCommand = {
   operations: [],
   summary: 'Starts a program with keys as its environment variables',
   details:
-    'The name of a variable is the part of the key after PREFIX, in capitals; characters other than letters, digits and _ become _. Below app/, the key app/db/url is DB_URL. Two keys that map to the same name are an error. The key PREFIX itself is left out. Signals and the exit code are those of the program.',
+    "The name of a variable is the part of the key after PREFIX, in capitals; characters other than letters, digits and _ become _. Below app/, the key app/db/url is DB_URL. Two keys that map to the same name are an error. The key PREFIX itself is left out. Signals are forwarded to the program, and the command exits with the program's exit code.",
   emptyWords: () => ['PREFIX'],
   async run({ kv }, { words: [prefix = ''], program }) {
     const entries = await Array.fromAsync(kv.list(prefix, { omitLarge: true }));
@@ -53,7 +53,7 @@ export function warningsOf(prefix: string, entries: readonly Entry[]): readonly 
   const warnings: string[] = [];
   const nameless = rests.find((rest) => variableOf(rest) === '');
   if (nameless !== undefined) {
-    warnings.push(`${prefix}${nameless} is left out: it gives no name for a variable`);
+    warnings.push(`${prefix}${nameless} is left out: it does not map to a variable name`);
   }
   const hasFolder = rests.some((rest) => rest.startsWith('/'));
   const neighbour = rests.find((rest) => (hasFolder ? /^[^/]/ : /^[\p{L}\p{N}]/u).test(rest));
@@ -145,7 +145,7 @@ const lock: ClientCommand = {
   usage: 'NAME -- COMMAND',
   operations: [],
   summary: 'Runs a program while holding a lock',
-  details: `One program at a time holds the lock, across all machines. When the lock is lost, for example because the store is unreachable for too long or the lock key is deleted, the program and its descendants get SIGTERM, then SIGKILL, and the exit code is ${ExitCode.lockLost}; otherwise it is the exit code of the program. After a signal, the lock is held until all descendants have ended. KVSTORE_LOCK is the fencing revision, which grows with each holder: the guarded resource can refuse earlier holders.`,
+  details: `One program at a time holds the lock, across all machines. When the lock is lost, for example because the store is unreachable for too long or the lock key is deleted, the program and its descendants get SIGTERM, then SIGKILL, and the exit code is ${ExitCode.lockLost}; otherwise it is the exit code of the program. After a signal, the lock is held until all descendants have exited. KVSTORE_LOCK is the fencing revision, which grows with each holder: the guarded resource can refuse earlier holders.`,
   options: LOCK_OPTIONS,
   async run({ kv }, given) {
     const { words, program } = given;
@@ -168,7 +168,7 @@ const lock: ClientCommand = {
       .catch(async (error: unknown) => {
         if (!KvError.is(error, 'CONDITION_FAILED')) throw error;
         throw new CommandError(
-          (await isOrdinaryKey(kv, name)) ? ordinary : `another one holds the lock ${name}`,
+          (await isOrdinaryKey(kv, name)) ? ordinary : `another client holds the lock ${name}`,
           ExitCode.unmet,
           'CONDITION_FAILED',
         );

@@ -17,15 +17,15 @@ const set: ClientCommand = {
   usage: '[NAMESPACE]',
   operations: ['QuotaSet'],
   summary: 'Limits how many keys and bytes a namespace may hold',
-  details: `It replaces both limits: one that is not named is lifted. A quota below the present usage deletes nothing. ${DEFAULT}`,
+  details: `The command replaces both limits, so an omitted limit is removed. A quota below the current usage deletes nothing. ${DEFAULT}`,
   options: {
-    keys: { value: 'NUMBER', text: 'the most keys that it may have' },
+    keys: { value: 'NUMBER', text: 'maximum number of keys' },
     bytes: { value: 'SIZE', text: 'maximum total size of keys and values, such as 500MB or 1.5GB' },
   },
   async run(session, given) {
     const [keys, size] = [given.number('keys'), given.text('bytes')];
     if (keys === undefined && size === undefined) {
-      throw new UsageError('name --keys, --bytes or both; kvstore quota delete removes a quota');
+      throw new UsageError('pass --keys, --bytes or both; kvstore quota delete removes a quota');
     }
     const { quota = {} } = await session.kv.call('QuotaSet', {
       namespace: namespaceArgument(session, given),

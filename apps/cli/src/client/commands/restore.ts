@@ -28,7 +28,7 @@ export const restore: ClientCommand = {
       text: 'as of this time, such as 2026-12-23T02:00:00Z',
       excludes: ['revision', 'backup'],
     },
-    revision: { value: 'N', text: 'as it was at this revision', excludes: ['backup'] },
+    revision: { value: 'N', text: 'as of this revision', excludes: ['backup'] },
     backup: { value: 'ID', text: 'as of this backup' },
     prefix: { value: 'TEXT', text: 'only keys with this prefix' },
     from: { value: 'CLUSTER', text: 'id or name of the old cluster, if there are several' },
@@ -79,7 +79,9 @@ function requestOf(given: Arguments) {
   // namespaces.
   const other = prefix === '' ? '' : variable;
   if (variable !== other && !given.has('namespace')) {
-    warn('all namespaces are restored, whatever KVSTORE_NAMESPACE says: --namespace restores one');
+    warn(
+      'all namespaces are restored, regardless of KVSTORE_NAMESPACE: use --namespace to restore only one',
+    );
   }
   return {
     time: given.text('time') ?? '',
@@ -103,7 +105,7 @@ async function ended({ kv }: Session, begun: State, progress: Progress): Promise
   for (;;) {
     if (state.since !== begun.since) {
       throw new CommandError(
-        'the backup service does not know this restore any more, or has begun another one',
+        'the backup service does not know this restore any more, or has started another restore',
         ExitCode.failed,
         'UNAVAILABLE',
       );
@@ -161,7 +163,7 @@ function timeLeft({ done = 0, of = 0 }: State, elapsedMs: number): string {
 }
 
 function startedLines({ since }: State): readonly string[] {
-  return [`The restore has begun at ${since}: kvstore backup list shows its progress.`];
+  return [`The restore started at ${since}: kvstore backup list shows its progress.`];
 }
 
 function resultOf(state: State): readonly string[] {

@@ -79,7 +79,7 @@ const importFile: ClientCommand = {
   usage: 'NAME FILE',
   operations: [],
   summary: 'Appends the samples of a file to a time series',
-  details: `FILE, or - for standard input, is CSV with a column of times and one of values, or JSON records such as those of series get -o json. The separator, decimal mark, encoding and header of CSV are detected. The whole file is checked first. ${TIMES}`,
+  details: `FILE, or - for standard input, is CSV with a column of times and a column of values, or JSON records such as those of series get -o json. The separator, decimal mark, encoding and header of CSV are detected. The whole file is checked first. ${TIMES}`,
   options: {
     retention: RETENTION,
     'dry-run': {
@@ -100,7 +100,7 @@ const importFile: ClientCommand = {
       isRepeatable: true,
     },
     'ignore-labels': { text: 'confirms that rows with different labels belong to one series' },
-    unit: { value: 'TEXT', text: 'is dropped from the values, such as °C' },
+    unit: { value: 'TEXT', text: 'unit to strip from the values, such as °C' },
     missing: {
       value: 'TEXT',
       text: 'leaves out rows with this value, such as unavailable',
@@ -270,7 +270,7 @@ function sampleOptionsOf(given: Arguments): SampleOptions {
 
 function filterOf(text: string): readonly [column: string, cell: string] {
   const at = text.indexOf('=');
-  if (at < 1) refuse(`--where is COLUMN=TEXT, not ${quoted(text)}`);
+  if (at < 1) refuse(`--where must be COLUMN=TEXT, not ${quoted(text)}`);
   return [text.slice(0, at), text.slice(at + 1)];
 }
 
@@ -289,6 +289,6 @@ function retentionIn(given: Arguments): AppendOptions {
   if (text === undefined) return {};
   const retention = secondsOf(text, '--retention');
   if (retention === 0)
-    throw new UsageError('--retention must be at least 1s: leave it out to keep samples');
+    throw new UsageError('--retention must be at least 1s: omit it to keep samples forever');
   return { retention };
 }

@@ -20,7 +20,7 @@ const add: ClientCommand = {
   options: {
     prefix: PREFIX,
     snapshot: { text: 'send the existing keys first' },
-    after: { value: 'CURSOR', text: 'begin after this cursor or revision, not now' },
+    after: { value: 'CURSOR', text: 'begin after this cursor or revision; default: now' },
     'on-gap': {
       value: 'stop|resync',
       text: 'what to do if undelivered changes are no longer available',
@@ -127,7 +127,7 @@ function rangeOf({ namespace }: Session, given: Arguments) {
   const isOne = prefix !== '' || given.has('namespace');
   if (!isOne && process.env['KVSTORE_NAMESPACE']) {
     notice(
-      'warning: it has all namespaces, whatever KVSTORE_NAMESPACE says: --namespace picks one',
+      'warning: all namespaces are included, regardless of KVSTORE_NAMESPACE: use --namespace to select one',
     );
   }
   return { only_namespace: isOne ? namespace : '', prefix };

@@ -30,7 +30,7 @@ const PROGRESS = {
 
 const CLOCK_TOLERANCE_MS = 60_000;
 const CLOCK_AHEAD =
-  'the clock of this machine is ahead of the store, so the exported times to live are too short: set it, and export again';
+  'the clock of this machine is ahead of the store, so the exported times to live are too short: correct the clock, and export again';
 
 const exportKeys: ClientCommand = {
   name: 'export',
@@ -38,7 +38,7 @@ const exportKeys: ClientCommand = {
   operations: [],
   summary: 'Prints keys with their values and metadata, as JSON lines for import',
   details:
-    'All of them are of one revision. Times to live are those that are left, by the time of the store. Keys with a lease are left out: they expire with the client that holds it.',
+    "All keys are read at one revision. Each time to live is the remaining time, measured by the store's clock. Keys with a lease are left out, because they expire with the client that holds the lease.",
   options: { ...PROGRESS, revision: { value: 'N', text: 'as of this revision' } },
   printsTables: false,
   emptyWords: () => ['PREFIX'],
@@ -122,7 +122,7 @@ const CSV_RECORD_OPTIONS: Options = {
   },
   unit: {
     value: 'TEXT',
-    text: 'is dropped from the numbers of CSV, such as kg',
+    text: 'unit to strip from CSV numbers, such as kg',
     isRepeatable: true,
   },
   ...CSV_OPTIONS,
@@ -135,9 +135,9 @@ const importKeys: ClientCommand = {
   summary: 'Imports keys from a file, or from standard input (-)',
   details: [
     'The command reads the output of kvstore export, kvstore get -o json, consul kv export and etcdctl get --prefix -w json, a flat JSON object, and .env files. A file is checked before the first write. A pipe is read once: the import stops at a bad line, and says how many keys it wrote.',
-    'With --key-column it reads records: CSV with a header, a JSON array of objects, or JSON lines. Each record is stored as JSON. Records are checked before the first write, also those of a pipe.',
+    'With --key-column it reads records: CSV with a header, a JSON array of objects, or JSON lines. Each record is stored as JSON. Records are checked before the first write, even when they come from a pipe.',
     'Up to 4,000 keys are sent at once. If the store refuses some of them, the others are written, and the import stops there and names the refused ones.',
-    'When it was interrupted, repeat it: keys are written again with the same values. Keys that had a lease are left out. It prints how many keys were written, existed already with --if-absent, and had a lease.',
+    'An interrupted import is safe to repeat: keys are written again with the same values. Keys that had a lease are left out. The command prints how many keys were written, how many already existed (with --if-absent), and how many had a lease.',
   ].join('\n'),
   options: {
     ...PROGRESS,
@@ -147,7 +147,7 @@ const importKeys: ClientCommand = {
     format: { value: 'NAME', text: `${FORMATS.join(', ')}; detected from the content by default` },
     'key-column': {
       value: 'NAME',
-      text: 'the column, member or JSON pointer of each record that is its key',
+      text: "the column, member or JSON pointer that holds each record's key",
       excludes: ['format'],
     },
     ...CSV_RECORD_OPTIONS,

@@ -19,7 +19,7 @@ const setLimit: ClientCommand = {
   operations: ['LimitSet'],
   summary: 'Sets the rate limits of a namespace, for all clients together on each gateway',
   details:
-    'It replaces both limits: one that is not named is lifted. Without NAMESPACE it is the one of --namespace.',
+    'The command replaces both limits, so an omitted limit is removed. NAMESPACE defaults to the value of --namespace.',
   options: {
     'requests-per-second': {
       value: 'NUMBER',
@@ -47,7 +47,7 @@ const set: ClientCommand = {
   usage: 'USERNAME',
   operations: ['UserSet'],
   details:
-    'Name all of its roles and options each time: a key prefix or a limit that is left out is lifted.',
+    "Pass all of the user's roles and options each time: an omitted key prefix or limit is removed.",
   options: {
     role: { value: 'NAME', text: 'a role of the user; may be repeated', isRepeatable: true },
     method: {
@@ -68,7 +68,10 @@ const set: ClientCommand = {
       isRepeatable: true,
     },
     'requests-per-second': { value: 'NUMBER', text: 'limit on requests by this user, per gateway' },
-    'bytes-per-second': { value: 'NUMBER', text: 'of values that it writes through each gateway' },
+    'bytes-per-second': {
+      value: 'NUMBER',
+      text: 'limit on value bytes written by this user, per gateway',
+    },
     watches: { value: 'NUMBER', text: 'limit on open watches of this user, per gateway' },
   },
   async run({ kv, output }, given) {
@@ -90,7 +93,7 @@ const set: ClientCommand = {
     });
     if (given.has('key-prefix') && !given.has('in-namespace')) {
       notice(
-        `${username} has this prefix in every namespace. If the user may write, it can bypass quotas, schemas and rate limits of a namespace by using a new one: add --in-namespace NAME to prevent that`,
+        `${username} has this prefix in every namespace. If the user may write, it can bypass quotas, schemas and rate limits of a namespace by using a new namespace: add --in-namespace NAME to prevent that`,
       );
     }
     await output.document({ ...reply });
@@ -158,7 +161,7 @@ const setRole: ClientCommand = {
   details:
     'Permissions: kvstore:read, kvstore:write, kvstore:list, cluster:read, cluster:write, cluster:access (users and roles), backup:read, backup:write.\n' +
     'kvstore:* grants every permission of a service, and kvstore:read:app:* is for keys that begin with app:. Quote the *.\n' +
-    'kvstore:*:users/${sub}/* gives each person a folder, by a claim of the login. Use single quotes, or the shell replaces ${sub}.',
+    'kvstore:*:users/${sub}/* gives each person a folder named after a claim of their login. Use single quotes, or the shell replaces ${sub}.',
   async run({ kv, output }, { words: [role = '', ...permissions] }) {
     const { warnings = [], ...reply } = await kv.call('RoleSet', { role, permissions });
     await output.document(reply);

@@ -20,13 +20,16 @@ export const watch: ClientCommand = {
   operations: ['Watch'],
   summary: 'Prints each change of keys, or starts a program for it',
   details: [
-    'Changes come once and in order, also after an interruption of the connection or the store.',
-    'The program runs once for each change, one after the other. It reads the value from its standard input, and has the variables KVSTORE_KEY, KVSTORE_TYPE (put, delete or expire), KVSTORE_REVISION, and KVSTORE_VALUE when the value is a text of at most 64 KiB. While it is slower than the changes they wait: none is left out, and the last one always comes. With --latest it gets only the newest change of each key then.',
+    'Changes are delivered once and in order, even after a lost connection or an outage of the store.',
+    'The program runs once for each change, one after the other. It reads the value from its standard input, and has the variables KVSTORE_KEY, KVSTORE_TYPE (put, delete or expire), KVSTORE_REVISION, and KVSTORE_VALUE when the value is text of at most 64 KiB. If the program falls behind, changes are queued and none is skipped. With --latest, only the newest queued change of each key is delivered.',
   ].join('\n'),
   options: {
-    key: { text: 'PREFIX is one key' },
+    key: { text: 'treats PREFIX as an exact key' },
     current: { text: 'first reports the existing keys as changes', excludes: ['from'] },
-    from: { value: 'REVISION', text: 'changes above this revision; 0: from the first one on' },
+    from: {
+      value: 'REVISION',
+      text: 'starts after this revision; 0: starts at the first revision',
+    },
     ...DELIVERY_OPTIONS,
   },
   emptyWords: (given) => (given.has('key') ? [] : ['PREFIX']),
@@ -92,7 +95,7 @@ async function runFor(event: WatchEvent, program: readonly string[]): Promise<bo
   const { exitCode, isStopped } = await runProgram(program, { env, input });
   if (isStopped) process.exitCode = exitCode;
   else if (exitCode !== 0) {
-    notice(`${program[0]} ended with ${exitCode} for ${key} at revision ${revision}`);
+    notice(`${program[0]} exited with ${exitCode} for ${key} at revision ${revision}`);
   }
   return isStopped;
 }

@@ -19,7 +19,8 @@ const set: ClientCommand = {
   name: 'work-limit set',
   usage: 'SIZE',
   operations: ['WorkLimitSet'],
-  details: 'SIZE is 16MB to 2GB. With auto, the limit follows the memory of the smallest member.',
+  details:
+    'SIZE is 16MB to 2GB. With auto, the limit is derived from the memory of the smallest member.',
   async run(session, { words: [size = ''] }) {
     const request =
       size === 'auto'

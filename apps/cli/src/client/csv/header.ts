@@ -150,7 +150,7 @@ function noHeader(previews: readonly Preview[], keyColumn: string): Unreadable {
     widest.cells[0] === '' ||
     previews.some((each) => each.rows[0] !== undefined && lacksFirstCell(each.rows[0], each));
   const remedy = hasUnnamed
-    ? `if it is the unnamed first one, add ${advised('first-column', keyColumn)}`
+    ? `if it is the unnamed first column, add ${advised('first-column', keyColumn)}`
     : NO_HEADER;
   return new Unreadable(
     `line ${widest.line}`,

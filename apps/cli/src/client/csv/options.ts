@@ -74,7 +74,7 @@ export function choiceOf<const Name extends string>(
   const text = given.text(option);
   const name = names.find((each) => each === text);
   if (text === undefined || name !== undefined) return name;
-  throw new UsageError(`--${option} is one of ${names.join(', ')}, not ${quoted(text)}`);
+  throw new UsageError(`--${option} must be one of ${names.join(', ')}, not ${quoted(text)}`);
 }
 
 /** An option for a message, written so that it can be pasted into a shell. */

@@ -5,15 +5,15 @@ import type { ClientCommand } from '../client-command.ts';
 const OPTIONS: Options = {
   follow: { text: 'keeps copying changes from etcd until you press Enter' },
   'drop-history': { text: 'raises the revision even in a store that is in use' },
-  'etcd-user': { value: 'NAME', text: 'a user of etcd that may read all keys' },
-  'etcd-password-file': { value: 'FILE', text: 'with its password' },
+  'etcd-user': { value: 'NAME', text: 'etcd user who may read all keys' },
+  'etcd-password-file': { value: 'FILE', text: 'file with the password of the etcd user' },
   'etcd-ca-file': { value: 'FILE', text: 'certificate authority of etcd' },
   'etcd-cert-file': { value: 'FILE', text: 'client certificate for etcd' },
-  'etcd-key-file': { value: 'FILE', text: 'its private key' },
+  'etcd-key-file': { value: 'FILE', text: 'private key of the client certificate' },
 };
 
 const DETAILS =
-  'With --from-etcd it copies the keys and leases of a running etcd, compares both sides, and says when to switch. Then --endpoints names the etcd ports of this store, and --timeout is 1m by default. See kvstore docs etcd-migration.';
+  'With --from-etcd, the command copies the keys and leases of a running etcd, compares both sides, and says when to switch. In this mode, --endpoints names the etcd ports of this store, and --timeout is 1m by default. See kvstore docs etcd-migration.';
 
 export function withEtcdSource(fromFile: ClientCommand): ClientCommand {
   const fileOptions = Object.keys(fromFile.options ?? {}).filter((name) => name !== 'progress');

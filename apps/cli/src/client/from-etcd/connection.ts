@@ -200,7 +200,7 @@ export class Connection {
       .replace(/[.\s]*(Resolution note:\s*)?$/, '');
     const where = `${name} (${urls[this.#current]?.origin})`;
     const message = this.#hasAnswered
-      ? `the import stopped at ${where}: ${cause}. Do not switch: fix that, then run it again`
+      ? `the import stopped at ${where}: ${cause}. Do not switch: fix that, then run the import again`
       : `cannot use ${where}: ${cause}. ${remedy}`;
     const exitCode = TRANSIENT.has(code) ? ExitCode.noServer : ExitCode.failed;
     if (details.startsWith('Received message larger than max')) {

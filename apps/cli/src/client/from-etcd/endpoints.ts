@@ -61,7 +61,7 @@ async function loginOf(given: Arguments): Promise<ConnectionOptions['login']> {
   const file = given.text('etcd-password-file');
   if (name === undefined && file === undefined) return undefined;
   if (name === undefined || file === undefined) {
-    throw new UsageError('--etcd-user and --etcd-password-file belong together: name both');
+    throw new UsageError('--etcd-user and --etcd-password-file must be used together');
   }
   return { name, password: await readText(file, 'the password', decodeLine) };
 }

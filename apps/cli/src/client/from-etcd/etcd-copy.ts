@@ -40,7 +40,7 @@ export class EtcdCopy {
     await target.call('CheckImport', {});
     const { cluster, revision, marker: reserved } = await presentState(source);
     if (await isKvStore(source)) {
-      throw new UsageError('--from-etcd names a KVStore. Give it the client URLs of etcd');
+      throw new UsageError('--from-etcd names a KVStore. Pass the client URLs of etcd');
     }
     if (reserved !== undefined)
       throw beyondLimits(`etcd has the key ${MARKER_KEY}, which is reserved for the import`);

@@ -104,7 +104,7 @@ export class Migration {
         if (!(error instanceof CompactedError)) throw error;
         if (compactions === COMPACTIONS_IN_A_ROW_MAX) {
           throw unmet(
-            `${error.message}, ${compactions} times in a row. Let it keep more history, then run the import again`,
+            `${error.message}, ${compactions} times in a row. Configure it to keep more history, then run the import again`,
           );
         }
         this.#report.say(`${error.message}: copying the differences at a newer revision`);

@@ -43,9 +43,12 @@ export async function* checked(
     source ??= namespace;
     if (namespace !== undefined && namespace !== source) {
       const cause = target.isNamespaceGiven
-        ? `earlier keys belong to ${quoted(source ?? '')}: import each namespace by itself`
+        ? `earlier keys belong to ${quoted(source ?? '')}: import each namespace separately`
         : 'name the namespace to import into with --namespace';
-      throw new Unreadable(place, `the key is of the namespace ${quoted(namespace)}; ${cause}`);
+      throw new Unreadable(
+        place,
+        `the key belongs to the namespace ${quoted(namespace)}; ${cause}`,
+      );
     }
     if (key === previous?.key && revision < (previous.revision ?? 0)) {
       const cause = `an older version of ${quoted(key)} would replace the newer one: keep only one`;

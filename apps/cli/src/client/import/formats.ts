@@ -76,7 +76,7 @@ export class ImportFile {
     if (text.length <= max) {
       return dotenvRecords(text, { firstLine, isDeclared: isNamedEnv || format === 'env', warn });
     }
-    const cause = `this is not JSON, and a .env file has at most ${max} characters`;
+    const cause = `this is not JSON, and a .env file may have at most ${max} characters`;
     throw new Unreadable(`line ${firstLine}`, cause);
   }
 
@@ -180,7 +180,7 @@ export class ImportFile {
     for await (const { name, source } of all) {
       members.push([name, source ?? '[]']);
       if (!ETCD_FIELDS.some((each) => each === name)) {
-        const cause = `a dump of etcd has no field ${quoted(name)}; --format object reads an object of keys`;
+        const cause = `an etcd dump has no field ${quoted(name)}; --format object reads an object of keys`;
         throw new Unreadable(`line ${line}`, cause);
       }
       if (!/^(\[\])?$/.test(fieldsSoFar().source('kvs') ?? '')) {
@@ -193,7 +193,7 @@ export class ImportFile {
     if (more !== 'true' && more !== 'false') fields.wrong('more', 'true or false');
     if (more === 'true' || count > found) {
       fields.refuse(
-        `the dump has only ${found} of ${count > found ? count : 'more'} keys: make it without --limit and --count-only, or remove "more" and "count" to import this part`,
+        `the dump has only ${found} of ${count > found ? count : 'more'} keys: create it without --limit and --count-only, or remove "more" and "count" to import this part`,
       );
     }
   }
@@ -216,7 +216,7 @@ export class ImportFile {
     if (empty !== undefined || held.length > EMPTY_VALUES_MAX) {
       throw new Unreadable(
         `line ${this.#input.line}`,
-        'the dump has no values: make it without --keys-only, or add --format etcd if they are all empty',
+        'the dump has no values: create it without --keys-only, or add --format etcd if they are all empty',
       );
     }
     yield* held;

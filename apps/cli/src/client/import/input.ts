@@ -136,7 +136,7 @@ export class Input {
 }
 
 export function tooLarge(line: number): Unreadable {
-  const cause = `this is too long for a key and its value, which has at most ${Limits.valueBytesMax} bytes`;
+  const cause = `this is too long for a key and its value, which may have at most ${Limits.valueBytesMax} bytes`;
   return new Unreadable(`line ${line}`, cause);
 }
 
@@ -210,7 +210,8 @@ class Decoder {
     }
     const nul = text.indexOf('\0');
     yield nul === -1 ? text : text.slice(0, nul);
-    if (nul !== -1) throw new NotText('it has a NUL, as UTF-16 without a byte-order mark has');
+    if (nul !== -1)
+      throw new NotText('it has a NUL, which suggests UTF-16 without a byte-order mark');
     if (!isValid) throw new NotText(`it is not ${this.#encoding}`);
   }
 

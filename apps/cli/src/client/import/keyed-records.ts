@@ -35,13 +35,13 @@ export async function keyedRecords(source: Source, options: RecordOptions): Prom
       if (key === '')
         throw new Unreadable(
           place,
-          `the key ${quoted(options.keyColumn)} is empty: complete or remove the record; in CSV, --skip-footer 1 leaves out totals, and --skip-lines with --header a row of units`,
+          `the key ${quoted(options.keyColumn)} is empty: complete or remove the record; in CSV, --skip-footer 1 leaves out totals, and --skip-lines with --header skips a row of units`,
         );
       const earlier = repeats.earlier(key, place) ?? place;
       if (earlier !== place) {
         throw new Unreadable(
           place,
-          `the key ${quoted(key)} is also that of ${earlier}: remove one, or choose another --key-column`,
+          `the key ${quoted(key)} is also used in ${earlier}: remove one, or choose another --key-column`,
         );
       }
       yield record;
@@ -83,7 +83,7 @@ function pointerAdvice(record: string, keyColumn: string): string | undefined {
   for (const [path, json] of leavesOf(record)) {
     if (path.length === 1 || !STRING_OR_NUMBER.test(json)) continue;
     if (path.includes(keyColumn) || path.join('.') === keyColumn) {
-      return `name a nested one by its JSON pointer, as in ${advised('key-column', pointerTo(path))}`;
+      return `name a nested member by its JSON pointer, as in ${advised('key-column', pointerTo(path))}`;
     }
   }
   return undefined;

@@ -64,12 +64,12 @@ function refuseWithoutValue(fields: OwnFields, key: string): void {
   const omitted = fields.integer('omitted_bytes') ?? 0n;
   if (omitted > 0n) {
     fields.refuse(
-      `the ${omitted} bytes of ${quoted(key)} are not in the file, as listings omit large values: make it with kvstore export`,
+      `the ${omitted} bytes of ${quoted(key)} are not in the file, as listings omit large values: create the file with kvstore export`,
     );
   }
   const type = fields.text('removed') ?? fields.text('type') ?? 'put';
   if (type === 'delete' || type === 'expire') {
-    fields.refuse(`it is the removal of ${quoted(key)}, and an import only writes keys`);
+    fields.refuse(`this record is the removal of ${quoted(key)}, and an import only writes keys`);
   }
   if (fields.source('removed') !== undefined) fields.wrong('removed', '"delete" or "expire"');
   if (type !== 'put') fields.wrong('type', '"put"; the type of a value is "content_type"');
@@ -111,7 +111,7 @@ function expiryOf(fields: OwnFields): Pick<Imported, 'ttlMs' | 'expiresAt'> {
   const [seconds = 0, expiresAt] = [fields.number('ttl_seconds'), timeOf(fields, 'expires_at')];
   if (expiresAt !== undefined) {
     if (fields.source('ttl_seconds') === undefined) return { expiresAt };
-    fields.refuse('it has both "ttl_seconds" and "expires_at": remove one of them');
+    fields.refuse('the record has both "ttl_seconds" and "expires_at": remove one of them');
   }
   const ttlMs = Math.round(seconds * 1_000);
   if (ttlMs / 1_000 !== seconds) fields.wrong('ttl_seconds', 'a whole number of milliseconds');
@@ -126,7 +126,7 @@ function timeOf(fields: OwnFields, name: 'expires_at' | (typeof TIMES)[number]) 
   const [time, day] = [Date.parse(text), ISO_TIME.exec(text)?.[1]];
   // `Date` accepts February 30 as a day in March, so check the round trip.
   const isTime = day !== undefined && time >= 0 && new Date(day).toISOString().startsWith(day);
-  return isTime ? time : fields.wrong(name, 'a time as in 2026-01-02T03:04:05Z');
+  return isTime ? time : fields.wrong(name, 'a time such as 2026-01-02T03:04:05Z');
 }
 
 /** Fields of `consul kv export`. Consul's HTTP API has the same fields, capitalized. */

@@ -71,6 +71,6 @@ async function* chunksOf(file: FileHandle): AsyncGenerator<Uint8Array> {
 
 function cannotSpool({ code }: NodeJS.ErrnoException): never {
   throw new CommandError(
-    `cannot copy the input into ${tmpdir()} (${code}): import a file, or set TMPDIR to a folder with room`,
+    `cannot copy the input into ${tmpdir()} (${code}): import a file, or set TMPDIR to a folder with enough free space`,
   );
 }

@@ -70,7 +70,7 @@ export class ProcessTree {
       if (lateMs >= 0) send(left, 'SIGKILL');
       if (lateMs > NOTICE_MS && !hasWarned) {
         hasWarned = true;
-        notice(`waiting for processes that SIGKILL has not ended: ${left.join(', ')}`);
+        notice(`waiting for processes still running after SIGKILL: ${left.join(', ')}`);
       }
       await sleep(lateMs < 0 ? Math.min(POLL_MS, -lateMs) : POLL_MS);
       left = this.scan();

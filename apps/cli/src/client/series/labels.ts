@@ -59,7 +59,7 @@ export class Labels {
     if (labels.includes(''))
       throw new Unreadable(
         `line ${line}`,
-        'the cell of --series-column is empty: complete the row, or choose others with --where',
+        'the cell of --series-column is empty: complete the row, or select other rows with --where',
       );
     const name = [this.#name.replace(/\/$/, ''), ...labels].join('/');
     const lengths = labels.map(({ length }) => length).join();
@@ -67,7 +67,7 @@ export class Labels {
     if (this.#names.has(name)) {
       throw new Unreadable(
         `line ${line}`,
-        `other labels in an earlier row also give the series ${quoted(name)}: replace the "/" in these labels, or change the order in --series-column`,
+        `other labels in an earlier row also map to the series ${quoted(name)}: replace the "/" in these labels, or change the order in --series-column`,
       );
     }
     if (Buffer.byteLength(name) > NAME_BYTES_MAX || `${name}/`.includes('/@samples/')) {

@@ -191,7 +191,7 @@ function givenColumn({ first, hasHeader }: Table, name: string | undefined): num
   if (Number(name) >= 1 && Number(name) <= first.cells.length) return Number(name) - 1;
   throw new Unreadable(
     `line ${first.line}`,
-    `there is no column ${name}: they are 1 to ${first.cells.length}`,
+    `there is no column ${name}: the columns are 1 to ${first.cells.length}`,
   );
 }
 

@@ -188,7 +188,7 @@ class SampleFile {
       );
     }
     this.#options.warn(
-      `${cause}: of equal times, only the last sample stays, which --keep-last confirms`,
+      `${cause}: only the last sample of each time is kept, which --keep-last confirms`,
     );
   }
 

@@ -65,7 +65,7 @@ async function csvRows(source: Source, options: LayoutOptions): Promise<SampleRo
       if (hasHeader && names.every((name) => name !== '' && written.cells.includes(name))) {
         throw new Unreadable(
           `line ${written.line}`,
-          `this header has other columns than that of line ${first.line}: import each table separately`,
+          `this header has different columns from the header in line ${first.line}: import each table separately`,
         );
       }
       const row = hasHeader ? joinWeekday(written, first) : written;

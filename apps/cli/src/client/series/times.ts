@@ -108,7 +108,7 @@ export class TimeReader {
     const isUnused = (name: keyof TimeOptions): boolean =>
       this.#options[name] !== undefined && !this.#used.has(name);
     if (isUnused('unit')) return '--time-unit has no effect: no time is a number';
-    if (isUnused('zone')) return '--time-zone has no effect: no time is a local one';
+    if (isUnused('zone')) return '--time-zone has no effect: the input has no local times';
     return isUnused('dateOrder') ? '--date-order has no effect: no date needs it' : undefined;
   }
 
@@ -201,7 +201,7 @@ export class TimeReader {
     const [time, other] = zone.instantsOf(local);
     if (time !== undefined) return [time, other];
     throw new BadTime(
-      `the clocks of that zone skip this time, so correct it; only if no time of the input is summer time, use --time-zone ${zone.standardOffset(local)}`,
+      `the clocks of that zone skip this time, so correct it; if the input never uses summer time, use --time-zone ${zone.standardOffset(local)}`,
     );
   }
 }
@@ -238,7 +238,7 @@ function lookalikeOf(number: string): string {
   if (/^\d{9,10}$/.test(number)) return 'it looks like seconds, so add --time-unit s';
   if (COMPACT_DATE.test(number)) return 'it looks like a date, so add --time-unit date';
   return /^4\d{4}$/.test(number)
-    ? 'it looks like the date of a spreadsheet, so add --time-unit excel'
+    ? 'it looks like a spreadsheet date, so add --time-unit excel'
     : 'if it is a year, a month or a count, write a full date';
 }
 

@@ -94,7 +94,9 @@ function storageOf(given: Arguments, known: BackupStorage): BackupStorage {
     throw new UsageError(`--backup-${unused} is for S3, and the backups go to ${folder}`);
   }
   if (folder !== undefined && !isAbsolute(folder)) {
-    throw new UsageError(`--backup-folder needs the whole path on the machines, not "${folder}"`);
+    throw new UsageError(
+      `--backup-folder must be an absolute path on the machines, not "${folder}"`,
+    );
   }
   if (s3.endpoint !== undefined && !/^https?:$/.test(URL.parse(s3.endpoint)?.protocol ?? '')) {
     throw new UsageError(`"${s3.endpoint}" is not a URL like https://s3.example.com`);

@@ -60,7 +60,7 @@ test.each([
   [`${SECURE} a --layout nodes`, '--layout is for a cluster on NATS'],
   [`${SECURE} a --backup-bucket b`, '--backup-bucket is for S3'],
   ['--secure a', 'say where backups go'],
-  ['--secure a --backup-folder backups', 'needs the whole path'],
+  ['--secure a --backup-folder backups', 'must be an absolute path'],
   ['--secure a --backup-bucket b --backup-endpoint s3:9000', 'is not a URL'],
   ['node-1=10.0.0.1 --backup-folder /b', '--backup-folder needs --secure'],
 ])('%s is refused, and writes nothing', (line, message) => {

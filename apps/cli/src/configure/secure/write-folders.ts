@@ -98,10 +98,10 @@ function report(to: string, { hosts, storage }: SecurePlan, isNew: boolean): str
     '',
     ...(isNew ? firstSteps : laterSteps),
     '',
-    `Keep ${shellWord(to)} private, and a copy of it apart from the machines and the backups. A restore needs:`,
+    `Keep ${shellWord(to)} private, and store a copy of it separately from the machines and the backups. A restore needs:`,
     `  ${path('secrets/backup-key')}      to read the backups; nothing can replace it`,
-    `  ${path(`secrets/${PASSWORD}`)}  to log in as ${ADMIN}; no machine has it`,
-    `  ${path('secrets/tls/ca.key')}      for new certificates that your clients trust; no machine has it`,
+    `  ${path(`secrets/${PASSWORD}`)}  to log in as ${ADMIN}; not on any node`,
+    `  ${path('secrets/tls/ca.key')}      for new certificates that your clients trust; not on any node`,
     `The steps are in ${manualPage('operate/setup')}.`,
     '',
   ].join('\n');

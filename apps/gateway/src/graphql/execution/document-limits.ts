@@ -116,7 +116,7 @@ function checkNesting(source: Source): void {
     }
   }
   if (deepest > DocumentLimits.nesting) {
-    refuse('document has', deepest, 'brackets within each other', DocumentLimits.nesting);
+    refuse('document has', deepest, 'levels of nested brackets', DocumentLimits.nesting);
   }
 }
 

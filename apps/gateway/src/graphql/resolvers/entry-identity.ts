@@ -35,7 +35,7 @@ export function entryId({ namespace, key, mod_revision: revision, isPast }: Iden
 export function parseEntryId(id: string): Readonly<Record<string, unknown>> {
   const [, namespace, revision = 0, key] =
     /^([^/@]+)(?:@([1-9]\d*))?\/(.+)$/s.exec(id) ??
-    refuse('The id is not that of an entry: pass the field id of an Entry unchanged.');
+    refuse('The id is not an entry id: pass the id field of an Entry unchanged.');
   return { namespace, key, revision: Number(revision) };
 }
 

@@ -41,7 +41,7 @@ export const JsonScalar = new GraphQLScalarType<JsonInput, unknown>({
 
 function inputOf(jsonText: string | undefined): JsonInput {
   if (jsonText !== undefined) return { jsonText };
-  throw new GraphQLError(`A JSON value has at most ${NESTING_MAX} levels.`);
+  throw new GraphQLError(`A JSON value may have at most ${NESTING_MAX} levels.`);
 }
 
 /**

@@ -24,7 +24,7 @@ export function pageArguments(
 ): Arguments {
   const { after, present, revision } = args;
   if (present && revision)
-    refuse('The arguments present and revision contradict each other: give one.');
+    refuse('The arguments present and revision contradict each other: pass only one.');
   const asked = { ...args, limit: limitOf(args), cursor: after };
   return present && after ? { ...asked, cursor: presentCursor(asked) } : asked;
 }

@@ -136,7 +136,7 @@ function withPlaces<Reply extends ReplyOf<'BatchPut' | 'BatchDelete' | 'Transact
 
 function operationOf({ conditions, ...operation }: OperationInput): Input {
   const isPut = operation.type === 'PUT';
-  if (!isPut && valueOf(operation) !== undefined) refuse('Only a PUT has a text or a value.');
+  if (!isPut && valueOf(operation) !== undefined) refuse('Only a PUT accepts text, json or value.');
   return {
     ...(isPut ? withValue(operation) : operation),
     conditions: conditions && [

@@ -19,7 +19,7 @@ const Bytes = new GraphQLScalarType<Uint8Array, string>({
   },
   parseValue: (value) => {
     if (typeof value === 'string' && BASE64.test(value)) return Buffer.from(value, 'base64');
-    throw new GraphQLError('Bytes are base64 text; plain text goes into the field text.');
+    throw new GraphQLError('Bytes must be a base64 string; use the text field for plain text.');
   },
 });
 
@@ -52,5 +52,5 @@ export const scalars = { Bytes, BigInt: BigInteger, DateTime, JSON: JsonScalar }
 function integerOf(value: unknown): number {
   const number = typeof value === 'string' && INTEGER.test(value) ? Number(value) : value;
   if (Number.isSafeInteger(number)) return number as number;
-  throw new GraphQLError('A BigInt is an integer within 2^53-1 of 0.');
+  throw new GraphQLError('A BigInt must be an integer between -(2^53-1) and 2^53-1.');
 }

@@ -29,10 +29,9 @@ export function valueOf({ text, json, value }: ValueInput): Uint8Array | undefin
 export function withValue(input: ValueInput): Readonly<Record<string, unknown>> {
   const value = valueOf(input) ?? refuse(NO_VALUE);
   if (!input.json) return { ...input, value };
-  if (input['contentEncoding'])
-    refuse('A json value is not compressed: leave out contentEncoding.');
+  if (input['contentEncoding']) refuse('A json value cannot be compressed: omit contentEncoding.');
   return { ...input, value, contentType: input['contentType'] || JSON_CONTENT_TYPE };
 }
 
-const NO_VALUE = 'Give the value either as text or as value; empty: text: "".';
-const NULL_VALUE = `json: null gives no value. The JSON value null is text: "null", with the content type ${JSON_CONTENT_TYPE}.`;
+const NO_VALUE = 'Give the value either as text or as value; for an empty value, use text: "".';
+const NULL_VALUE = `json: null gives no value. To store the JSON value null, use text: "null", with the content type ${JSON_CONTENT_TYPE}.`;

@@ -26,8 +26,8 @@ extend type Mutation {
     input: BatchDeleteInput!
   ): BatchDeletePayload
   """
-  Deletes the keys that are in a range when the request starts. More than 1,000 keys are deleted in
-  several steps, each in one revision.
+  Deletes the keys that are in a range when the request starts. Ranges over 1,000 keys are deleted in
+  several atomic steps, each with its own revision.
   """
   deleteRange(
     "The key range to delete."
@@ -56,7 +56,7 @@ input BatchEntryInput {
   key: String!
   "The value as text. Set only one of \`text\`, \`json\` and \`value\`."
   text: String
-  "The value as JSON. The content type is then application/json by default."
+  "The value as JSON. If set, the content type defaults to application/json."
   json: JSON
   "The value as base64-encoded bytes. Set only one of \`text\`, \`json\` and \`value\`."
   value: Bytes
@@ -104,7 +104,7 @@ type BatchPutResult {
   "The time when the key expires, or null if it has no time to live."
   expiresAt: DateTime
   """
-  The entry after this write, for updating a normalised cache. Selecting it reads the key, which
+  The entry after this write, for updating a normalised cache. Selecting this field reads the key, which
   requires read permission.
   """
   entry: Entry
@@ -146,7 +146,7 @@ type BatchDeleteResult {
   key: String!
   "Whether the key existed before the delete."
   existed: Boolean
-  "The id of the entry, to evict it from a normalised cache."
+  "The id of the entry. Use it to evict the entry from a normalised cache."
   entryId: ID
   "The reason why the delete failed, or null if it succeeded."
   error: ItemError

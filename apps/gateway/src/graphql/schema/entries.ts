@@ -12,7 +12,7 @@ enum Consistency {
   LINEARIZABLE
   """
   The read is linearizable as long as the nodes' clocks run at the same rate. A gateway in the
-  leader's process skips the check with the leader while the leader lease is valid.
+  leader's process does not need to confirm leadership while the Raft leader's lease is valid.
   """
   LEASE
   "The read sees the store at \`minRevision\` or later. Requires \`minRevision\`."
@@ -82,7 +82,7 @@ type Entry implements Node {
   version: BigInt
   "The revision of the store in which the key was created."
   createRevision: BigInt
-  "The revision of the last write to the key. Revisions are never reused, so it is safe to use in conditions."
+  "The revision of the last write to the key. Revisions are never reused, so this field is safe to use in conditions."
   modRevision: BigInt!
   "The time when the key was created."
   createdAt: DateTime
@@ -90,7 +90,7 @@ type Entry implements Node {
   updatedAt: DateTime!
   "The time when the key expires, or null if it has no time to live."
   expiresAt: DateTime
-  "The id of the lease that the key expires with, or null if it has no lease."
+  "The id of the lease that the key is attached to, or null if there is none."
   lease: BigInt
   "The reason why the key was removed in this revision. Set only on removals in \`history\`."
   removed: Removal
@@ -106,7 +106,7 @@ enum Removal {
 
 """
 Preconditions on a key. If one is not met, nothing is written and the mutation fails with
-CONDITION_FAILED. A null or missing field is not checked, so declare its variable non-null, as in
+CONDITION_FAILED. A null or missing condition is skipped, so use non-null variables, as in
 \`$version: BigInt!\`.
 """
 input ConditionsInput {
@@ -121,7 +121,7 @@ input ConditionsInput {
 }
 
 """
-The key to write, with its value and metadata. The write replaces all of them, except the time to
+The key to write, with its value and metadata. The write replaces the value and all metadata, except the time to
 live or lease if \`keepTtl\` is set.
 """
 input PutInput {
@@ -131,7 +131,7 @@ input PutInput {
   namespace: String
   "The value as text. Set only one of \`text\`, \`json\` and \`value\`."
   text: String
-  "The value as JSON. The content type is then application/json by default."
+  "The value as JSON. If set, the content type defaults to application/json."
   json: JSON
   "The value as base64-encoded bytes. Set only one of \`text\`, \`json\` and \`value\`."
   value: Bytes
@@ -175,7 +175,7 @@ type PutPayload {
   "The time when the key expires, or null if it has no time to live."
   expiresAt: DateTime
   """
-  The entry after this write, for updating a normalised cache. Selecting it reads the key, which
+  The entry after this write, for updating a normalised cache. Selecting this field reads the key, which
   requires read permission.
   """
   entry: Entry
@@ -197,7 +197,7 @@ input DeleteInput {
 
 "The result of \`delete\`."
 type DeletePayload {
-  "The id of the entry, to evict it from a normalised cache."
+  "The id of the entry. Use it to evict the entry from a normalised cache."
   entryId: ID!
   "Whether the key existed before the delete."
   existed: Boolean!
@@ -220,7 +220,7 @@ type Query {
     "The read waits until the store has reached this revision. Required with SESSION consistency."
     minRevision: BigInt
   ): Entry
-  "The entry with this id; null when its key does not exist. The id of a past version reads that version."
+  "Fetches an entry by its id. Returns null if the key does not exist. If the id belongs to a past version, that version is returned."
   node(
     "The id of an entry."
     id: ID!

@@ -1,5 +1,4 @@
 /** Leases and locks. */
-import { JSON_FIELD } from './json.ts';
 
 export const LEASES = `
 extend type Query {
@@ -124,13 +123,17 @@ type LeaseRevokePayload {
   revision: BigInt!
 }
 
-"A lock that is held."
+"A currently held lock, with details of its holder."
 type Lock {
   "The name of the lock, which is also the key that stores it."
   name: String!
   "The value stored by the lock holder, as text. Null if it is not valid UTF-8."
   text: String
-  ${JSON_FIELD}
+  "The value stored by the lock holder, parsed as JSON. Null if the value is not valid JSON, or if the \`pointer\` argument matches nothing."
+  json(
+    "A JSON pointer to the part to return, such as /host. Default: the whole value."
+    pointer: String
+  ): JSON
   "The value stored by the lock holder, as base64-encoded bytes."
   value: Bytes!
   "The holder's fencing token: the \`createRevision\` of the lock's key."
@@ -147,7 +150,7 @@ input LockAcquireInput {
   namespace: String
   "The id of the lease that will hold the lock. The lock is released when the lease expires."
   lease: BigInt!
-  "A text that describes the lock holder to other clients. Set at most one of \`text\`, \`json\` and \`value\`."
+  "Text that describes the lock holder to other clients. Set at most one of \`text\`, \`json\` and \`value\`."
   text: String
   "A JSON value that describes the lock holder to other clients. Set at most one of \`text\`, \`json\` and \`value\`."
   json: JSON
@@ -162,7 +165,7 @@ type LockAcquirePayload {
   "The name of the lock, which is also the key that stores it."
   name: String!
   """
-  The fencing token. In each transaction that the lock guards, compare it with the
+  The fencing token. In each transaction that the lock guards, compare the token with the
   \`createRevision\` of the lock's key.
   """
   revision: BigInt!

@@ -15,7 +15,7 @@ extend type Query {
     """
     delimiter: String
     """
-    Returns only the first key and every Nth key after it, to split a range into parts. The query
+    If set to N, returns every Nth key, starting with the first. Useful for splitting a range. The query
     may then select only keys, versions and revisions.
     """
     every: Int
@@ -77,14 +77,14 @@ type EntryConnection {
   nodes: [Entry!]!
   "The cursors of a page, and whether another page follows."
   pageInfo: PageInfo!
-  "The number of matching keys across all pages. Counting scans all of them. Null for \`history\`."
+  "The number of matching keys across all pages. Requires a scan of all matching keys. Null for \`history\`."
   totalCount: BigInt
   "The distinct common prefixes of the keys grouped by \`delimiter\`. Each ends with the delimiter."
   prefixes: [String!]!
   "The store revision at which the data was read."
   revision: BigInt
   """
-  The revision from which history is retained, including the version that was current at that
+  The oldest revision still retained. The history includes the version that was current at that
   revision. Set only for \`history\`.
   """
   oldest: BigInt

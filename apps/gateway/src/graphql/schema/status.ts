@@ -121,7 +121,7 @@ type LogStatus {
 type StorageStatus {
   "The index of the last log entry that the replica has applied."
   appliedIndex: BigInt!
-  "The index of the last log entry whose changes are durable in the replica's files."
+  "The index of the last log entry whose changes the replica has persisted to disk."
   durableIndex: BigInt!
   "Whether the storage replica can serve requests."
   healthy: Boolean!
@@ -145,7 +145,7 @@ type GatewayStatus {
   healthy: Boolean!
 }
 
-"The nats-server that the gateway is connected to."
+"The status of the NATS server that the gateway is connected to."
 type NatsStatus {
   "The version of the NATS server."
   version: String!

@@ -51,7 +51,7 @@ input OperationInput {
   key: String!
   "The value of a PUT, as text. Set only one of \`text\`, \`json\` and \`value\`."
   text: String
-  "The value of a PUT, as JSON. The content type is then application/json by default."
+  "The value of a PUT, as JSON. If set, the content type defaults to application/json."
   json: JSON
   "The value of a PUT, as base64-encoded bytes."
   value: Bytes
@@ -71,7 +71,7 @@ input OperationInput {
   "The id of a lease that a PUT attaches the key to, instead of a time to live. The key expires with the lease."
   lease: BigInt
   """
-  The amount that an ADD adds, which may be negative. A null or missing amount adds 0, so declare
+  The increment for an ADD; may be negative. Null or missing counts as 0, so to catch omissions, declare
   its variable non-null.
   """
   by: BigInt
@@ -81,7 +81,7 @@ input OperationInput {
 
 """
 Preconditions on a key. If one is not met, nothing is written and the mutation fails with
-CONDITION_FAILED. A null or missing field is not checked, so declare its variable non-null, as in
+CONDITION_FAILED. A null or missing condition is skipped, so use non-null variables, as in
 \`$version: BigInt!\`.
 """
 input OperationConditionsInput {
@@ -150,7 +150,7 @@ enum CompareOp {
 type TransactionPayload {
   "Whether all comparisons in \`compare\` were true, so that \`success\` ran instead of \`failure\`."
   succeeded: Boolean!
-  "The store revision that the transaction created or, if it changed nothing, read."
+  "The store revision that the transaction created. If nothing was changed, the revision at which the transaction was evaluated."
   revision: BigInt!
   "The results of the operations that ran, in request order."
   results: [OperationResult!]!
@@ -172,10 +172,10 @@ type OperationResult {
   entry: Entry
   """
   The entry after the transaction, for updating a normalised cache. Set only for PUT and ADD.
-  Selecting it reads the key, which requires read permission.
+  Selecting this field reads the key, which requires read permission.
   """
   written: Entry
-  "The id of the entry, to evict it from a normalised cache after a DELETE."
+  "The id of the entry. Use it to evict the entry from a normalised cache after a DELETE."
   entryId: ID!
 }
 `;

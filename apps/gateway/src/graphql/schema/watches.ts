@@ -2,7 +2,7 @@
 import { JSON_FIELD } from './json.ts';
 
 export const WATCHES = `
-"Changes as they happen, over a WebSocket to /graphql (graphql-transport-ws) or as server-sent events (graphql-sse)."
+"Streams live changes, over a WebSocket to /graphql (graphql-transport-ws) or as server-sent events (graphql-sse)."
 type Subscription {
   """
   Streams the changes to one key, a prefix, a key range, or the result of an index query. Each
@@ -24,7 +24,7 @@ type Subscription {
     fromRevision: BigInt
     """
     If true, the watch starts with a snapshot of the current keys, unless it resumes from a
-    \`fromRevision\` above 0. A new snapshot is sent whenever the next changes have been compacted.
+    \`fromRevision\` above 0. A new snapshot is sent if undelivered changes were lost to compaction.
     Default: false.
     """
     current: Boolean
@@ -32,11 +32,11 @@ type Subscription {
     previous: Boolean
     "The namespace of the keys. Default: \`default\`."
     namespace: String
-    "Makes the watch a live query of this index. A key that enters the result or changes in it is a PUT, and one that leaves it is a DELETE. Can be combined with prefix."
+    "The name of an index, which turns the watch into a live query. A PUT event is sent when a key starts to match or a matching key changes, and a DELETE event when a key stops matching. Can be combined with \`prefix\`."
     index: String
     """
     The values that the leading index fields must equal, as text. If omitted, all indexed keys
-    match, so declare its variable non-null.
+    match, so use a non-null variable to avoid omitting this argument by accident.
     """
     eq: [String!]
     "Inclusive lower bound for the first index field that \`eq\` does not cover. Default: no bound."
@@ -66,13 +66,13 @@ type Change {
   """
   events: [KeyEvent!]!
   """
-  The position of this page in a snapshot, or null for ordinary changes. A snapshot delivers the
+  Set if this message is a page of a snapshot; null for ordinary changes. A snapshot delivers the
   current keys as PUT events, in key or index order.
   """
   snapshot: SnapshotPage
 }
 
-"The position of a page in a snapshot. All its pages show one revision, and no change comes between them."
+"Marks the first and last page of a snapshot, the listing of existing keys that a watch with \`current: true\` sends. All pages are read at the same revision, and later changes are delivered only after the last page."
 type SnapshotPage {
   "Whether this is the first page of the snapshot. If so, discard the keys received earlier."
   first: Boolean!
@@ -114,13 +114,13 @@ type KeyEvent {
   expiresAt: DateTime
   "The entry after the change, for updating a normalised cache. Set only for PUT."
   entry: Entry
-  "The id of the entry, to evict it from a normalised cache after a DELETE or EXPIRE."
+  "The id of the entry. Use it to evict the entry from a normalised cache after a DELETE or EXPIRE."
   entryId: ID!
   "The entry before the change. Null unless the watch has \`previous: true\` and the key existed."
   previous: Entry
-  "An opaque sort key, set on the PUT events of a live query. Sort by it, then by \`key\`, to get the index order."
+  "An opaque sort key, set on PUT events when watching an index. For index order, sort by this field, then by \`key\`."
   order: String
-  "True on a DELETE of a live query if the key still exists, but no longer matches."
+  "When watching an index, true on a DELETE event if the key still exists but no longer matches the query."
   left: Boolean!
 }
 

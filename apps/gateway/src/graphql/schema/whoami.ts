@@ -1,11 +1,11 @@
 /** The caller's identity and permissions. */
 export const WHOAMI = `
 extend type Query {
-  "The caller's identity, and what its roles allow."
+  "Returns the caller's identity, roles and permissions."
   whoami: Caller!
 }
 
-"The sender of a request."
+"The identity and permissions of the client that sent the request."
 type Caller {
   """
   The caller's name in the audit log: a username, \`jwt:NAME\`, \`ldap:NAME\`, \`token\`,
@@ -26,7 +26,7 @@ type Caller {
   namespacePrefix: String
   "The namespaces in which at least one of the caller's roles applies. Empty means all namespaces."
   namespaces: [String!]!
-  "The reasons why a permission or a group mapping grants nothing to this caller."
+  "Warnings that explain why a configured permission or group-to-role mapping has no effect for this caller."
   warnings: [String!]!
 }
 `;

@@ -156,7 +156,7 @@ export class GraphqlSocket implements SocketHandler {
   }
 
   #prepare({ id, payload }: SubscribeMessage): Prepared {
-    if (id.length > ID_LENGTH_MAX) refuse(`An id has at most ${ID_LENGTH_MAX} characters.`);
+    if (id.length > ID_LENGTH_MAX) refuse(`An id may have at most ${ID_LENGTH_MAX} characters.`);
     if (this.#subscriptions.size >= SUBSCRIPTIONS_MAX) {
       refuse(
         `This connection has ${SUBSCRIPTIONS_MAX} subscriptions, which is the limit: watch a wider range with one of them, or open another connection.`,

@@ -13,7 +13,7 @@ export function storeIn(extensions: unknown): string | null | undefined {
   const { store } = (extensions ?? {}) as { readonly store?: unknown };
   if (store === undefined || store === null || isStoreId(store)) return store;
   return refuse(
-    'extensions.store must be null, or the id that the first result of a subscription had.',
+    'extensions.store must be null, or the id returned in the first result of a subscription.',
   );
 }
 

@@ -6,7 +6,7 @@ export function leaseBody(body: unknown): unknown {
   if (typeof body !== 'object' || body === null || !Object.hasOwn(body, 'ttl')) return body;
   const { ttl, ...others } = body as Readonly<Record<string, unknown>>;
   if (Object.hasOwn(others, 'ttl_seconds')) {
-    throw new FieldError('The body has both ttl and ttl_seconds: give one.');
+    throw new FieldError('The body has both ttl and ttl_seconds: set only one.');
   }
   return { ...others, ttl_seconds: typeof ttl === 'string' ? secondsOf(ttl) : ttl };
 }

@@ -12,7 +12,7 @@ test.each([
 ])('a long body in %s has a nesting limit', (_coding, encode) => {
   expect(readJson(encode(nested(NESTING_MAX)))).toHaveProperty('a', LONG);
   expect(() => readJson(encode(nested(NESTING_MAX + 1)))).toThrow(
-    'The body has 65 levels, the limit is 64.',
+    'The body has 65 levels of nesting, the limit is 64.',
   );
 });
 

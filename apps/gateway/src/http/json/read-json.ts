@@ -13,7 +13,9 @@ export function readJson(bytes: Uint8Array, exactMember?: string): unknown {
   if (bytes.length > SHORT_BYTES) {
     const levels = levelsIn(textOf(bytes));
     if (levels > NESTING_MAX) {
-      throw new FieldError(`The body has ${levels} levels, the limit is ${NESTING_MAX}.`);
+      throw new FieldError(
+        `The body has ${levels} levels of nesting, the limit is ${NESTING_MAX}.`,
+      );
     }
   }
   return parseJson(bytes, exactMember);

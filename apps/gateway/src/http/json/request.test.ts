@@ -55,12 +55,12 @@ test.each([
   [
     'a namespace for one operation',
     '{"operations":[{"type":"get","key":"a"},{"type":"get","key":"b","namespace":"x"}]}',
-    /namespace in operations\[1\]: a transaction is in one/,
+    /namespace in operations\[1\]: a transaction uses a single namespace/,
   ],
   [
     'two namespaces',
     '{"namespace":"a","transaction":{"namespace":"b","operations":[{"type":"put","key":"a"}]}}',
-    /has namespace both in transaction and beside it/,
+    /has namespace both in transaction and at the top level/,
   ],
   [
     'operations twice',
@@ -70,7 +70,7 @@ test.each([
   [
     'a number that JSON rounds',
     '{"operations":[{"type":"add","key":"a","by":9007199254740993}]}',
-    /operations\[0\].by, an integer within 2\^53-1 of 0/,
+    /operations\[0\].by, an integer within ±\(2\^53-1\)/,
   ],
   [
     'a number as text',
@@ -87,7 +87,7 @@ test.each([
     '{"compare":[{"key":"a","target":"version","number":1,"value":2}],"success":[{"type":"put","key":"a"}]}',
     /needs compare\[0\].value, a string/,
   ],
-  ['deep lists', '['.repeat(100_000), /has 100000 levels, the limit is 64/],
+  ['deep lists', '['.repeat(100_000), /has 100000 levels of nesting, the limit is 64/],
 ])('a transaction with %s is refused, and changes nothing', async (_what, body, detail) => {
   const problem = problemOf(await post('transaction', body));
   expect(problem).toMatchObject({ status: 400, code: 'INVALID_ARGUMENT' });
@@ -149,10 +149,10 @@ test.each([
 );
 
 test.each([
-  ['if-match', '"1"', /takes no if-match/],
-  ['if-none-match', '*', /takes no if-none-match/],
-  ['idempotency-key', '', /idempotency key is 1 to/],
-  ['content-encoding', 'gzip', /send the JSON as it is/],
+  ['if-match', '"1"', /does not accept if-match/],
+  ['if-none-match', '*', /does not accept if-none-match/],
+  ['idempotency-key', '', /idempotency key must be 1 to/],
+  ['content-encoding', 'gzip', /send the JSON uncompressed/],
 ])('a write of many keys with %s: %j is refused', async (name, value, detail) => {
   await gateway.put('/api/v1/keys/many');
   const headers = { [name]: value };

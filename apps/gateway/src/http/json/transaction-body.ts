@@ -22,7 +22,9 @@ export function transactionBody(body: unknown): unknown {
 function merged({ transaction: _, ...others }: Fields, transaction: Fields): Fields {
   const twice = Object.keys(transaction).find((name) => Object.hasOwn(others, name));
   if (twice === undefined) return { ...others, ...transaction };
-  throw new FieldError(`The body has ${twice.slice(0, 64)} both in transaction and beside it.`);
+  throw new FieldError(
+    `The body has ${twice.slice(0, 64)} both in transaction and at the top level.`,
+  );
 }
 
 /**
@@ -36,7 +38,7 @@ function checkNamespaces(body: Fields): void {
     const place = items.findIndex((item) => isObject(item) && Object.hasOwn(item, 'namespace'));
     if (place === -1) continue;
     throw new FieldError(
-      `The body has a namespace in ${name}[${place}]: a transaction is in one, which stands beside ${name}.`,
+      `The body has a namespace in ${name}[${place}]: a transaction uses a single namespace, which must be set at the same level as ${name}.`,
     );
   }
 }

@@ -106,7 +106,7 @@ export class KeyRoutes {
 }
 
 const NO_KEY =
-  'The key is empty. Many keys are listed and deleted without the slash at the end, as in /api/v1/keys?prefix=users/.';
+  'The key is empty. To list or delete multiple keys, omit the trailing slash, as in /api/v1/keys?prefix=users/.';
 
 /** Also sets the time limit of the call. */
 function decodeTarget(
@@ -262,10 +262,10 @@ const WAIT_MS_MAX = 60_000;
 function waitOf(fields: KeyFields, { atRevision }: GetRequest, query: Query): number {
   if (query.get('wait') === undefined) return 0;
   const waitMs = durationOf(query, 'wait') ?? 0;
-  if (waitMs > WAIT_MS_MAX) refuseWait('is at most 60 s');
+  if (waitMs > WAIT_MS_MAX) refuseWait('must be at most 60 s');
   if (fields.field('if-none-match') === undefined) refuseWait('needs If-None-Match with an ETag');
   if (atRevision !== undefined)
-    refuseWait('and revision exclude each other: the past never changes');
+    refuseWait('cannot be combined with revision: the past never changes');
   return waitMs;
 }
 

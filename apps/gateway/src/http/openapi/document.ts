@@ -81,8 +81,7 @@ export function openApiDocument(version: string): Schema {
         token: {
           type: 'http',
           scheme: 'bearer',
-          description:
-            'The token in the file that `auth_token_file` of the gateway names, or the JWT of a user.',
+          description: "The token from the gateway's `auth_token_file`, or a user's JWT.",
         },
         user: {
           type: 'http',

@@ -108,7 +108,7 @@ function told(
   const known = OF_MESSAGE[`${message}.${name}`] ?? KNOWN[name];
   if (known !== undefined) return known;
   if (field === undefined)
-    throw new Error(`${message} has a query parameter ${name} without a text`);
+    throw new Error(`${message} has a query parameter ${name} without a description`);
   const description = declarationTexts().comments[`${message}.${field.name}`];
   const single = schemas.single(field.type, 'request');
   const schema = field.rule === 'list' ? { type: 'array', items: single } : single;
@@ -151,7 +151,7 @@ function pathText(path: string, name: string): Told {
     if (description !== undefined) return { description, schema: { type: 'string' } };
   }
   const text = IN_PATH[qualified] ?? IN_PATH[name];
-  if (text === undefined) throw new Error(`a path has ${name} without a text`);
+  if (text === undefined) throw new Error(`a path has ${name} without a description`);
   return text;
 }
 

@@ -61,7 +61,7 @@ const COMPARISON: Readonly<Record<string, Schema>> = {
 const LEASE_TTL: Schema = {
   type: ['string', 'integer'],
   description:
-    'The time to live of the lease: a duration such as `30s`, or a number of seconds. Give either this or `ttl_seconds`.',
+    'The time to live of the lease: a duration such as `30s`, or a number of seconds. Set either this or `ttl_seconds`.',
 };
 
 export class Schemas {

@@ -94,7 +94,7 @@ export function valueOperations(
       headers: ['If-Match', 'If-None-Match', 'Idempotency-Key'],
       responses: {
         204: {
-          description: 'The key does not exist now.',
+          description: 'The key was deleted, or did not exist.',
           headers: answerHeaders(['KV-Revision']),
         },
       },

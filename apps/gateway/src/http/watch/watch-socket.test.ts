@@ -80,7 +80,7 @@ test('an invalid request gets an error, and the connection stays open', async ()
   await client.ask({ op: 'subscribe', id: 'a', prefix: '' });
   for (const [message, detail, id] of [
     ['{', 'The message is not JSON'],
-    ['[1]', 'no JSON object'],
+    ['[1]', 'must be a JSON object'],
     ['{"op":"subscribe","op":"subscribe"}', 'twice'],
     [{ op: 'subscribe', prefix: 'a' }, 'The id'],
     [{ op: 'subscribe', id: 'x'.repeat(129) }, 'The id'],

@@ -91,7 +91,8 @@ export class WatchSocket implements SocketHandler {
   /** The subscription may have ended by itself a moment ago, which is not an error. */
   #unsubscribe(id: SubscriptionId, fields: object): void {
     const [more] = Object.keys(fields);
-    if (more !== undefined) refuse(`An unsubscribe has no member ${JSON.stringify(more)}.`);
+    if (more !== undefined)
+      refuse(`An unsubscribe message does not accept the member ${JSON.stringify(more)}.`);
     const subscription = this.#subscriptions.get(id);
     if (subscription !== undefined) {
       subscription.close();
@@ -115,7 +116,7 @@ export class WatchSocket implements SocketHandler {
 function objectOf(message: Buffer): Readonly<Record<string, unknown>> {
   const value = readJson(message);
   if (typeof value === 'object' && value !== null && !Array.isArray(value)) return { ...value };
-  return refuse(`The message is no JSON object such as ${EXAMPLE}.`);
+  return refuse(`The message must be a JSON object such as ${EXAMPLE}.`);
 }
 
 function isId(id: unknown): id is SubscriptionId {

@@ -25,7 +25,7 @@ export class WatchController {
   @Get()
   refuse(): never {
     refuse(
-      'This path takes WebSocket connections. Server-sent events are at /api/v1/watch/ and a prefix, which may be empty.',
+      'This path only accepts WebSocket connections. For server-sent events, use /api/v1/watch/ followed by a prefix, which may be empty.',
     );
   }
 
@@ -33,7 +33,7 @@ export class WatchController {
   async watch(@Req() request: HttpRequest, @Res() reply: HttpReply): Promise<void> {
     if (request.raw.headers.upgrade === 'websocket') {
       refuse(
-        'This path answers server-sent events. A WebSocket connects to /api/v1/watch, and sends the prefix.',
+        'This path serves server-sent events. For a WebSocket, connect to /api/v1/watch and send the prefix in a message.',
       );
     }
     const call = new HttpCall(request, reply);
@@ -80,5 +80,5 @@ function withLastEvent(message: StreamRequestOf<'Watch'>, { raw }: HttpRequest):
   if (isCount(revision) && (store === undefined || isStoreId(store))) {
     return { ...message, from_revision: revision, from_store: store };
   }
-  refuse('Last-Event-ID is no revision.');
+  refuse('Last-Event-ID is not a valid revision.');
 }

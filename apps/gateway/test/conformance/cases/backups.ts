@@ -109,22 +109,26 @@ export const restore: OperationCases = {
       {
         ask: { time: '2026-12-23T02:00:00' },
         reply: 'INVALID_ARGUMENT',
-        says: /without its time zone: write "2026-12-23T02:00:00Z"/,
+        says: /has no time zone: write "2026-12-23T02:00:00Z"/,
       },
     ],
     'a time that is none': [
-      { ask: { time: '2026-02-30T02:00:00Z' }, reply: 'INVALID_ARGUMENT', says: /not a time such/ },
+      {
+        ask: { time: '2026-02-30T02:00:00Z' },
+        reply: 'INVALID_ARGUMENT',
+        says: /not a timestamp such/,
+      },
       { ask: { time: 'yesterday' }, reply: 'INVALID_ARGUMENT', says: /"yesterday"/ },
     ],
     'a backup or a prefix that there cannot be': [
-      { ask: { backup: '../about' }, reply: 'INVALID_ARGUMENT', says: /not the id of a backup/ },
-      { ask: { prefix: 'k'.repeat(1_025) }, reply: 'INVALID_ARGUMENT', says: /longer than a key/ },
+      { ask: { backup: '../about' }, reply: 'INVALID_ARGUMENT', says: /not a valid backup id/ },
+      { ask: { prefix: 'k'.repeat(1_025) }, reply: 'INVALID_ARGUMENT', says: /maximum key length/ },
     ],
     'defaults mean unset': [
       { ask: { prefix: '', revision: 0, time: '' }, reply: { restore: { phase: 'done' } } },
     ],
     'two points': [
-      { ask: { revision: 1, backup: ID }, reply: 'INVALID_ARGUMENT', says: /give one of them/ },
+      { ask: { revision: 1, backup: ID }, reply: 'INVALID_ARGUMENT', says: /specify only one/ },
     ],
   },
 };

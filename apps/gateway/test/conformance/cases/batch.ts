@@ -118,7 +118,7 @@ export const batchPut: OperationCases = {
       {
         ask: { entries: many(1_001, (i) => ({ key: `k${i}` })) },
         reply: 'INVALID_ARGUMENT',
-        says: /has 1001 items: it may have 1 to 1000/,
+        says: /has 1001 items: it must have 1 to 1000/,
       },
       { ask: { entries: many(1_000, (i) => ({ key: `k${i}` })) }, reply: { revision: 1_000 } },
       { ask: { entries: [] }, reply: 'INVALID_ARGUMENT' },

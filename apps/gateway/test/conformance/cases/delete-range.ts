@@ -38,7 +38,7 @@ export const deleteRange: OperationCases = {
       ...['prefix', 'start', 'end'].map((name) => ({
         ask: { [name]: '0'.repeat(1_025) },
         reply: 'INVALID_ARGUMENT' as const,
-        says: /1025 bytes: no key has more than 1024/,
+        says: /1025 bytes: the maximum key length is 1024/,
       })),
       { ask: { prefix: 'a' }, reply: { deleted: 1 } },
     ],

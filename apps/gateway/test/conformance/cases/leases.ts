@@ -35,7 +35,7 @@ export const leaseKeepAlive: OperationCases = {
       { passMs: 9_999 },
       { ask: { lease }, reply: { lease } },
       { passMs: 10_000 },
-      { ask: { lease }, reply: 'LEASE_NOT_FOUND', says: /may have ended/ },
+      { ask: { lease }, reply: 'LEASE_NOT_FOUND', says: /may have expired/ },
     ],
     'no lease has the id 0': [{ ask: { lease: 0 }, reply: 'INVALID_ARGUMENT' }],
   },

@@ -42,7 +42,7 @@ export const lockAcquire: OperationCases = {
     'a key without a lease is no lock': [
       { grantMs: 10_000 },
       { put: 'key' },
-      { ask: { name: 'key', lease }, reply: 'CONDITION_FAILED', says: /without a lease/ },
+      { ask: { name: 'key', lease }, reply: 'CONDITION_FAILED', says: /has no lease/ },
     ],
   },
 };
@@ -59,7 +59,7 @@ export const lockGet: OperationCases = {
       { passMs: 10_000 },
       { ask: { name: 'a' }, reply: 'KEY_NOT_FOUND', says: /free/ },
       { put: 'a', value: 'no leader' },
-      { ask: { name: 'a' }, reply: 'KEY_NOT_FOUND', says: /without a lease/ },
+      { ask: { name: 'a' }, reply: 'KEY_NOT_FOUND', says: /has no lease/ },
     ],
   },
 };
@@ -77,7 +77,7 @@ export const lockRelease: OperationCases = {
     ],
     'a key without a lease stays': [
       { put: 'a' },
-      { ask: { name: 'a', lease }, reply: 'CONDITION_FAILED', says: /without a lease/ },
+      { ask: { name: 'a', lease }, reply: 'CONDITION_FAILED', says: /has no lease/ },
     ],
   },
 };

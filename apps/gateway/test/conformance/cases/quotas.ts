@@ -28,7 +28,7 @@ export const quotaSet: OperationCases = {
           quota: {
             used_percent: 200,
             warning: expect.stringMatching(
-              /above its quota, with 2 of 1 keys.*deletes work/,
+              /above its quota, with 2 of 1 keys.*deletes still work/,
             ) as string,
           },
         },

@@ -167,11 +167,11 @@ export const transaction: OperationCases = {
     'what an operation would not use is refused, and nothing is written': [
       ...(
         [
-          [{ type: 'ADD', key: 'a', by: 1, lease: 60 }, /ADD does not take.*has by/],
+          [{ type: 'ADD', key: 'a', by: 1, lease: 60 }, /ADD does not accept.*takes by/],
           [{ type: 'ADD', key: 'a', by: 1, tags: { x: 'y' } }, /has tags/],
-          [{ type: 'DELETE', key: 'a', by: 1 }, /has no more than a key/],
+          [{ type: 'DELETE', key: 'a', by: 1 }, /takes only a key/],
           [{ type: 'GET', key: 'a', content_type: 'text/plain' }, /has content_type/],
-          [put('a', 'v', { by: 1 }), /has by, which PUT does not take/],
+          [put('a', 'v', { by: 1 }), /has by, which PUT does not accept/],
           [put('a', 'v', { conditions: [{}] }), /operations\[1\] has an empty condition/],
         ] as const
       ).map(([operation, says]) => ({
@@ -246,12 +246,12 @@ export const transaction: OperationCases = {
     ],
     'what it reads is at most 3.5 MiB, and what it wrote is told': [
       ...many(12).map(({ key }) => ({ put: String(key), value: 'x'.repeat(320 * 1_024) })),
-      { ask: { operations: gets(12) }, reply: 'INVALID_ARGUMENT', says: /ask for fewer/ },
+      { ask: { operations: gets(12) }, reply: 'INVALID_ARGUMENT', says: /read fewer keys/ },
       { ask: { operations: gets(11) }, reply: { revision: 12 } },
       {
         ask: { operations: [put('a'), ...gets(12)] },
         reply: 'COMMIT_UNKNOWN',
-        says: /is applied at revision 13/,
+        says: /was applied at revision 13/,
       },
     ],
     'a retry is answered alike': [

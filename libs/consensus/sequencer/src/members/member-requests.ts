@@ -96,7 +96,7 @@ export class MemberRequests {
   async answer({ request, waitMs }: MemberQuestion): Promise<MemberReply> {
     const invalid = checkMemberRequest(request);
     if (invalid !== undefined) return invalid;
-    if (this.#open >= WAITING_MAX) return busy('Too many requests about members wait already.');
+    if (this.#open >= WAITING_MAX) return busy('Too many membership requests are already waiting.');
     this.#open += 1;
     const { clock, timers } = this.#of;
     const deadlineMs = clock.monotonicMs() + Math.min(Math.max(waitMs, 0), WAIT_MS_MAX);
@@ -118,7 +118,7 @@ export class MemberRequests {
   async #ensure(request: ChangeRequest, deadlineMs: number): Promise<MemberReply> {
     let begun = false;
     let disk: string | undefined;
-    let inTheWay = busy('Another change of members is under way.');
+    let inTheWay = busy('Another membership change is in progress.');
     for (;;) {
       const step = this.#step(request, disk);
       if (step.kind === 'so') return this.#list();
@@ -134,7 +134,9 @@ export class MemberRequests {
         if (typeof met === 'object') return met;
         disk = met;
         if (met === undefined) {
-          inTheWay = busy(`${request.node} has reached no member yet: check its initial_cluster.`);
+          inTheWay = busy(
+            `${request.node} has not reached any member yet: check its initial_cluster.`,
+          );
           await new Promise<void>((resolve) => this.#of.timers.after(STARTING_PAUSE_MS, resolve));
         }
         continue;
@@ -216,12 +218,14 @@ export class MemberRequests {
       if (begun && this.#leads && status.transferringTo !== to) {
         return failure(
           'UNAVAILABLE',
-          `${to} did not take over within an election timeout: the leader goes on.`,
+          `${to} did not take over within an election timeout: the leader is unchanged.`,
           { retryAfterMs: RETRY_AFTER_MS },
         );
       }
       if (clock.monotonicMs() >= deadlineMs) {
-        return begun ? { kind: 'unsettled' } : busy('Leadership is being handed over already.');
+        return begun
+          ? { kind: 'unsettled' }
+          : busy('A leadership transfer is already in progress.');
       }
       if (this.#leads && !begun) {
         const refused = refusalToTransfer(to, status, this.#of.canStore(to));

@@ -102,7 +102,7 @@ function lackOfMajority(
   if (answer > Math.floor(voters.length / 2)) return undefined;
   return failure(
     'CONDITION_FAILED',
-    `${what} only ${answer} of ${voters.length} voters would answer, which is no majority.`,
+    `${what} only ${answer} of ${voters.length} voters would answer, which is not a majority.`,
   );
 }
 
@@ -115,7 +115,7 @@ export function refusalToTransfer(
   const { voters } = configuration.configuration;
   if (!replicasOf(configuration.configuration).includes(to)) return unknownMember(to);
   if (!voters.includes(to)) {
-    return failure('CONDITION_FAILED', `${to} is no voter: only a voter can lead.`);
+    return failure('CONDITION_FAILED', `${to} is not a voter: only a voter can lead.`);
   }
   const target = progress.find(({ node }) => node === to);
   if (target?.recentlyActive !== true) {
@@ -132,7 +132,7 @@ export function refusalToTransfer(
 }
 
 function unknownMember(node: NodeId): Failure {
-  return failure('INVALID_ARGUMENT', `${node} is no member of this cluster.`);
+  return failure('INVALID_ARGUMENT', `${node} is not a member of this cluster.`);
 }
 
 export function busy(detail: string): Failure {

@@ -41,7 +41,7 @@ export function encodeConfiguration(configuration: Configuration): Uint8Array {
 export function decodeConfiguration(bytes: Uint8Array): Configuration {
   const reader = new ByteReader(bytes);
   const format = reader.u8();
-  if (format < 1 || format > FORMAT) throw new DecodeError('unknown format of a configuration');
+  if (format < 1 || format > FORMAT) throw new DecodeError('unknown configuration format');
   const nodes = (): NodeId[] => reader.list(reader.u16(), decodeNode);
   const configuration: Configuration = {
     voters: nodes(),
@@ -85,7 +85,7 @@ export function decodeConfigurationEntry(body: Uint8Array): Configuration | unde
 export function configurationsOf(entries: readonly Entry[]): ConfigurationAt[] {
   return entries.map(({ index, body }) => {
     const configuration = decodeConfigurationEntry(body);
-    if (configuration === undefined) throw new DecodeError(`entry ${index} is no configuration`);
+    if (configuration === undefined) throw new DecodeError(`entry ${index} is not a configuration`);
     return { index, configuration };
   });
 }

@@ -142,7 +142,7 @@ export function decodeMessage(bytes: Uint8Array): TaggedMessage {
   const reader = new ByteReader(bytes);
   const clusterTag = reader.u64();
   const wallMs = reader.u64();
-  if (reader.u8() !== FORMAT) throw new DecodeError('unknown format of a raft message');
+  if (reader.u8() !== FORMAT) throw new DecodeError('unknown raft message format');
   const restMs = reader.u16();
   if (restMs > REST_MS) throw new DecodeError('the rest period of a leader is too long');
   const kind = reader.u8();

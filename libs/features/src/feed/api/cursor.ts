@@ -83,11 +83,11 @@ export function parseCursor(text: string, cluster: string, present: Revision): C
   const revision = Number(digits) as Revision;
   const hasPlace = n !== undefined || run !== undefined;
   if (!isCount(revision) || (hasPlace && of === undefined) || (n !== undefined && revision === 0)) {
-    return invalid('is not a cursor: send `next` of a page, the id of a change, or a revision');
+    return invalid('is not a cursor: pass a page’s `next`, the id of a change, or a revision');
   }
   if (of !== undefined && of !== cluster) {
     return invalid(
-      `is a cursor of the cluster ${of}, and this is ${cluster}: read the present keys, and continue after their revision`,
+      `is a cursor of the cluster ${of}, and this is ${cluster}: read the current keys, and continue after their revision`,
     );
   }
   if (revision > present) {

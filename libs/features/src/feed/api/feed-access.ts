@@ -23,7 +23,7 @@ export function refusalOfOwner(stores: Stores, { owner, settings }: Sink): Refus
   const query = presentQuery(settings);
   return async () => {
     const why = await client.refusalOfQuery(query);
-    const detail = `Its owner, ${owner.principal}, may not read its keys. ${why?.detail} Grant that, or resume the sink as someone who may.`;
+    const detail = `Its owner, ${owner.principal}, may not read its keys. ${why?.detail} Grant the permission, or resume the sink as a user who has it.`;
     return why && { ...why, code: 'PERMISSION_DENIED', detail };
   };
 }

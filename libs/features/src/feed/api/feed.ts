@@ -252,5 +252,7 @@ function readPlace(place: string): { readonly namespace: string; readonly key: U
   const namespace = /^[a-z0-9][a-z0-9._-]{0,62}(?=\/)/.exec(bytes.toString('latin1'))?.[0];
   if (namespace !== undefined) return { namespace, key: bytes.subarray(namespace.length + 1) };
   if (place === '') return { namespace: '', key: NOTHING };
-  throw new FailureException(failure('CURSOR_INVALID', 'Send `next` of a page unchanged.'));
+  throw new FailureException(
+    failure('CURSOR_INVALID', 'Pass the previous page’s `next` unchanged.'),
+  );
 }

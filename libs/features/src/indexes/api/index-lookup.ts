@@ -84,7 +84,7 @@ async function pageOf(
   const wouldRevealKey =
     last.resumesOutside && (await refusalOfKeys(context, namespace, last.spec)) !== undefined;
   if (wouldRevealKey) {
-    const detail = `There was no time to search the index ${name} for this prefix. Narrow the query with eq, from or to, lower the limit, or raise the timeout.`;
+    const detail = `Timed out searching the index ${name} for this prefix. Narrow the query with eq, from or to, lower the limit, or raise the timeout.`;
     throw new FailureException(failure('DEADLINE_EXCEEDED', detail));
   }
   return new IndexPage({ request, query: first, spec: last.spec, parts });
@@ -132,7 +132,7 @@ export function indexNotFound({
   namespace,
   name,
 }: Pick<IndexQuery, 'namespace' | 'name'>): Failure {
-  const detail = `The namespace ${namespace} has no index ${name}. \`kvstore index list\` shows those that exist.`;
+  const detail = `The namespace ${namespace} has no index ${name}. \`kvstore index list\` shows the existing indexes.`;
   return failure('KEY_NOT_FOUND', detail);
 }
 
@@ -155,7 +155,7 @@ function failureOf(query: IndexQuery, { status, readyAt, detail }: IndexResult):
       );
     case 'found':
     case 'invalid':
-      return failure('INVALID_ARGUMENT', `The query does not fit the index ${name}: ${detail}.`);
+      return failure('INVALID_ARGUMENT', `The query does not match the index ${name}: ${detail}.`);
     default:
       return assertNever(status);
   }

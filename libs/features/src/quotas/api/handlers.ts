@@ -42,7 +42,7 @@ export const quotaHandlers: Pick<Handlers, `Quota${'List' | 'Get' | 'Set' | 'Del
     const id = quotaId(knownNamespace(request));
     const { keys, bytes } = request;
     if (keys === undefined && bytes === undefined) {
-      refuseField('keys or bytes is needed: to lift both limits, delete the quota');
+      refuseField('keys or bytes is required: to remove both limits, delete the quota');
     }
     const limits = { keys: keys && count(keys, 'keys'), bytes: bytes && count(bytes, 'bytes') };
     const definitions = definitionsOf(context);
@@ -70,7 +70,7 @@ async function countedQuota(
   for (;;) {
     const found = await definitions.get(id, Math.max(time.ms, 1));
     if (found === undefined || isFailure(found)) {
-      const why = found?.detail ?? 'Another request has deleted it since.';
+      const why = found?.detail ?? 'Another request has since deleted it.';
       const warning = `The quota was set, but its usage cannot be read. ${why}`;
       return { namespace: id.namespace, ...limits, warning };
     }

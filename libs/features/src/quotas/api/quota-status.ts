@@ -42,7 +42,7 @@ function warningOf(quota: Quota): string | undefined {
     ...(bytes > bytesMax ? [`${sizeText(bytes)} of ${sizeText(bytesMax)}`] : []),
   ];
   if (above.length > 0) {
-    return `The namespace ${namespace} is above its quota, with ${above.join(' and ')}. Its data stays and deletes work, but writes that add to it are refused.`;
+    return `The namespace ${namespace} is above its quota, with ${above.join(' and ')}. Its data is kept and deletes still work, but writes that add to it are refused.`;
   }
   const percent = usedPercent(quota);
   if (percent < WARNING_PERCENT) return undefined;

@@ -59,7 +59,7 @@ export const promoteStore: Handler<'MirrorPromote'> = async (request, context) =
   orThrow(await client.refusalOfClusterWrite(timeoutMs));
   if (incomplete && !force) refuseField('incomplete needs force');
   if (skipsSinks && force)
-    refuseField('skip_sinks has no effect with force, which waits for nothing');
+    refuseField('skip_sinks has no effect with force, which does not wait for sinks');
   const { failover } = regionOf(context);
   const options = { skipsSinks, timeoutMs };
   if (request.dry_run) {
@@ -122,7 +122,7 @@ export const read: Handler<'MirrorRead'> = async (request, context) => {
 };
 
 export function linkOf(context: OperationContext): MirrorLink {
-  const detail = 'This gateway knows no other region: set mirror.peer in its configuration.';
+  const detail = 'This gateway has no peer region: set mirror.peer in its configuration.';
   const link = regionOf(context).mirror?.link;
   if (link === undefined) throw new FailureException(failure('CONDITION_FAILED', detail));
   return link;
@@ -136,7 +136,7 @@ async function compare(context: OperationContext) {
     throw new FailureException(
       failure(
         'CONDITION_FAILED',
-        `A dry run compares a demoted store with its peer, and the role of this one is ${state.role}.`,
+        `A dry run compares a demoted store with its peer, and this store’s role is ${state.role}.`,
       ),
     );
   }

@@ -19,7 +19,7 @@ export async function refusalOfRetry(
   context: OperationContext,
 ): Promise<Failure | undefined> {
   if (!/^\d{1,12}$/.test(age)) {
-    return failure('INVALID_ARGUMENT', 'KV-Retry-Age is not a whole number of milliseconds.');
+    return failure('INVALID_ARGUMENT', 'KV-Retry-Age must be a whole number of milliseconds.');
   }
   const state = await mirrorState(context.gateway.client, context.timeoutMs);
   if (isFailure(state)) return state;
@@ -30,6 +30,6 @@ export async function refusalOfRetry(
   const primaryMs = regionOf(context).mirror?.follower.msInRole(state) ?? 0;
   if (primaryMs > Number(age) + MARGIN_MS) return undefined;
   const detail =
-    'This region became the primary at about the time of the first try, which may have been applied in the other one. It is not applied again: read the key to find out.';
+    'This region became the primary at about the time of the first attempt, which may have been applied in the other region. The write was not applied again: read the key to find out.';
   return failure('COMMIT_UNKNOWN', detail, { extra: { promoted: true } });
 }

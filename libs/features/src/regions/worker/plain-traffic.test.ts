@@ -8,6 +8,6 @@ test('peers and witnesses are reported as plain-text traffic unless they are enc
   };
   expect(plainToRegions(config as FeatureConfig).map(({ what }) => what)).toEqual([
     'the mirror to west.example',
-    'the lock of failover to north.example',
+    'the failover lock to north.example',
   ]);
 });

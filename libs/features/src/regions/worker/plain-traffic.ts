@@ -7,6 +7,6 @@ export function plainToRegions(config: FeatureConfig): readonly PlainTraffic[] {
   const witnesses = config.failoverWitness ?? [];
   return [
     ...peers.flatMap((url) => plainOverHttp('the mirror', url)),
-    ...witnesses.flatMap((url) => plainOverHttp('the lock of failover', url)),
+    ...witnesses.flatMap((url) => plainOverHttp('the failover lock', url)),
   ];
 }

@@ -30,7 +30,7 @@ const SOURCE_LENGTH_MAX = 4 * SCHEMA_BYTES_MAX;
 const ATTEMPTS_MAX = 5;
 const TOO_LARGE = `The schema is too large: the limit is ${SCHEMA_BYTES_MAX / 1024} KiB without white space.`;
 const NONE_STAYS =
-  'The compatibility none also applies to later changes. To skip the comparison for one change only, keep the rule and use force.';
+  'The compatibility rule none also applies to later changes. To skip the comparison for one change only, keep the rule and use force.';
 const STOPS_OLD_STANDBYS =
   'Version 0.2.0 cannot enforce this schema. A standby of that version stops following until it is upgraded, or the schema is replaced.';
 
@@ -103,7 +103,10 @@ export const get: Handler<'SchemaGet'> = async (request, context) => {
   );
   if (wanted !== undefined) return { schema: documentOf(id, wanted, versions) };
   const kept = versions.map(({ version }) => version).join(', ');
-  return failure('KEY_NOT_FOUND', `The schema has no version ${request.version}. It has ${kept}.`);
+  return failure(
+    'KEY_NOT_FOUND',
+    `The schema has no version ${request.version}. Available versions: ${kept}.`,
+  );
 };
 
 export const list: Handler<'SchemaList'> = async (request, context) => {
@@ -154,7 +157,7 @@ export async function vetted(
     return Buffer.byteLength(result.schema) > SCHEMA_BYTES_MAX ? refuse(TOO_LARGE) : result;
   }
   if (result.kind === 'invalid') refuse(`The schema cannot be used: ${result.why}.`);
-  const detail = `The schema breaks the compatibility ${task.previous?.compatibility}: ${result.why}. Check the stored values with it, then set it with force, which skips the comparison once.`;
+  const detail = `The schema breaks the compatibility ${task.previous?.compatibility}: ${result.why}. Check the stored values against it, then set it with force, which skips the comparison once.`;
   throw new FailureException(failure('CONDITION_FAILED', detail));
 }
 

@@ -30,7 +30,7 @@ export type Verdict = Mismatch | Failure | undefined;
 
 export const LATE = failure(
   'DEADLINE_EXCEEDED',
-  'The time ran out before the validation was done. Nothing was changed.',
+  'The request timed out during validation. Nothing was changed.',
 );
 
 const QUICK_MS = 25;
@@ -40,7 +40,7 @@ const QUEUED_MAX = 100_000;
 const BATCH = { values: 512, bytes: 512 * 1024 } as const;
 const HEAP_MB = 128;
 
-const FULL = failure('OVERLOADED', 'Too many values wait for their validation.', {
+const FULL = failure('OVERLOADED', 'Too many values are waiting for validation.', {
   retryAfterMs: 1_000,
 });
 const TOO_SLOW: Mismatch = {

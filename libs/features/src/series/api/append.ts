@@ -16,7 +16,9 @@ export const append: Handler<'SeriesAppend'> = async (request, { kv, principal, 
   const prefix = prefixOf(request.name);
   checkSamples(samples);
   if (retention < 0 || retention * 1_000 > Limits.ttlMsMax) {
-    refuseField(`retention_seconds is ${retention}: it is at most 100 years, or 0 for no limit`);
+    refuseField(
+      `retention_seconds is ${retention}: it must be at most 100 years, or 0 for no limit`,
+    );
   }
   const hours = new Set(samples.map(({ time_ms: time }) => Math.floor(time / HOUR_MS)));
   if (hours.size > Limits.seriesHoursMax) {
@@ -56,12 +58,12 @@ export const append: Handler<'SeriesAppend'> = async (request, { kv, principal, 
 function checkSamples(samples: readonly Sample[]): void {
   const { seriesSamplesMax: max } = Limits;
   if (samples.length === 0 || samples.length > max) {
-    refuseField(`samples has ${samples.length} items: an append has 1 to ${max}`);
+    refuseField(`samples has ${samples.length} items: an append must have 1 to ${max}`);
   }
   const at = samples.findIndex(({ time_ms: time }) => time === 0 || time >= TIME_END_MS);
   if (at < 0) return;
   const form = 'milliseconds since 1970, above 0 and before the year 10000';
-  refuseField(`samples[${at}].time_ms is ${samples[at]?.time_ms}: write ${form}`);
+  refuseField(`samples[${at}].time_ms is ${samples[at]?.time_ms}: expected ${form}`);
 }
 
 /** A block can hold only one sample per timestamp. */

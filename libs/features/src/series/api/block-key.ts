@@ -39,9 +39,9 @@ interface Span {
 export function prefixOf(name: string): string {
   const bytes = Buffer.byteLength(name);
   if (bytes === 0 || bytes > NAME_BYTES_MAX) {
-    refuseField(`name has ${bytes} bytes: a series name has 1 to ${NAME_BYTES_MAX}`);
+    refuseField(`name has ${bytes} bytes: a series name must have 1 to ${NAME_BYTES_MAX}`);
   }
-  if (`${name}/`.includes(MARK)) refuseField(`name has ${MARK.slice(0, -1)}, which ends a name`);
+  if (`${name}/`.includes(MARK)) refuseField(`name has ${MARK.slice(0, -1)}, which is reserved`);
   return name + MARK;
 }
 

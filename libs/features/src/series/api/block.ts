@@ -145,5 +145,5 @@ function readVarint(reader: ByteReader): number {
     value += (byte & 0x7f) * scale;
     if (byte < 0x80) return value;
   }
-  throw new DecodeError('a number without an end');
+  throw new DecodeError('an unterminated varint');
 }

@@ -68,7 +68,7 @@ export const deleteSamples: Handler<'SeriesDelete'> = async (request, context) =
     const { deleted } = deletion;
     if (deleted === 0) return deletionRefusal(request.name, error.failure);
     // The original failure alone would wrongly say that nothing was written.
-    const detail = `${deleted} samples are deleted, and others may be left: send the request again. ${error.failure.detail}`;
+    const detail = `${deleted} samples were deleted, but others may remain: send the request again. ${error.failure.detail}`;
     return failure('COMMIT_UNKNOWN', detail, { extra: { deleted } });
   }
 };
@@ -81,8 +81,7 @@ function checkBounds(request: RangeFields): void {
   for (const field of ['from', 'to'] as const) {
     const text = request[field];
     if (text === undefined) continue;
-    if (text === '')
-      refuseField(`${field} is empty: give a time, or leave it out for an open range`);
+    if (text === '') refuseField(`${field} is empty: specify a time, or omit it for an open range`);
     if (/^\d+$/.test(text) && !PLAUSIBLE_MILLISECONDS.test(text)) {
       refuseField(
         `${field} is ${text.slice(0, 32)}, which looks like seconds or a date: write milliseconds since 1970 with 13 digits, or a time in ISO 8601`,

@@ -116,8 +116,8 @@ function isBefore(a: Block, b: Block): boolean {
 }
 
 export function foreignKey(key: string): FailureException {
-  const what = `The key ${JSON.stringify(key)} is among those of the series, but no append has written this value`;
-  const detail = `${what}. Put its former value back, or delete it.`;
+  const what = `The key ${JSON.stringify(key)} belongs to the series, but its value was not written by an append`;
+  const detail = `${what}. Restore its previous value, or delete it.`;
   return new FailureException(failure('CONDITION_FAILED', detail, { extra: { key } }));
 }
 

@@ -84,7 +84,7 @@ function bucketingOf({ step, aggregate }: SeriesGetRequest): Bucketing {
   }
   const stepMs =
     parseDuration(step) ||
-    refuseField('step is a duration from 1ms to 2^53 ms, in ms, s, m, h or d, such as 5m');
+    refuseField('step must be a duration from 1ms to 2^53 ms, in ms, s, m, h or d, such as 5m');
   return { stepMs, aggregate: given ?? 'AVG' };
 }
 

@@ -20,7 +20,7 @@ export function deletionRefusal(name: string, refusal: Failure): Failure {
   if (cause === undefined) return refusal;
   return {
     ...refusal,
-    detail: `Nothing was changed: deleting a part of a block rewrites the rest, but ${cause}. Delete whole hours of UTC, which writes nothing.`,
+    detail: `Nothing was changed: deleting a part of a block rewrites the rest, but ${cause}. Delete whole UTC hours, which writes nothing.`,
   };
 }
 

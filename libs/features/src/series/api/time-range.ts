@@ -24,5 +24,7 @@ function boundOf(request: RangeFields, field: 'from' | 'to'): number | undefined
   if (text === '') return undefined;
   const time = /^\d+$/.test(text) ? Number(text) : timeOf(text, field);
   if (time >= 0 && time < TIME_END_MS) return time;
-  return refuseField(`${field} is not between the years 1970 and 9999; a number is milliseconds`);
+  return refuseField(
+    `${field} must be between the years 1970 and 9999; a number is read as milliseconds`,
+  );
 }

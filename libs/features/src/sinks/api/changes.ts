@@ -98,9 +98,9 @@ export const changes: Handler<'Changes'> = async (request, context) => {
 
 function checkLimits(request: RequestOf<'Changes'>): void {
   const { wait_seconds: seconds, limit } = request;
-  if (limit > LIMIT_MAX) refuseField(`limit is above ${LIMIT_MAX}`);
+  if (limit > LIMIT_MAX) refuseField(`limit must be at most ${LIMIT_MAX}`);
   if (request.large_value && limit !== 1) refuseField('large_value needs a limit of 1');
-  if (seconds < 0 || seconds > WAIT_SECONDS_MAX) refuseField('wait is not between 0 and 60 s');
+  if (seconds < 0 || seconds > WAIT_SECONDS_MAX) refuseField('wait must be between 0 and 60 s');
 }
 
 /** Both the caller and the owner of the sink must be allowed to read the whole range. */

@@ -131,7 +131,8 @@ function settingsOf(request: RequestOf<'SinkAdd'>, known: readonly string[]): Si
   }
   if (onGap !== 'stop' && onGap !== 'resync') refuseField('on_gap must be stop or resync');
   if (snapshot && after !== '') refuseField('after cannot be given together with snapshot');
-  if (reader !== '' && destination !== PULL) refuseField('reader is for the destination pull');
+  if (reader !== '' && destination !== PULL)
+    refuseField('reader applies only to the destination pull');
   if (reader.length > READER_LENGTH_MAX) refuseField('reader is longer than any principal');
   return { ...rangeOf(request), destination, onGap, reader, snapshot, after };
 }
@@ -142,7 +143,7 @@ async function readableCursor(steps: SinkRequest, after: string): Promise<Cursor
   if (cursor.snapshot !== undefined) refuseField('after is within a snapshot: use resync');
   if (!hasGap({ cursor }, oldest)) return cursor;
   return compacted(
-    `The changes up to revision ${oldest} are gone: after must be that or later.`,
+    `The changes up to revision ${oldest} are gone: after must be that revision or later.`,
     oldest,
   );
 }

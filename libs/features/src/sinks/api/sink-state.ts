@@ -54,29 +54,29 @@ export async function sinkDocument(
 }
 
 export function gapText(name: string, { cursor }: Sink, oldest: number): string {
-  return `The changes from revision ${cursor.revision + 1} to ${oldest} are gone. Send the present keys with \`kvstore sink resume ${name} --resync\`, or skip the gap with --after.`;
+  return `The changes from revision ${cursor.revision + 1} to ${oldest} are gone. Send the current keys with \`kvstore sink resume ${name} --resync\`, or skip the gap with --after.`;
 }
 
 export function rollbackText(name: string): string {
-  return `A standby has writes that this store has lost, for example after a start from an older copy of its disk. The ids of events repeat, so the receiver may have ignored changes. Clear its copy and the ids that it remembers, then run \`kvstore sink resume ${name} --resync\`.`;
+  return `A standby has writes that this store has lost, for example after a start from an older copy of its disk. Event ids were reused, so the receiver may have ignored changes. Clear its copy and the ids that it remembers, then run \`kvstore sink resume ${name} --resync\`.`;
 }
 
 function stoppedState(name: string, sink: Sink, { oldest }: Retained): State | undefined {
   const { mode, settings } = sink;
   if (mode === 'restored' && isHoldName(name)) {
     const detail =
-      'It held history for a standby. It resumes by itself if that standby follows this store again, and may be removed.';
+      'This sink held history for a standby. It resumes by itself if that standby follows this store again, and may be removed.';
     return { state: 'paused', detail };
   }
   if (isPausedByRollback(sink)) return { state: 'paused', detail: rollbackText(name) };
   if (mode === 'restored') {
-    const detail = `The store was restored or recovered, or has copied it as a standby. If its receiver is meant to follow this store, run \`kvstore sink resume ${name} --resync\`. A standby has to be promoted first, and a planned switch resumes the sink by itself.`;
+    const detail = `The store was restored or recovered, or copied this sink as a standby. If its receiver is meant to follow this store, run \`kvstore sink resume ${name} --resync\`. A standby has to be promoted first, and a planned switch resumes the sink by itself.`;
     return { state: 'paused', detail };
   }
   if (hasGap(sink, oldest)) {
     const willResync = mode === 'active' && settings.onGap === 'resync';
     const detail = willResync
-      ? 'Changes after its cursor are gone. It continues with the present keys.'
+      ? 'Changes after its cursor are gone. The sink will resync from the current keys.'
       : gapText(name, sink, oldest);
     return { state: 'lost', detail };
   }
@@ -94,7 +94,7 @@ function activeState(
   const silence = silentStandbyText(name, sink, logTimeMs);
   if (silence !== undefined) return { state: 'failing', detail: silence };
   if (gateway === undefined && destination !== PULL) {
-    const detail = `No gateway has claimed the sink. One with the destination ${destination} claims it within seconds. If this lasts, add ${destination} to sinks.destinations.`;
+    const detail = `No gateway has claimed the sink. A gateway with the destination ${destination} claims it within seconds. If this persists, add ${destination} to sinks.destinations.`;
     return { state: 'waiting', detail };
   }
   const state = isInSnapshot(cursor) ? 'snapshot' : 'running';

@@ -235,7 +235,7 @@ export class Delivery {
     const before = this.#problem;
     if (problem?.detail === before?.detail) return;
     this.#problem = problem;
-    if (problem === undefined) log.event('info', `the sink ${name} delivers again`);
+    if (problem === undefined) log.event('info', `the sink ${name} is delivering again`);
     else if (problem.state !== before?.state) {
       log.event('warn', `the sink ${name} is ${problem.state}: ${problem.detail}`);
     }

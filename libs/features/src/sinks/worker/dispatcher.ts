@@ -76,7 +76,7 @@ export class Dispatcher {
       );
     };
     observe('events_total', 'Events that a receiver has acknowledged.', (k) => k.counts.events);
-    observe('failures_total', 'Attempts to deliver that have failed.', (k) => k.counts.failures);
+    observe('failures_total', 'Failed delivery attempts.', (k) => k.counts.failures);
     observe('failing', '1 while this gateway has the sink and cannot deliver.', ({ turn }) =>
       Number(turn?.delivery.isFailing === true),
     );
@@ -126,7 +126,7 @@ export class Dispatcher {
       const remedy =
         sink.settings.onGap === 'stop'
           ? `run kvstore sink resume ${id.name} --resync`
-          : 'none: it continues with the present keys';
+          : 'none: it will resync from the current keys';
       const message = `the sink ${id.name} is lost: the changes after revision ${sink.cursor.revision} are compacted`;
       log.event('error', message, { remedy });
     }

@@ -41,7 +41,7 @@ function message(schema: MessageSchema, value: unknown, path: string, elsewhere 
   const encoding = schema.hasBytes ? encodingIn(value, path) : 'utf8';
   const read = newMessage(schema) as Fields;
   for (const name of Object.keys(value)) {
-    if (elsewhere.has(name)) refuse(`has ${name} again: the URL or the header has it already`);
+    if (elsewhere.has(name)) refuse(`has ${name} again: it is already set in the URL or a header`);
     const field = schema.byName.get(name);
     if (field !== undefined) {
       read[name] = fieldValue(field, value[name], path + name, encoding);
@@ -58,7 +58,7 @@ function message(schema: MessageSchema, value: unknown, path: string, elsewhere 
 
 function withJsonAsText(schema: MessageSchema, { json, ...fields }: Fields, path: string): Fields {
   for (const name of ['value', 'number', ENCODING, 'content_encoding']) {
-    if (Object.hasOwn(fields, name)) refuse(`has both ${path}json and ${name}: give one of them`);
+    if (Object.hasOwn(fields, name)) refuse(`has both ${path}json and ${name}: use only one`);
   }
   fields['value'] =
     storedJson(json) ?? refuse(`has more than ${NESTING_MAX} levels in ${path}json`);
@@ -82,7 +82,8 @@ function unknown(name: string, known: readonly FieldSchema[], path: string): str
     name,
     known.map((field) => field.name),
   );
-  const hint = nearest === undefined ? 'it has none' : `the nearest is "${nearest}"`;
+  const hint =
+    nearest === undefined ? 'no fields are accepted here' : `the nearest is "${nearest}"`;
   return `has no field ${JSON.stringify(path + name.slice(0, 64))}; ${hint}`;
 }
 
@@ -157,7 +158,7 @@ function expected(type: FieldSchema['type']): string {
   if (type === 'text' || type === 'bytes') return 'a string';
   if (type === 'double') return 'a number';
   if (type === 'bool') return 'true or false';
-  return type === 'time' ? 'a time as in 2026-01-02T03:04:05.678Z' : 'an integer';
+  return type === 'time' ? 'a time such as 2026-01-02T03:04:05.678Z' : 'an integer';
 }
 
 function isObject(value: unknown): value is Fields {

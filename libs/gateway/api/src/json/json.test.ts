@@ -58,8 +58,8 @@ test.each<[string, string | Buffer, string]>([
   ['a tag that comes twice', '{"tags":{"a":"{\\"","a":"2"}}', 'has "a" twice'],
   ['a number as text', '{"ttl_seconds":"1"}', 'needs ttl_seconds, an integer'],
   ['a fraction', '{"ttl_seconds":1.5}', 'needs ttl_seconds, an integer'],
-  ['a number that is not exact', '{"ttl_seconds":9007199254740993}', 'within 2^53-1 of 0'],
-  ['a negative count', '{"conditions":{"version":-1}}', 'conditions.version, an integer of 0 to'],
+  ['a number that is not exact', '{"ttl_seconds":9007199254740993}', 'within ±(2^53-1)'],
+  ['a negative count', '{"conditions":{"version":-1}}', 'conditions.version, an integer from 0 to'],
   ['a number in a list', '{"conditions":{"mod_revision_in":[1,"2"]}}', 'mod_revision_in[1], an'],
   ['half a surrogate pair', '{"key":"\\ud834"}', 'has half a surrogate pair in key'],
   ['half a pair in a name', '{"tags":{"\\udd1e":""}}', 'has half a surrogate pair in tags'],
@@ -80,7 +80,7 @@ test('errors name a missing required field and an unknown enum value', () => {
   );
   const elsewhere = new Set(['node']);
   expect(() => decodeJson(MemberPriority.request, { node: 'a' }, elsewhere)).toThrow(
-    'The body has node again: the URL or the header has it already.',
+    'The body has node again: it is already set in the URL or a header.',
   );
 });
 

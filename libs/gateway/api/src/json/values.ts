@@ -9,11 +9,11 @@ export interface NumberRange {
 
 const MAX = Number.MAX_SAFE_INTEGER;
 const RANGES: Partial<Readonly<Record<ScalarKind, NumberRange>>> = {
-  uint32: { min: 0, max: 4_294_967_295, shown: 'an integer of 0 to 4294967295' },
+  uint32: { min: 0, max: 4_294_967_295, shown: 'an integer from 0 to 4294967295' },
   double: { min: -Number.MAX_VALUE, max: Number.MAX_VALUE, shown: 'a finite number' },
-  int64: { min: -MAX, max: MAX, shown: 'an integer within 2^53-1 of 0' },
+  int64: { min: -MAX, max: MAX, shown: 'an integer within ±(2^53-1)' },
 };
-const UINT64: NumberRange = { min: 0, max: MAX, shown: 'an integer of 0 to 2^53-1' };
+const UINT64: NumberRange = { min: 0, max: MAX, shown: 'an integer from 0 to 2^53-1' };
 
 export function numberRange(kind: ScalarKind): NumberRange {
   return RANGES[kind] ?? UINT64;

@@ -116,7 +116,7 @@ class MessageReader {
     this.#textChars += text.length;
     if (this.#textChars <= TEXT_CHARS_MAX) return text;
     throw new FieldError(
-      `The field ${name} is too long: the texts of a message have at most ${TEXT_CHARS_MAX} characters together.`,
+      `The field ${name} is too long: the text fields of a message may have at most ${TEXT_CHARS_MAX} characters in total.`,
     );
   }
 

@@ -35,7 +35,9 @@ test('a double that is not finite, or is cut off, is refused', () => {
     const bytes = Buffer.from(theirs.encode({ many: [1, value] }).finish());
     expect(() => decodeMessage(schema, bytes)).toThrow('many is not a finite number');
   }
-  expect(() => decodeMessage(schema, Buffer.from('1203000000', 'hex'))).toThrow('passes the end');
+  expect(() => decodeMessage(schema, Buffer.from('1203000000', 'hex'))).toThrow(
+    'a value is truncated',
+  );
   expect(() => decodeJson(schema, JSON.parse('{"one":1e999}'))).toThrow('one, a finite number');
   expect(() => decodeJson(schema, { one: '1' })).toThrow('one, a number');
 });

@@ -70,13 +70,13 @@ export class ProtoReader {
     let value = 0;
     let scale = 1;
     for (let count = 0; count < VARINT_BYTES_MAX; count++) {
-      if (this.#at >= this.#end) throw new DecodeError('a number passes the end');
+      if (this.#at >= this.#end) throw new DecodeError('a number is truncated');
       const byte = bytes[this.#at++] as number;
       value += (byte & 0x7f) * scale;
       if (byte < 0x80) return value;
       scale *= TWO_7;
     }
-    throw new DecodeError('a number without an end');
+    throw new DecodeError('a varint is too long');
   }
 
   /** Reads a two's complement integer. Negative values are exact down to -2^53. */
@@ -149,7 +149,7 @@ export class ProtoReader {
   #pass(): number {
     const length = this.uint64();
     const start = this.#at;
-    if (length > this.#end - start) throw new DecodeError('a length passes the end');
+    if (length > this.#end - start) throw new DecodeError('a length exceeds the message');
     this.#at = start + length;
     return start;
   }
@@ -158,7 +158,7 @@ export class ProtoReader {
   #checkText(start: number): boolean {
     if (isAscii(this.#bytes, start, this.#at)) return true;
     if (isUtf8(this.#bytes.subarray(start, this.#at))) return false;
-    throw new DecodeError('a text is not UTF-8');
+    throw new DecodeError('a string is not UTF-8');
   }
 
   skip(depth = 0): void {
@@ -181,7 +181,7 @@ export class ProtoReader {
   }
 
   #skipBytes(count: number): void {
-    if (count > this.#end - this.#at) throw new DecodeError('a value passes the end');
+    if (count > this.#end - this.#at) throw new DecodeError('a value is truncated');
     this.#at += count;
   }
 
@@ -189,10 +189,10 @@ export class ProtoReader {
     if (depth > GROUP_DEPTH_MAX) throw new DecodeError('groups are nested too deep');
     for (;;) {
       const next = this.next();
-      if (next === 0) throw new DecodeError('a group without an end');
+      if (next === 0) throw new DecodeError('a group is not terminated');
       if (this.#wireType !== WireType.endGroup) this.skip(depth);
       else if (next === field) return;
-      else throw new DecodeError('a group ends as another one');
+      else throw new DecodeError('a group has a mismatched end tag');
     }
   }
 }

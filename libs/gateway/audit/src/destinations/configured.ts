@@ -57,7 +57,7 @@ export function configuredDestinations(
     throw new StartError(
       'CONFIGURATION',
       `audit.destinations has ${list.length} entries`,
-      `Name 1 to ${DESTINATIONS_MAX}, or set audit.enabled to false.`,
+      `List 1 to ${DESTINATIONS_MAX}, or set audit.enabled to false.`,
     );
   }
   return list.map((mapping, index) => {
@@ -82,7 +82,7 @@ function file(fields: Fields, { gateway, isAlone }: Surroundings): Destination {
   const isOwn = isAlone || given.includes('{gateway}');
   const path = isOwn ? given : format({ dir, name: `${name}.{gateway}`, ext });
   const files = fields.text('max_files', '10');
-  if (!/^[1-9]\d{0,3}$/.test(files)) fields.refuse('max_files is not an integer of 1..9999');
+  if (!/^[1-9]\d{0,3}$/.test(files)) fields.refuse('max_files must be an integer from 1 to 9999');
   return new FileDestination({
     path: resolve(path.replaceAll('{gateway}', gateway)),
     bytesMax: fields.size('max_size', '100MB'),
@@ -94,7 +94,9 @@ function syslog(fields: Fields, { log }: Surroundings): Destination {
   const address = fields.text('address', 'udp://127.0.0.1:514');
   const target = /^(udp|tcp|tls):\/\/[^/?#@]+\/?$/.test(address) ? targetOf(address) : undefined;
   if (target === undefined || target.port === '0') {
-    return fields.refuse('address is not like udp://host:514, tcp://host:514 or tls://host:6514');
+    return fields.refuse(
+      'address must look like udp://host:514, tcp://host:514 or tls://host:6514',
+    );
   }
   const refusal = isIP(target.host) === 0 ? undefined : refusedResolved(target.host);
   if (refusal !== undefined) fields.refuse(`address ${refusal}`);

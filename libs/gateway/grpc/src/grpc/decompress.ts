@@ -126,12 +126,12 @@ const NO_CODING: Status = {
 };
 const UNKNOWN_CODING: Status = {
   code: StatusCode.unimplemented,
-  message: 'Messages may be compressed by gzip or deflate only.',
+  message: 'Only gzip and deflate compression are supported.',
   metadata: ACCEPTED_CODINGS,
 };
 const GARBAGE: Status = {
   code: StatusCode.internal,
-  message: 'The message cannot be decompressed: it is not what grpc-encoding says, or truncated.',
+  message: 'The message cannot be decompressed: it does not match grpc-encoding, or is truncated.',
 };
 
 function refusalOf({ code }: NodeJS.ErrnoException, bytesMax: number): Status {

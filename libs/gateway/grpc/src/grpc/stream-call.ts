@@ -38,7 +38,7 @@ const OK: Status = { code: StatusCode.ok, message: '' };
 const LATE: Status = { code: StatusCode.deadlineExceeded, message: 'The deadline has passed.' };
 const TOO_SLOW: Status = {
   code: StatusCode.resourceExhausted,
-  message: 'The caller does not read its answers.',
+  message: 'The caller is not reading its responses.',
 };
 
 /** The handler owns `message`. */

@@ -55,7 +55,7 @@ export function decodeHuffman(
     state = low >>> 9;
   }
   if (state === FAILED) throw new HpackError('a header string holds the end-of-string code');
-  if (endsWell[state] === 0) throw new HpackError('the padding of a header string is not of ones');
+  if (endsWell[state] === 0) throw new HpackError('the padding of a header string is invalid');
   return length;
 }
 

@@ -138,13 +138,13 @@ export class Http2Connection<Request = unknown> implements SenderHost {
       case FrameType.continuation:
         return this.#continuation(flags, id, bytes, start, end);
       case FrameType.goaway:
-        if (id !== 0) throw protocolError('GOAWAY of a stream');
+        if (id !== 0) throw protocolError('GOAWAY on a stream');
         if (end - start < 8) throw frameSizeError('GOAWAY');
         return this.#payIdle();
       case FrameType.pushPromise:
-        throw protocolError('PUSH_PROMISE of a client');
+        throw protocolError('PUSH_PROMISE from a client');
       case FrameType.priority:
-        if (id === 0) throw protocolError('PRIORITY of no stream');
+        if (id === 0) throw protocolError('PRIORITY on stream 0');
         return this.#priority(id, end - start);
       default:
         return this.#payIdle();
@@ -251,7 +251,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
   }
 
   #continuation(flags: number, id: number, bytes: Buffer, start: number, end: number): void {
-    if (id === 0) throw protocolError('CONTINUATION of no stream');
+    if (id === 0) throw protocolError('CONTINUATION on stream 0');
     const { endStream } = this.#block;
     this.#block.add(id, bytes.subarray(start, end));
     if ((flags & Flag.endHeaders) === 0) return;
@@ -264,7 +264,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
     const stream = this.#streams.get(id);
     if (stream === undefined || !stream.remoteOpen) {
       if (stream === undefined && !this.#closed.has(id)) {
-        throw new ConnectionError(ErrorCode.streamClosed, 'HEADERS of a closed stream');
+        throw new ConnectionError(ErrorCode.streamClosed, 'HEADERS on a closed stream');
       }
       return this.#afterEnd(id, stream, false);
     }
@@ -354,7 +354,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
   }
 
   #settings(flags: number, id: number, bytes: Buffer, start: number, end: number): void {
-    if (id !== 0) throw protocolError('SETTINGS of a stream');
+    if (id !== 0) throw protocolError('SETTINGS on a stream');
     const ack = (flags & Flag.ack) !== 0;
     if (ack) {
       if (end !== start) throw frameSizeError('an acknowledgement of SETTINGS');
@@ -377,7 +377,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
   }
 
   #ping(flags: number, id: number, bytes: Buffer, start: number, end: number): void {
-    if (id !== 0) throw protocolError('PING of a stream');
+    if (id !== 0) throw protocolError('PING on a stream');
     if (end - start !== 8) throw frameSizeError('PING');
     this.#payIdle();
     const payload = bytes.subarray(start, end);
@@ -389,7 +389,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
   #existing(id: number, what: string): Http2Stream | undefined {
     const recent = this.#recent;
     if (recent?.id === id) return recent;
-    if (id > this.#lastId || (id & 1) === 0) throw protocolError(`${what} of an idle stream`);
+    if (id > this.#lastId || (id & 1) === 0) throw protocolError(`${what} on an idle stream`);
     const stream = this.#streams.get(id);
     if (stream !== undefined) this.#recent = stream;
     return stream;
@@ -453,11 +453,11 @@ export class Http2Connection<Request = unknown> implements SenderHost {
   #payReset(): void {
     this.#resets.giveBack(this.#answered);
     this.#answered = 0;
-    this.#pay(this.#resets, 'streams that are reset');
+    this.#pay(this.#resets, 'stream resets');
   }
 
   #payIdle(): void {
-    this.#pay(this.#idleFrames, 'frames of no use');
+    this.#pay(this.#idleFrames, 'useless frames');
   }
 
   #pay(budget: TokenBucket, what: string): void {
@@ -494,5 +494,5 @@ function protocolError(message: string): ConnectionError {
 }
 
 function frameSizeError(what: string): ConnectionError {
-  return new ConnectionError(ErrorCode.frameSizeError, `${what} of a wrong size`);
+  return new ConnectionError(ErrorCode.frameSizeError, `${what} with the wrong size`);
 }

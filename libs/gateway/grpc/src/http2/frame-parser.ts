@@ -62,7 +62,7 @@ export class FrameParser {
     const count = Math.min(PREFACE.length - this.#prefaceSeen, chunk.length);
     const seen = this.#prefaceSeen;
     if (PREFACE.compare(chunk, 0, count, seen, seen + count) !== 0) {
-      throw new ConnectionError(ErrorCode.protocolError, 'no preface of HTTP/2');
+      throw new ConnectionError(ErrorCode.protocolError, 'invalid HTTP/2 preface');
     }
     this.#prefaceSeen += count;
     return count;

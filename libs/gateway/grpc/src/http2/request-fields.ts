@@ -72,7 +72,7 @@ export function checkRequestFields(fields: readonly HeaderField[]): FieldsCheck 
     if (!isRegular(name, value)) return malformed(name, 'is not allowed in HTTP/2');
     if (name !== 'content-length') continue;
     const differs = contentLength !== undefined && contentLength !== Number(value);
-    if (differs || !CONTENT_LENGTH.test(value)) return malformed(name, 'is no length');
+    if (differs || !CONTENT_LENGTH.test(value)) return malformed(name, 'is not a valid length');
     contentLength = Number(value);
   }
   for (const name of REQUIRED) if (!pseudo.has(name)) return malformed(name, 'is missing');

@@ -31,7 +31,7 @@ export async function claimName(
     throw new StartError(
       'NAME_IN_USE',
       `another ${self.role} process runs as ${self.name} in this cluster`,
-      'Give each member and each gateway a name of its own, or stop the other process.',
+      'Give each member and each gateway a unique name, or stop the other process.',
     );
   }
   self.run();

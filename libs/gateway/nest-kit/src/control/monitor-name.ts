@@ -44,8 +44,8 @@ export function monitorGatewayName(options: NameMonitorOptions): () => void {
     log.event('error', `another gateway runs as ${self.name} in this cluster`, {
       code: 'NAME_IN_USE',
       consequence:
-        'each gets answers that are meant for the other: writes time out, or a node stays unready',
-      remedy: 'restart one of them with a gateway_name of its own',
+        'each receives replies meant for the other: writes time out, or a node stays unready',
+      remedy: 'restart one of them with a unique gateway_name',
     });
   };
   askLater();

@@ -122,7 +122,7 @@ export function isOfOtherOrigin(site: unknown): boolean {
 function notAllowed(): Failure {
   return failure(
     'PERMISSION_DENIED',
-    'The request comes from a page of an origin that cors_origins does not name.',
+    'The request comes from an origin that is not listed in cors_origins.',
   );
 }
 

@@ -118,7 +118,7 @@ export class HttpApp {
     server.on(
       'drop',
       rarely(() => {
-        const remedy = 'let clients share connections, raise max_connections, or add a gateway';
+        const remedy = 'make clients reuse connections, raise max_connections, or add a gateway';
         options.log.event('error', full, { remedy });
       }),
     );
@@ -321,7 +321,7 @@ function addRouteFields(
 }
 
 function noRoom(): Failure {
-  const detail = 'too many large requests are under way for the memory of this gateway';
+  const detail = 'this gateway is short of memory: too many large requests are in progress';
   return failure('OVERLOADED', detail, { retryAfterMs: RETRY_AFTER_MS });
 }
 

@@ -70,13 +70,14 @@ export class ProblemFilter implements ExceptionFilter {
     }
     const allow = methods.join(', ');
     return {
-      failure: failure('METHOD_NOT_ALLOWED', `This route has the methods ${allow}.`),
+      failure: failure('METHOD_NOT_ALLOWED', `This route supports only ${allow}.`),
       headers: { allow },
     };
   }
 }
 
-const NO_ROUTE = 'There is no such route: /docs has all of them, most begin with /api/v1.';
+const NO_ROUTE =
+  'There is no such route. See /docs for the full list; most routes begin with /api/v1.';
 
 function isNotFound(exception: unknown): boolean {
   return exception instanceof HttpException && exception.getStatus() === 404;
@@ -103,11 +104,11 @@ function failureOfFramework(
     case 'FST_ERR_MAX_PARAM_LENGTH':
       return failure('HEADERS_TOO_LARGE', 'The URL is too long.');
     case 'FST_ERR_CTP_INVALID_CONTENT_LENGTH':
-      return failure('INVALID_ARGUMENT', 'The body is not as long as Content-Length says.');
+      return failure('INVALID_ARGUMENT', 'The body length does not match Content-Length.');
     case 'FST_ERR_CTP_INVALID_MEDIA_TYPE':
       return failure('INVALID_ARGUMENT', 'The Content-Type is not a media type.');
     case 'ECONNRESET':
-      return failure('INVALID_ARGUMENT', 'The connection ended before the request did.');
+      return failure('INVALID_ARGUMENT', 'The connection closed before the request was complete.');
     default:
       return failureOfStatus(exception instanceof HttpException ? exception.getStatus() : 500);
   }
@@ -115,7 +116,7 @@ function failureOfFramework(
 
 function bodyTooLarge(bytesMax: number, announced: string | undefined): Failure {
   const size = announced === undefined ? 'is too large' : `has ${announced} bytes`;
-  const remedy = 'A value of up to 16 MiB is written by PUT /api/v1/keys/{key}.';
+  const remedy = 'Values of up to 16 MiB can be written with PUT /api/v1/keys/{key}.';
   return failure('VALUE_TOO_LARGE', `The body ${size}: the limit is ${bytesMax} bytes. ${remedy}`);
 }
 
@@ -123,7 +124,7 @@ function failureOfStatus(status: number): Failure {
   if (status >= 400 && status < 500) {
     return failure('INVALID_ARGUMENT', 'The request is malformed.');
   }
-  return failure('INTERNAL', 'An unexpected error; search the log for the request id.');
+  return failure('INTERNAL', 'An unexpected error occurred; search the log for the request id.');
 }
 
 function pathOf(url: string): string {

@@ -64,7 +64,7 @@ export const LIMITS = ['requests_per_second', 'bytes_per_second', 'watches'] as 
 /** Returns the reason why the document is invalid, or undefined if it is valid. */
 export function documentFault({ roles, users, limits = [] }: AccessDocument): string | undefined {
   const invalid = limits.find(({ namespace }) => checkNamespace(namespace) !== undefined);
-  if (invalid !== undefined) return `${quoted(invalid.namespace)} cannot be a namespace.`;
+  if (invalid !== undefined) return `${quoted(invalid.namespace)} is not a valid namespace.`;
   const names = new Set<string>();
   for (const role of roles) {
     const fault = names.has(role.name) ? 'is defined twice' : roleFault(role);
@@ -94,7 +94,7 @@ function roleFault({ name, permissions, claim_permissions = [] }: Role): string 
     ...claim_permissions.map(parseClaimPermission),
   ];
   const fault = parsed.find((each) => typeof each === 'string');
-  return fault && `has a wrong permission: ${fault}`;
+  return fault && `has an invalid permission: ${fault}`;
 }
 
 function userFault(user: User, roles: ReadonlySet<string>): string | undefined {
@@ -114,7 +114,7 @@ function userFault(user: User, roles: ReadonlySet<string>): string | undefined {
     return `has a colon in its name, which cannot be sent with auth_method ${method}`;
   }
   if (method !== 'password' && hash !== undefined) {
-    return `has a password, and auth_method ${method}`;
+    return `has a password, but its auth_method is ${method}`;
   }
   return limitsFault(user);
 }

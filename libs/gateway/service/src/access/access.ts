@@ -138,7 +138,7 @@ export class Access implements AccessView {
         await this.reach(done.outcome.access);
         this.#log.event(
           'info',
-          'the store begins with the roles and users of the configuration',
+          'initialized the store with the roles and users from the configuration',
           {},
         );
         for (const warning of this.#rules.document.roles.map(writtenRole).flatMap(warningsOfRole)) {
@@ -175,7 +175,7 @@ export class Access implements AccessView {
     if (this.#rules.isUnreadable) {
       const remedy =
         'upgrade this gateway; until then only the token in auth_token_file is accepted';
-      this.#log.event('error', 'the access rules are of a newer version', { remedy });
+      this.#log.event('error', 'the access rules were written by a newer version', { remedy });
     }
     for (const listener of this.#listeners) listener();
   }

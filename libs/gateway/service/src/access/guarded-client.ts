@@ -552,6 +552,6 @@ export function unknownCaller({ principal, isKnown }: Caller): Failure {
   const detail =
     isKnown === true
       ? `There is no user ${principal} any more.`
-      : 'The store has users: send the credentials of one.';
+      : "The store has users: send a user's credentials.";
   return failure('UNAUTHENTICATED', detail);
 }

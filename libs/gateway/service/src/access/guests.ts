@@ -52,7 +52,7 @@ function needs(option: string): StartError {
   return new StartError(
     'CONFIGURATION',
     `guest needs ${option}, as a list of their names`,
-    `Set guest.${option}, or remove the other settings of guest.`,
+    `Set guest.${option}, or remove the other guest settings.`,
   );
 }
 

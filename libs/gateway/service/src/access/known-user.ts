@@ -116,7 +116,7 @@ class Expansion {
     const expanded = expand(permission, (name) => this.values.get(name) ?? this.#read(name));
     if (expanded !== undefined) return expanded;
     this.warnings.add(
-      `"${permission.text}" grants nothing, because its claims give more than ${RANGES_MAX} ranges.`,
+      `"${permission.text}" grants nothing, because its claims expand to more than ${RANGES_MAX} ranges.`,
     );
     return [];
   }

@@ -154,6 +154,6 @@ function valueBytesOf(request: WriteRequest): number {
 }
 
 function exceeded(who: string, what: string, waitMs = SECOND_MS): Failure {
-  const detail = `${who} may have ${what} at this gateway, and no more.`;
+  const detail = `${who} may have at most ${what} at this gateway.`;
   return failure('RATE_LIMITED', detail, { retryAfterMs: waitMs });
 }

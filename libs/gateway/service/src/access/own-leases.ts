@@ -79,7 +79,7 @@ export function refusalOfLeaseQuery(user: KnownUser, { kind }: Query): Failure |
   if (kind !== 'lease' && kind !== 'leases') return undefined;
   if (user.isGuest) return NOT_FOR_GUESTS;
   if (kind === 'lease' || !isIsolated(user)) return undefined;
-  const detail = `${user.username} may use only its own leases, and cannot list those of a namespace.`;
+  const detail = `${user.username} may use only its own leases, and cannot list the leases of a namespace.`;
   return failure('PERMISSION_DENIED', detail);
 }
 

@@ -43,7 +43,8 @@ export function parsePermission(text: string): Permission | string {
   const service = name as Service;
   if (rest.length === 0) return { service, verbs: given, keys: ALL_KEYS };
   const keys = rest.join(':');
-  if (service !== 'kvstore') return `"${text}" names keys, which only kvstore has`;
+  if (service !== 'kvstore')
+    return `"${text}" names keys, but only kvstore permissions can be restricted to keys`;
   if (keys === '') return `"${text}" ends with a colon: name a key, or "*" for all keys`;
   return { service, verbs: given, keys: keysOf(keys) };
 }

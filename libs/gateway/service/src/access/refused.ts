@@ -28,10 +28,10 @@ export function permissionDenied(user: KnownUser, need: Need): Failure {
   const remedy =
     index === undefined || keys === 'some'
       ? ''
-      : ' Set prefix to query only keys that it may list and read.';
+      : ' Set prefix to query only keys that this user may list and read.';
   return failure(
     'PERMISSION_DENIED',
-    `${username} lacks ${permission}${what} in ${where}. It has it for ${allowedText(user, need)}.${remedy}${hintFor(user)}`,
+    `${username} lacks ${permission}${what} in ${where}. That permission is granted for ${allowedText(user, need)}.${remedy}${hintFor(user)}`,
   );
 }
 

@@ -56,8 +56,8 @@ export class RestoreAccess {
 }
 
 function warningOf(lockout: Lockout): string {
-  const token = 'auth_token_file, whose token may do everything';
+  const token = 'auth_token_file, whose token grants full access';
   return lockout.kind === 'no-login'
-    ? `No restored administrator can log in, because this gateway has no ${lockout.options}. Start it again with that setting, or with ${token}.`
-    : `No restored user has the permission cluster:access, so users and roles cannot be changed. Start this gateway again with ${token}.`;
+    ? `No restored administrator can log in, because this gateway has no ${lockout.options}. Restart it with that setting, or with ${token}.`
+    : `No restored user has the permission cluster:access, so users and roles cannot be changed. Restart this gateway with ${token}.`;
 }

@@ -10,7 +10,7 @@ import { failure, type Failure, isFailure, type RestoreState } from '@kvstore/co
 const TICKET_BYTES = 16;
 const INVALID = failure(
   'UNAUTHENTICATED',
-  'The ticket does not belong to the last restore, or has expired. Send credentials without it.',
+  'The ticket does not belong to the last restore, or has expired. Send credentials instead of the ticket.',
 );
 
 export function newTicket(): { readonly ticket: string; readonly hash: string } {

@@ -103,7 +103,7 @@ function otherStore({ consensus }: NodeStatus): Advice | undefined {
     option: 'wait_for_init',
     value: 'true',
     remedy:
-      'Keep the data of both stores, and stop the one that was started by mistake (kvstore docs recovery). The option prevents another one.',
+      'Keep the data of both stores, and stop the one that was started by mistake (kvstore docs recovery). The option prevents this from happening again.',
   };
 }
 
@@ -126,7 +126,7 @@ function secondStore({ nodes }: Observed): readonly Advice[] {
       option: 'wait_for_init',
       value: 'true',
       remedy:
-        'Set it on every node, and with kvstore start name all nodes in join. It takes effect at the next start.',
+        'Set it on every node. If you use kvstore start, list all nodes in join. The change takes effect at the next start.',
     };
   });
 }
@@ -178,7 +178,8 @@ function busyThread({ storage }: NodeStatus): Advice | undefined {
     evidence: `the thread that serves all requests used ${percent} % of a core in the last minute, and the node has cores and memory for ${threads.auto}`,
     option: 'gateway_threads',
     value: 'auto',
-    remedy: 'Set it and restart the node. Its log says if that needs a newer Node.js.',
+    remedy:
+      "Set it and restart the node. The node's log says whether this requires a newer Node.js.",
   };
 }
 
@@ -200,7 +201,8 @@ function cacheMisses({ storage }: NodeStatus): Advice | undefined {
 function largerCache(memory: StorageMemory): Omit<Advice, 'evidence'> {
   const { cacheSizedBy, poolBytes, cacheLimitBytes, limitBytes, neededBytes } = memory;
   if (cacheSizedBy !== 'option' && poolBytes === 0) {
-    const remedy = 'Set it and restart the node: the cache then gets what memtables do not use.';
+    const remedy =
+      'Set it and restart the node: the cache then gets the memory that memtables do not use.';
     return { option: 'tuning', value: 'auto', remedy };
   }
   if (cacheSizedBy === 'limit') return moreMemory(2 * limitBytes);
@@ -209,7 +211,7 @@ function largerCache(memory: StorageMemory): Omit<Advice, 'evidence'> {
   const added = cacheSizedBy === 'option' ? wanted - cacheLimitBytes : wanted;
   const needed = HEADROOM * (neededBytes + added);
   const steps = ['Set it'];
-  if (poolBytes > 0) steps.push('remove tuning: auto (a set size disables it)');
+  if (poolBytes > 0) steps.push('remove tuning: auto (an explicit size disables it)');
   if (needed > limitBytes)
     steps.push(`raise the node's memory and memory_limit to ${sizeValue(needed)}`);
   return {
@@ -223,7 +225,7 @@ function moreMemory(bytes: number): Omit<Advice, 'evidence'> {
   return {
     option: 'memory_limit',
     value: sizeValue(bytes),
-    remedy: 'Give its container or machine that much memory, set it and restart the node.',
+    remedy: 'Give the container or machine that much memory, set the option and restart the node.',
   };
 }
 
@@ -266,7 +268,7 @@ function hotKeys({ hotKeys: { keys, seconds } }: Observed): readonly Advice[] {
       evidence: `${JSON.stringify(key)} in the namespace ${namespace} had ${reads} reads and ${writes} writes in ${seconds} s at this gateway`,
       option: 'watch',
       value: JSON.stringify(key),
-      remedy: 'Let its readers keep a copy and watch the key, if that copy may lag briefly.',
+      remedy: 'Have readers cache the value and watch the key, if they can tolerate a brief lag.',
     }));
 }
 

@@ -240,7 +240,7 @@ export class AnswerBudget {
     const limit = `${(this.answerBytesMax / MIB).toFixed(1)} MiB`;
     return failure(
       'VALUE_TOO_LARGE',
-      `The answer needs more than ${limit} of memory, which is this node's limit for one answer. Ask for less at a time, or raise the node's memory limit.`,
+      `The answer needs more than ${limit} of memory, which is this node's limit for one answer. Request less data at a time, or raise the node's memory limit.`,
     );
   }
 }

@@ -47,7 +47,7 @@ const TIMER_MS_MAX = 2 ** 31 - 1;
 
 const MISSING = failure(
   'UNAUTHENTICATED',
-  'The request has no credentials: send those of a user, as a client certificate, `Authorization: Basic …` or `Authorization: Bearer …`.',
+  'The request has no credentials: send a client certificate, `Authorization: Basic …` or `Authorization: Bearer …`.',
 );
 const UNREADABLE = failure(
   'UNAUTHENTICATED',
@@ -61,7 +61,7 @@ const WRONG_PASSWORD = failure('UNAUTHENTICATED', 'The username or the password 
 const EXPIRED = failure('UNAUTHENTICATED', 'The credentials have expired. Send new ones.');
 const OVERRIDDEN = failure(
   'UNAUTHENTICATED',
-  'An administrator has created a user with this name, whose roles replace those of its groups. Log in again.',
+  'An administrator has created a user with this name, whose roles replace the roles from group mappings. Log in again.',
 );
 const LOGIN_CHANGED = failure(
   'UNAUTHENTICATED',

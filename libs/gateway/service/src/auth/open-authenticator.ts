@@ -46,7 +46,7 @@ function warnOfUnscopedGroups({ groupRoles }: Logins, log: EventLog): void {
     log.event(
       'warn',
       `${source}.group_roles gives the roles of ${JSON.stringify(groups)} in every namespace, including new ones without a quota, schema or rate limit`,
-      { remedy: 'add namespaces to these groups, or namespaces: ["*"] if all are meant' },
+      { remedy: 'add namespaces to these groups, or namespaces: ["*"] if this is intended' },
     );
   }
 }
@@ -68,7 +68,7 @@ async function tokensOf(
       const valid = tokens.length === 1 ? 'one token is valid' : 'two tokens are valid';
       log.event('info', `auth_token_file has changed: ${valid}`, { path });
     },
-    unusable: 'auth_token_file cannot be used: the tokens stay as they were',
+    unusable: 'auth_token_file cannot be used: keeping the current tokens',
     log,
     shutdown,
     lookMs,

@@ -49,7 +49,7 @@ export class OpenGateways {
     });
     parts.metrics.gauge(
       'kvstore_gateway_left_open',
-      '1 while this gateway serves anyone and others of its cluster ask for credentials.',
+      '1 while this gateway accepts unauthenticated requests and other gateways in its cluster require credentials.',
       () => Number(this.#names.includes(gateway)),
       { gateway },
     );
@@ -90,7 +90,7 @@ export class OpenGateways {
     this.#names = names;
     const { log } = this.#parts;
     if (names.length > 0) log.event('warn', faultOf(names), { remedy: REMEDY });
-    else log.event('info', 'the gateways agree again on asking for credentials', {});
+    else log.event('info', 'the gateways agree again on whether credentials are required', {});
   }
 }
 

@@ -11,7 +11,7 @@ test('the error for an invalid token file names the option, the path and the rem
   writeFileSync(short, 'secret');
   await expect(readTokens(short)).rejects.toMatchObject({
     code: 'CONFIGURATION',
-    message: `auth_token_file: ${short}: line 1 has 6 characters, and a token at least 16`,
+    message: `auth_token_file: ${short}: line 1 has 6 characters, but a token needs at least 16`,
     remedy: expect.stringContaining('openssl rand') as string,
   });
   const none = join(folder, 'none');

@@ -13,7 +13,11 @@ export async function readTokens(path: string): Promise<readonly string[]> {
     if (error instanceof DecodeError) throw fault(`${path}: ${error.message}`, REMEDY, error);
     const code = errorCode(error) ?? 'unknown error';
     if (code === 'ENOENT') throw fault(`there is no file ${path}`, REMEDY, error);
-    throw fault(`cannot read ${path} (${code})`, 'Let the user of this process read it.', error);
+    throw fault(
+      `cannot read ${path} (${code})`,
+      'Make the file readable by the user that runs this process.',
+      error,
+    );
   }
 }
 

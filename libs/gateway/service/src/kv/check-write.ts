@@ -76,7 +76,10 @@ function checkKind(request: ClientWrite): Failure | undefined {
     case 'put-upload':
       return request.restored === undefined
         ? checkContent(request)
-        : failure('INVALID_ARGUMENT', 'Only a restore sets the version and the times of a key.');
+        : failure(
+            'INVALID_ARGUMENT',
+            'Only a restore can set the version and timestamps of a key.',
+          );
     case 'patch':
       return checkValue(request.patch) ?? checkPatch(request.patch) ?? checkTtl(request.ttlMs);
     case 'set-ttl':
@@ -109,7 +112,7 @@ function checkKind(request: ClientWrite): Failure | undefined {
 function checkBound(bound: Uint8Array | undefined): Failure | undefined {
   if (bound === undefined || bound.length <= Limits.keyBytesMax) return undefined;
   const { length } = bound;
-  const detail = `The range has a bound of ${length} bytes: no key has more than ${Limits.keyBytesMax}.`;
+  const detail = `The range has a bound of ${length} bytes: the maximum key length is ${Limits.keyBytesMax}.`;
   return failure('INVALID_ARGUMENT', detail);
 }
 
@@ -135,7 +138,7 @@ function checkPatch(patch: Uint8Array): Failure | undefined {
 
 function checkTtlOrLease({ lease, ttlMs }: Content): Failure | undefined {
   if (lease === undefined || ttlMs === undefined) return undefined;
-  return failure('INVALID_ARGUMENT', 'A key has a time to live or a lease, not both.');
+  return failure('INVALID_ARGUMENT', 'A key can have a time to live or a lease, not both.');
 }
 
 function checkTransaction(request: Omit<TransactionCommand, 'digest'>): Failure | undefined {
@@ -172,7 +175,7 @@ function checkSize(request: TransactionRequest): Failure | undefined {
   if (commandBytesMax(request) <= bytesMax) return undefined;
   const length = storedBytesOf(request);
   if (length <= bytesMax) return undefined;
-  const detail = `The transaction has ${length} bytes as it is stored, without its large values. The limit is ${bytesMax}.`;
+  const detail = `The transaction has ${length} bytes when encoded, not counting its large values. The limit is ${bytesMax}.`;
   return failure('VALUE_TOO_LARGE', detail);
 }
 

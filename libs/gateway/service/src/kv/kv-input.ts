@@ -69,14 +69,14 @@ export function checkTimeout(timeoutMs: number): Failure | undefined {
   if (Number.isSafeInteger(timeoutMs) && timeoutMs >= 1 && timeoutMs <= Limits.timeoutMsMax) {
     return undefined;
   }
-  return invalid(`A timeout is 1 ms to ${Limits.timeoutMsMax / 1_000} s.`);
+  return invalid(`A timeout must be 1 ms to ${Limits.timeoutMsMax / 1_000} s.`);
 }
 
 export function checkIdempotencyKey(key: string | undefined): Failure | undefined {
   if (key === undefined) return undefined;
   if (key.length <= Limits.idempotencyKeyBytesMax && PRINTABLE.test(key)) return undefined;
   return invalid(
-    `An idempotency key is 1 to ${Limits.idempotencyKeyBytesMax} printable ASCII characters.`,
+    `An idempotency key must be 1 to ${Limits.idempotencyKeyBytesMax} printable ASCII characters.`,
   );
 }
 

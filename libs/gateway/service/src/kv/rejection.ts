@@ -17,7 +17,7 @@ export function keyNotFound(revision: number): Failure {
 }
 
 export function leaseNotFound(revision: number): Failure {
-  const detail = 'There is no such lease in this namespace: it may have ended.';
+  const detail = 'There is no such lease in this namespace: it may have expired or been revoked.';
   return failure('LEASE_NOT_FOUND', detail, { extra: { revision } });
 }
 

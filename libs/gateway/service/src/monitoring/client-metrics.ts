@@ -18,7 +18,7 @@ export function observeClient(
   );
   metrics.observedCounter(
     'kvstore_gateway_deferred_writes_total',
-    'Writes that were sent again because their log entry had done its share of work.',
+    'Writes that were sent again because their log entry had used up its work budget.',
     () => client.deferredWrites,
     labels,
   );
@@ -36,7 +36,7 @@ export function observeClient(
   );
   metrics.observedCounter(
     'kvstore_gateway_home_changes_total',
-    'Times that another storage became the home.',
+    'Times that the gateway switched its home (preferred) storage.',
     () => client.homeChanges,
     labels,
   );
@@ -78,7 +78,7 @@ export function observeAnswers(
   );
   metrics.additiveGauge(
     'kvstore_gateway_answer_waits',
-    'Reads that wait for memory for their answer.',
+    'Reads that are waiting for memory for their answer.',
     () => answers.waiting,
     labels,
   );

@@ -133,7 +133,7 @@ export interface ContentFields {
 export function contentOf(request: ContentFields): Content {
   const { value, content_type: type, content_encoding: contentEncoding, tags, lease } = request;
   if (request.keep_ttl && (request.ttl_seconds !== 0 || lease !== 0)) {
-    refuse('A put that keeps the time to live takes no new one, and no lease.');
+    refuse('A put that keeps the time to live cannot also set a new one or a lease.');
   }
   return {
     value,

@@ -15,7 +15,7 @@ export function timeOf(text: string, field: string): number {
   const date = text.trim().replace(/[t ]/, 'T');
   return refuseField(
     parseTime(`${date}Z`) === undefined
-      ? `${shown}, and not a time such as ${EXAMPLES}`
-      : `${shown}, without its time zone: write "${date}Z" for UTC, or ${date}+01:00`,
+      ? `${shown}, which is not a timestamp such as ${EXAMPLES}`
+      : `${shown}, which has no time zone: write "${date}Z" for UTC, or ${date}+01:00`,
   );
 }

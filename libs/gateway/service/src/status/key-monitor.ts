@@ -37,7 +37,7 @@ export function monitorMasterKeys(
   schedule();
   metrics.gauge(
     'kvstore_encryption_keys_differ',
-    '1 while some member lacks the master key of another one.',
+    '1 while a member is missing the master key that another member uses.',
     () => Number(mismatch !== undefined),
     { gateway },
   );

@@ -16,6 +16,6 @@ export function wrongClocks(nodes: readonly NodeStatus[]): readonly string[] {
   if (leadMs <= TOLERANCE_MS) return lines;
   return [
     ...lines,
-    `log time, which dates keys and backups, is ${roughDuration(leadMs)} ahead of the clocks: see kvstore docs clocks`,
+    `log time, which timestamps keys and backups, is ${roughDuration(leadMs)} ahead of the clocks: see kvstore docs clocks`,
   ];
 }

@@ -46,7 +46,7 @@ export function putsToUpload(request: TransactionRequest): readonly Put[] | Fail
     joinedBytes += put.value.length;
   }
   if (joinedBytes > JOINED_BYTES_MAX) {
-    const detail = `The values of up to 320 KiB in the transaction have more than ${JOINED_BYTES_MAX} bytes, which is the limit.`;
+    const detail = `The values of up to 320 KiB in the transaction total more than ${JOINED_BYTES_MAX} bytes, which is the limit.`;
     return failure('VALUE_TOO_LARGE', detail);
   }
   return checkWrite(draftOf(request, chosen)) ?? chosen;

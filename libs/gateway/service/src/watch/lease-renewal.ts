@@ -66,7 +66,7 @@ export class LeaseRenewal {
     if (!isFailure(done)) return Math.min(done.ttlMs / RENEWALS, PAUSE_MS_MAX);
     // A renewal can be repeated, so an unknown outcome is an ordinary outage.
     return done.code === 'COMMIT_UNKNOWN'
-      ? failure('UNAVAILABLE', 'The lease could not be renewed in time. Watch again.')
+      ? failure('UNAVAILABLE', 'The lease could not be renewed in time. Reopen the watch.')
       : done;
   }
 }

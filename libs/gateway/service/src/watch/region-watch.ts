@@ -20,7 +20,7 @@ const RETRY_MS = 100;
 const END_AFTER_MS = 1_000;
 const DEMOTED = failure(
   'NOT_PRIMARY',
-  'This store was demoted, and a key that has expired here may live on in the other region. Watch the primary.',
+  'This store was demoted, and a key that has expired here may still exist in the other region. Watch the primary.',
 );
 
 export class RegionWatch implements Watch, WatchSink {

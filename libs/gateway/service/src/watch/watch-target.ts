@@ -55,11 +55,11 @@ export interface WatchTarget {
 export function watchTargetOf(request: WatchCall): WatchTarget {
   const { from_revision: after, progress_ms: progressMs, previous, current } = request;
   if (request.hasEmptyKey === true)
-    refuse('The key is empty. Name a key, or leave out key to watch a prefix or all keys.');
+    refuse('The key is empty. Specify a key, or omit the key field to watch a prefix or all keys.');
   if (after !== undefined && !isCount(after)) refuseField('from_revision is above 2^53-1');
   const isTooFrequent = progressMs !== 0 && progressMs < PROGRESS_MS_MIN;
   if (isTooFrequent || progressMs > PROGRESS_MS_MAX) {
-    refuseField(`progress_ms is not between ${PROGRESS_MS_MIN} and ${PROGRESS_MS_MAX}`);
+    refuseField(`progress_ms must be between ${PROGRESS_MS_MIN} and ${PROGRESS_MS_MAX}`);
   }
   const { lease } = request;
   const range = request.lease_only ? noKeys(request) : rangeOf(request);
@@ -78,7 +78,7 @@ export function watchTargetOf(request: WatchCall): WatchTarget {
 }
 
 const ONE_RANGE =
-  'A watch covers a key, a prefix, or a range from start to end: give one of the three. In a URL the prefix follows /watch/.';
+  'A watch covers a key, a prefix, or a range from start to end: specify only one of the three. In a URL the prefix follows /watch/.';
 
 function rangeOf(request: StreamRequestOf<'Watch'>): WatchRange {
   const namespace = knownNamespace(request);
@@ -109,11 +109,11 @@ function liveQueryOf({ index, eq, from, to }: WatchCall, range: WatchRange): Liv
   if (index === undefined) {
     if (eq.length === 0 && from === '' && to === '') return undefined;
     refuse(
-      'eq, from and to are values in an index: name it with index. A range of keys has start and end, and a watch resumes at from_revision.',
+      'eq, from and to are values in an index: set index as well. For a key range use start and end, and to resume a watch use from_revision.',
     );
   }
   if (range.kind !== 'prefix')
-    refuse('A watch of an index takes a prefix, but no key, start or end.');
+    refuse('A watch of an index accepts prefix, but not key, start or end.');
   return { namespace: range.namespace, prefix: range.prefix, index, eq, from, to };
 }
 
@@ -121,6 +121,6 @@ export function watchBoundOf(name: string, text: string): Uint8Array {
   const bytes = bytesOf(text);
   if (bytes.length <= Limits.keyBytesMax) return bytes;
   return refuseField(
-    `${name} has ${bytes.length} bytes: no key has more than ${Limits.keyBytesMax}`,
+    `${name} has ${bytes.length} bytes: the maximum key length is ${Limits.keyBytesMax}`,
   );
 }

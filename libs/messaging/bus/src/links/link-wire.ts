@@ -54,7 +54,7 @@ export function encodeGreeting({ nonce, cluster, group, lane, from, to }: Greeti
 /** Throws `DecodeError`. */
 export function decodeGreeting(bytes: Uint8Array): Greeting {
   const reader = new ByteReader(bytes);
-  if (reader.u8() !== VERSION) throw new DecodeError('another version of links');
+  if (reader.u8() !== VERSION) throw new DecodeError('unsupported link protocol version');
   const name = (): string => decodeUtf8(reader.bytes8());
   const greeting = {
     nonce: reader.raw(NONCE_BYTES),

@@ -134,7 +134,8 @@ export class SendingLink {
       return;
     }
     this.#confirmedBytes += bytes;
-    if (this.#confirmedBytes > this.#sentBytes) throw new DecodeError('more than was sent');
+    if (this.#confirmedBytes > this.#sentBytes)
+      throw new DecodeError('the receipt acknowledges more than was sent');
     this.#waitsSinceMs = performance.now();
     this.#isInDoubt = false;
     this.#kept = this.#kept.filter(({ end }) => end > this.#confirmedBytes);

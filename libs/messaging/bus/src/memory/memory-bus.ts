@@ -60,7 +60,7 @@ export class MemoryBus implements Bus {
         subject,
         payload,
         (answer) => this.#requests.answered(id, answer),
-        () => this.#requests.failed(id, 'NO_RESPONDERS', 'nobody listens'),
+        () => this.#requests.failed(id, 'NO_RESPONDERS', 'no subscribers'),
       ),
     );
   }

@@ -129,7 +129,7 @@ export class MeshBus implements Bus {
       if (peer !== undefined) {
         return this.#send(peer, meshName(MeshKind.request, id, subject), payload);
       }
-      queueMicrotask(() => this.#requests.failed(id, 'NO_RESPONDERS', 'nobody listens'));
+      queueMicrotask(() => this.#requests.failed(id, 'NO_RESPONDERS', 'no subscribers'));
       return true;
     });
   }
@@ -276,7 +276,7 @@ export class MeshBus implements Bus {
       else if (kind === MeshKind.request) this.#answer(from, id, subject, payload);
       else if (kind === MeshKind.answer) this.#requests.answered(id, payload);
       else if (kind === MeshKind.none) {
-        this.#requests.failed(id, 'NO_RESPONDERS', 'nobody listens');
+        this.#requests.failed(id, 'NO_RESPONDERS', 'no subscribers');
       } else return this.#learn(from, address, payload);
       return true;
     } catch (error) {

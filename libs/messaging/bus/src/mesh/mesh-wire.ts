@@ -46,7 +46,7 @@ export function meshName(kind: MeshKind, id = 0, subject = ''): string {
 /** Throws `DecodeError`. */
 export function readMeshName(name: string): MeshHeader {
   const [, kind, id = '', subject = ''] = HEADER.exec(name) ?? [];
-  if (kind === undefined) throw new DecodeError('not a message of a mesh');
+  if (kind === undefined) throw new DecodeError('not a mesh message');
   return { kind: kind as MeshKind, id: id === '' ? 0 : parseInt(id, 36), subject };
 }
 
@@ -68,7 +68,7 @@ export function decodeInterest(bytes: Uint8Array): Interest {
   const endpoint = readEndpoint(reader);
   const announced = reader.list(reader.u8(), (each) => [each.name8(), readEndpoint(each)] as const);
   const peers = new Map(announced);
-  if (peers.size < announced.length) throw new DecodeError('a process in two places');
+  if (peers.size < announced.length) throw new DecodeError('a peer is listed twice');
   const subjects = reader.list(reader.u16(), (each) => each.name8());
   reader.end();
   return { process, endpoint, peers, subjects };

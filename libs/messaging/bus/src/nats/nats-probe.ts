@@ -48,7 +48,7 @@ export class NatsProbe {
       connection.publish(this.#subject);
       // A bus without a connection hears no server, which is not the fault of this one.
       if ((await this.#arrives()) || this.#bus.status !== 'connected') return undefined;
-      return 'passes no messages to the one in use';
+      return 'does not route messages to the server in use';
     } catch (error) {
       const { code, message } = error as NodeJS.ErrnoException;
       return `cannot be used (${code ?? message})`;

@@ -32,7 +32,7 @@ export class NatsRequests {
   answered(message: Msg): void {
     const id = Number.parseInt(message.subject.slice(this.#inbox.length), TOKEN_RADIX);
     if (message.data.length === 0 && message.headers?.code === NO_RESPONDERS_STATUS) {
-      this.#pending.failed(id, 'NO_RESPONDERS', 'nobody listens');
+      this.#pending.failed(id, 'NO_RESPONDERS', 'no subscribers');
       return;
     }
     this.#pending.answered(id, message.data);

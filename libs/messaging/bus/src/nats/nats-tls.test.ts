@@ -81,8 +81,8 @@ test('a host name works as well as an IP address', async () => {
 });
 
 test.each<[string, string, NatsTls | undefined]>([
-  ['TLS_REQUIRED', 'speaks TLS alone', undefined],
-  ['CERTIFICATE_REQUIRED', 'asks for a certificate', { ca: own.cert, own: undefined }],
+  ['TLS_REQUIRED', 'requires TLS', undefined],
+  ['CERTIFICATE_REQUIRED', 'requires a client certificate', { ca: own.cert, own: undefined }],
   [
     'CERTIFICATE_REFUSED',
     'refuses the certificate of this process',

@@ -80,7 +80,7 @@ export async function tlsFault(
     const { tls_required: isRequired, tls_available: isOffered } = info;
     if (read === undefined) {
       if (isRequired !== true) return undefined;
-      const message = `${at} speaks TLS alone, and this process has no authority to know it by`;
+      const message = `${at} requires TLS, but this process has no CA certificate to verify it`;
       return { code: 'TLS_REQUIRED', message };
     }
     if (isRequired !== true && isOffered !== true) {
@@ -147,9 +147,9 @@ async function handshakeFault(
   } catch (error) {
     if (signal.aborted) return undefined;
     if (tls.own === undefined) {
-      return { code: 'CERTIFICATE_REQUIRED', message: `${at} asks for a certificate` };
+      return { code: 'CERTIFICATE_REQUIRED', message: `${at} requires a client certificate` };
     }
-    const message = `${at} refuses the certificate of this process (${tlsErrorCode(error) ?? 'it hangs up'})`;
+    const message = `${at} refuses the certificate of this process (${tlsErrorCode(error) ?? 'connection closed'})`;
     return { code: 'CERTIFICATE_REFUSED', message };
   } finally {
     encrypted.destroy();

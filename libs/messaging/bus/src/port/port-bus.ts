@@ -22,8 +22,8 @@ import { FAILURES, PortOperation } from './port-operation.ts';
 
 const NOTHING = new Uint8Array(0);
 const WHY: Readonly<Record<BusErrorCode, string>> = {
-  NO_RESPONDERS: 'nobody listens',
-  NOT_SENT: 'the bus took no message',
+  NO_RESPONDERS: 'no subscribers',
+  NOT_SENT: 'the bus did not accept the message',
   TIMEOUT: 'no answer in time',
 };
 

@@ -40,7 +40,7 @@ export class FileMasterKey implements MasterKey {
     if (secret) return secret;
     throw new KeyUnavailableError(
       this.prefix,
-      `the master key ${this.prefix} does not open a data key that names it`,
+      `the master key ${this.prefix} cannot decrypt a data key that is labelled with its name`,
       'The file that holds that data key was modified: restore it from a copy.',
     );
   }
@@ -52,7 +52,7 @@ function decodeKeyFile(content: Uint8Array): Uint8Array {
   if (text === '') throw new DecodeError('is empty');
   const secret = text === undefined ? withoutLineBreak(content) : decodeKeyText(text);
   if (secret.length === KEY_BYTES) return secret;
-  throw new DecodeError(`holds a key of ${secret.length} bytes, and ${KEY_BYTES} are needed`);
+  throw new DecodeError(`holds a key of ${secret.length} bytes, but ${KEY_BYTES} are needed`);
 }
 
 function printableText(content: Uint8Array): string | undefined {

@@ -91,7 +91,7 @@ export class VaultClient {
   async #logIn(role: AppRole): Promise<string> {
     const body = await role.logIn();
     const token = fieldOf(body, 'auth', 'client_token');
-    if (typeof token !== 'string') throw new Error('its answer to the login has no token');
+    if (typeof token !== 'string') throw new Error('its login response has no token');
     this.#keep(token, body);
     await role.lookUpSecretId(token);
     return token;

@@ -29,7 +29,7 @@ const MISCONFIGURED = new Set([401, 403, 404, 405, 407, 410, 415]);
 /** Throws unless the status is 2xx. */
 export function checkAcknowledged({ statusCode: status = 0, headers }: IncomingMessage): void {
   if (status >= 200 && status < 300) return;
-  const message = `it answers with ${status}`;
+  const message = `the receiver responded with ${status}`;
   if (status === 413) throw new RefusedError('too-large', message);
   if (status >= 500 || status === 408 || status === 429) {
     const after = headers['retry-after'] ?? '';

@@ -81,7 +81,7 @@ export function expiryWarning(
 ): string | undefined {
   const subject = `the ${validity.kind} of ${owner}`;
   const why = whyInvalid(validity, nowMs);
-  if (why !== undefined) return `${subject} ${why}, by the clock of its machine`;
+  if (why !== undefined) return `${subject} ${why}, according to its machine's clock`;
   if (validity.toMs - nowMs > WARNING_MS) return undefined;
   return `${subject} expires on ${new Date(validity.toMs).toISOString()}`;
 }

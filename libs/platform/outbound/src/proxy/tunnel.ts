@@ -64,7 +64,9 @@ async function openTunnel({ url, login }: ProxySettings, server: Server): Promis
     (cause: NodeJS.ErrnoException) => {
       request.destroy();
       const why = signal.aborted ? `no answer within ${TUNNEL_MS_MAX} ms` : cause.code;
-      throw new ProxyError(`the proxy ${url} opens no tunnel to ${target} (${why})`, { cause });
+      throw new ProxyError(`the proxy ${url} failed to open a tunnel to ${target} (${why})`, {
+        cause,
+      });
     },
   );
   const [{ statusCode = 0 }, socket] = answer as [IncomingMessage, Socket];
@@ -74,7 +76,7 @@ async function openTunnel({ url, login }: ProxySettings, server: Server): Promis
   const remedy =
     statusCode === 407 || statusCode === 401
       ? 'check outbound_proxy_user and outbound_proxy_password'
-      : 'let the proxy reach that port, or name the host in outbound_no_proxy';
+      : 'let the proxy reach that port, or add the host to outbound_no_proxy';
   throw new ProxyError(`the proxy ${url} answers CONNECT ${target} with ${statusCode}: ${remedy}`);
 }
 

@@ -100,7 +100,7 @@ test('an authority that cannot be used is reported, and never replaced', () => {
   const code = 'CONFIGURATION';
   expect(refused(Date.now() + 3_651 * DAY_MS)).toMatchObject({
     code,
-    message: expect.stringContaining('has ended on') as string,
+    message: expect.stringContaining('expired on') as string,
   });
   writeFileSync(caFile, 'damaged');
   expect(refused()).toMatchObject({

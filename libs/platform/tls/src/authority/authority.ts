@@ -53,7 +53,7 @@ export class Authority {
       throw unusable(`${certFile} and ${keyFile} are damaged, or do not belong together`, folder);
     }
     if (Date.parse(certificate.validTo) <= nowMs) {
-      throw unusable(`the authority in ${certFile} has ended on ${certificate.validTo}`, folder);
+      throw unusable(`the authority in ${certFile} expired on ${certificate.validTo}`, folder);
     }
     return new Authority(folder, nowMs, { cert, key });
   }

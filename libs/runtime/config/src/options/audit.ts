@@ -24,7 +24,7 @@ export const auditOptions = {
       'audit_events',
       auditEvents,
       'authentication_failure,authorization_failure,admin_operations',
-      'Kinds of event that the audit log records. `data_access` adds every request about keys.',
+      'Kinds of event that the audit log records. `data_access` adds every request that accesses keys.',
     ),
     ...within('audit', 'events'),
   },
@@ -39,7 +39,7 @@ export const auditOptions = {
   auditKey: {
     ...secretRow(
       'audit_key',
-      'Key of the HMAC of audit records, which `kvstore audit verify` needs; unset: the cluster secret.',
+      'HMAC key for audit records, which `kvstore audit verify` needs; unset: the cluster secret.',
     ),
     ...within('audit', 'key'),
   },

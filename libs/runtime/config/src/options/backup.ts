@@ -81,7 +81,7 @@ export const backupOptions = {
     ...optionalRow(
       'backup_endpoint',
       text('url'),
-      'Address of an S3 server that is not Amazon’s; unset: AWS_ENDPOINT_URL_S3, else Amazon.',
+      'Address of an S3-compatible server; unset: AWS_ENDPOINT_URL_S3, else Amazon.',
     ),
     ...within('backup.storage', 'endpoint'),
   },

@@ -68,12 +68,12 @@ export const clusterOptions = {
   join: optionalRow(
     'join',
     gatewayUrls,
-    'HTTP addresses of nodes or gateways of the cluster to join, comma-separated. With `wait_for_init`, give every node the same list of all nodes. After the node has joined, it needs them only to find nodes that have moved. Only `kvstore start` joins a cluster with it.',
+    'HTTP addresses of nodes or gateways of the cluster to join, comma-separated. With `wait_for_init`, give every node the same list of all nodes. After the node has joined, it needs them only to find nodes that have moved. Only `kvstore start` uses this option to join a cluster.',
   ),
   replaceMember: optionalRow(
     'replace_member',
     name,
-    'Name of a member that has lost its disk and that this node replaces. Once this node has joined and become a voter, it removes that member, unless the member responds. Applies only to the start that joins. `auto` selects the member registered at the address of this node. For `kvstore start` and `kvstore node`.',
+    'Name of a member that has lost its disk and that this node replaces. Once this node has joined and become a voter, it removes that member, unless the member responds. Applies only when the node first joins. `auto` selects the member registered at the address of this node. For `kvstore start` and `kvstore node`.',
   ),
   peers: optionalRow(
     'peers',

@@ -5,7 +5,7 @@ const THREADS_MAX = 16;
 
 const threadCount = optionType<number | 'auto'>(
   'integer|auto',
-  `auto, or an integer of 1..${THREADS_MAX}`,
+  `auto, or an integer from 1 to ${THREADS_MAX}`,
   (value) => {
     if (value === 'auto') return value;
     const count = integer('integer', 1, THREADS_MAX).read(value);
@@ -18,7 +18,7 @@ export const connectionOptions = {
     'gateway_threads',
     threadCount,
     '1',
-    'Threads that serve the connections of a node: 1 to 16. `auto`: one fewer than its cores, but at most one for every 512 MB of its memory, and at most 8. For `kvstore start` and `kvstore node`.',
+    'Threads that serve the connections of a node: 1 to 16. `auto`: the number of cores minus one, but at most one for every 512 MB of its memory, and at most 8. For `kvstore start` and `kvstore node`.',
   ),
   maxConnections: {
     ...optionalRow(
@@ -41,7 +41,7 @@ export const connectionOptions = {
       'keep_alive_time',
       interval,
       '1m',
-      'Time without a byte from a gRPC client after which the gateway sends it a ping, from 1s to 1d.',
+      'Time without any data from a gRPC client after which the gateway sends it a ping, from 1s to 1d.',
     ),
     section: 'connection_pool',
   },

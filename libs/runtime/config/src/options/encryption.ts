@@ -21,7 +21,7 @@ export const encryptionOptions = {
     'encryption',
     'previous',
     masterKeys,
-    'Earlier master keys, which only decrypt: files, `vault:KEY` or `kms:KEY`, comma-separated. Needed until `kvstore encryption status` shows no bytes under them.',
+    'Earlier master keys, which only decrypt: files, `vault:KEY` or `kms:KEY`, comma-separated. Needed until `kvstore encryption status` shows no data encrypted with them.',
   ),
   encryptionRotation: {
     ...encryptionRow(

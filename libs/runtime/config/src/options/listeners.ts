@@ -21,7 +21,7 @@ export const listenerOptions = {
     'isolated_network',
     oneOf(['true', 'false']),
     'false',
-    'With `true`, you state that only this machine reaches the ports of this process and its nats-servers, as in a Compose network that publishes to 127.0.0.1. The log then does not warn that they lack TLS or credentials. Nothing else changes.',
+    'With `true`, you declare that only this machine can reach the ports of this process and its nats-servers, as in a Compose network that publishes to 127.0.0.1. The log then does not warn that they lack TLS or credentials. Nothing else changes.',
   ),
   httpPort: row(
     'http_port',

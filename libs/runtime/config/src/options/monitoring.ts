@@ -36,7 +36,7 @@ export const monitoringOptions = {
     'request_log_slow',
     duration,
     '100ms',
-    'The duration from which the request log counts a request as slow.',
+    'Minimum duration at which the request log counts a request as slow.',
   ),
   tracingEndpoint: {
     ...optionalRow(

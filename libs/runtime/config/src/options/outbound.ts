@@ -4,7 +4,7 @@ import { parseNoProxy } from '@kvstore/outbound';
 
 const proxyUrl = optionType(
   'url',
-  'an address like http://proxy.example.com:3128, without https; a login goes into outbound_proxy_user and outbound_proxy_password',
+  'an address like http://proxy.example.com:3128, without https; put credentials in outbound_proxy_user and outbound_proxy_password',
   (value) => (/^http:\/\/[^/?#@\\]+\/?$/i.test(value) ? URL.parse(value)?.origin : undefined),
 );
 

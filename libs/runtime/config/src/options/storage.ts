@@ -56,7 +56,7 @@ export const storageOptions = {
   syncWrites: badgerRow(
     'sync_writes',
     alwaysTrue(
-      'an acknowledged write is never lost, so it is on disk before its answer; remove the option, or set it to true',
+      'an acknowledged write is never lost, so it is on disk before it is acknowledged; remove the option, or set it to true',
     ),
     'true',
     'Whether a write is on disk before it is acknowledged. This is always the case, and `false` is refused.',

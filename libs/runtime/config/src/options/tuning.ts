@@ -81,7 +81,7 @@ export const tuningOptions = {
     'value_threshold',
     byteSize(0, 1024 * MiB),
     '1024',
-    'Size from which a value is stored in a value file, so that compactions do not copy it.',
+    'Minimum size at which a value is stored in a value file, so that compactions do not copy it.',
   ),
   valueLogFileSize: badgerRow(
     'value_log_file_size',

@@ -79,7 +79,11 @@ function takeTlsFiles(
   const isPlain = new URL(endpoint).protocol === 'http:';
   const insecure = variables.takeOtlp('INSECURE');
   if (insecure?.value.toLowerCase() !== String(isPlain)) {
-    variables.reject([insecure], 'the scheme of the endpoint decides on TLS', 'change the scheme');
+    variables.reject(
+      [insecure],
+      'the scheme of the endpoint determines whether TLS is used',
+      'change the scheme',
+    );
   }
   const authority = variables.takeOtlp('CERTIFICATE');
   const client = [variables.takeOtlp('CLIENT_CERTIFICATE'), variables.takeOtlp('CLIENT_KEY')];
@@ -88,7 +92,7 @@ function takeTlsFiles(
     return [];
   }
   if (!client.includes(undefined)) return [authority, ...client];
-  variables.reject(client, 'a client certificate and its key are needed together', 'set both');
+  variables.reject(client, 'a client certificate and its key must be set together', 'set both');
   return [authority];
 }
 

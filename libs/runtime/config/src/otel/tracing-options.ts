@@ -36,7 +36,7 @@ const SAMPLER = inAnyCase(
     'parentbased_traceidratio',
   ]),
 );
-const RATIO = optionType('number', 'a number of 0..1', (value) =>
+const RATIO = optionType('number', 'a number from 0 to 1', (value) =>
   Number(value) >= 0 && Number(value) <= 1 ? Number(value) : undefined,
 );
 const KEEP_ONE = 'set only one of them';
@@ -162,7 +162,7 @@ function takeSampling(
   if (sampler === undefined) return undefined;
   const tracingParentBased = sampler.startsWith('parentbased_') ? 'true' : 'false';
   if (!sampler.endsWith('traceidratio')) {
-    variables.reject([argument], `the sampler ${sampler} takes no argument`, 'unset it');
+    variables.reject([argument], `the sampler ${sampler} does not accept an argument`, 'unset it');
     return { tracingParentBased, tracingSampleRate: sampler.endsWith('_on') ? 1 : 0 };
   }
   // An invalid ratio does not fall back to the standard's 1, because a typo would then trace every

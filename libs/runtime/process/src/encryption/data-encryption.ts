@@ -86,7 +86,7 @@ export class DataEncryption {
         remedy:
           error instanceof KeyUnavailableError
             ? error.remedy
-            : 'fix that, then run kvstore encryption reseal again',
+            : 'fix the cause, then run kvstore encryption reseal again',
       });
     } finally {
       this.#isResealing = false;

@@ -58,6 +58,6 @@ function refusal({ node, member, masterKey }: Names, cause: string): StartError 
   return new StartError(
     'KEY_UNAVAILABLE',
     `${node} cannot join: ${member} encrypts its data with the master key ${masterKey}, and ${cause}`,
-    'Start it again with the key of the cluster: --encryption-key-file, encryption.vault or encryption.kms. It has stored no data.',
+    "Restart the node with the cluster's key: --encryption-key-file, encryption.vault or encryption.kms. It has stored no data.",
   );
 }

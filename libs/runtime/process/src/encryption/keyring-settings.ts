@@ -55,7 +55,7 @@ export async function keyringOf(config: Config, log: EventLog): Promise<Rotating
       log.event('warn', 'the master key is unavailable', {
         cause: error.message,
         consequence:
-          'requests are served with the present data key; this process cannot restart or rotate it',
+          'requests are served with the current data key; this process cannot restart or rotate that key',
         remedy: error.remedy,
       });
     },
@@ -122,10 +122,13 @@ function vaultKey(config: Config, key: string, log: EventLog): Promise<MasterKey
   const { encryptionVaultTokenFile: tokenFile, encryptionVaultSecretIdFile: idFile } = config;
   const { encryptionVaultCaFile: caFile, encryptionVaultNamespace: namespace } = config;
   if (!VAULT_PATH.test(key)) {
-    throw refused(`${JSON.stringify(key)} is not a key of Vault`, 'Write NAME or MOUNT/NAME.');
+    throw refused(
+      `${JSON.stringify(key)} is not a valid Vault key name`,
+      'Write NAME or MOUNT/NAME.',
+    );
   }
   if (address === undefined) {
-    throw refused('the address of Vault is not set', 'Set encryption.vault.address.');
+    throw refused('the Vault address is not set', 'Set encryption.vault.address.');
   }
   const [option, path, other] =
     roleId === undefined
@@ -202,7 +205,7 @@ function kmsKey(config: Config, key: string): Promise<MasterKey> {
     throw refused('KMS needs a region such as eu-west-1', 'Set encryption.kms.region.');
   }
   const endpoint = config.encryptionKmsEndpoint ?? (AWS_ENDPOINT_URL_KMS || AWS_ENDPOINT_URL);
-  const own = endpoint ? serviceAt('the endpoint of KMS', endpoint) : undefined;
+  const own = endpoint ? serviceAt('the KMS endpoint', endpoint) : undefined;
   return kmsMasterKey({ region, serviceIn: (each) => own ?? amazonKms(each) }, key);
 }
 
@@ -221,7 +224,7 @@ function serviceAt(what: string, address: string) {
 function decodeSecret(content: Uint8Array): string {
   const secret = decodeText(content).trim();
   if (/^[!-~]+$/.test(secret)) return secret;
-  throw new DecodeError(secret === '' ? 'is empty' : 'holds more than one word');
+  throw new DecodeError(secret === '' ? 'is empty' : 'must be one word of printable ASCII');
 }
 
 function readFile<T>(

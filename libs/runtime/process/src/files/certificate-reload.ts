@@ -46,7 +46,7 @@ export function followCertificates<Content>(options: Options<Content>): void {
     onInForce(next) {
       options.onInForce?.(next);
       const remedy =
-        'put the certificate of this machine back, or restart it if the change is intended';
+        "restore this machine's certificate, or restart the process if the change is intended";
       if (mismatch !== undefined) log.event('warn', mismatch, { remedy });
     },
   });

@@ -273,7 +273,7 @@ async function readIdentity(disk: Disk, path: string): Promise<StoredIdentity | 
       'DATA_DIR_DAMAGED',
       `${path}/${IDENTITY} cannot be read`,
       'Keep the data directory: it may be the last copy. Restore the file. Without a copy of it, ' +
-        `replace this member if a majority of its cluster serves (${programLine(process.env, 'cluster', 'replace NODE')}), ` +
+        `replace this member if a majority of its cluster is available (${programLine(process.env, 'cluster', 'replace NODE')}), ` +
         'or restore a backup into another data_dir.',
       error,
     );
@@ -309,7 +309,7 @@ function refuseOthers(
     'DATA_DIR_OF_ANOTHER_CLUSTER',
     `${path} belongs to member ${stored.node} of cluster ${stored.cluster}, not to ` +
       `${expected.node} of ${expected.cluster}`,
-    'Set cluster and node_id as they were, or use another data_dir.',
+    'Set cluster and node_id to their original values, or use another data_dir.',
   );
 }
 

@@ -37,13 +37,13 @@ export async function withHeldMember<Given extends Named>(
   if (held.length > 1) {
     throw new StartError(
       'CONFIGURATION',
-      `peers has ${listed} at link_address ${linkAddress}, but ${dataDir} holds the members ${held.join(', ')}`,
+      `peers lists ${listed} at link_address ${linkAddress}, but ${dataDir} holds the members ${held.join(', ')}`,
       'Name the current member in peers, or set node_id.',
     );
   }
   log.event('warn', `this node runs as ${member}, whose data it holds, and not as ${listed}`, {
-    cause: `peers has ${listed} at link_address ${linkAddress}`,
-    remedy: `name ${member} there. If \`kvstore member list\` no longer has ${member}, give ${listed} an empty data directory`,
+    cause: `peers lists ${listed} at link_address ${linkAddress}`,
+    remedy: `list ${member} in peers. If \`kvstore member list\` no longer has ${member}, give ${listed} an empty data directory`,
   });
   return {
     ...config,

@@ -91,7 +91,7 @@ export function keepPeers(
       isWriting = false;
       if (!(error instanceof DiskError)) throw error;
       log.event('warn', `${NAME} cannot be written: ${error.message}`, {
-        consequence: 'after its next start this node knows only the peers of its configuration',
+        consequence: 'after a restart, this node will know only the peers in its configuration',
       });
     });
   };

@@ -110,10 +110,10 @@ test('configured sizes are kept, and the other sizes share the remaining memory'
 });
 
 test('warns of a limit that the process cannot keep, and of settings that do not fit', () => {
-  expect(budget(96).warning).toMatch(/^its memory is limited to 96 MiB, but this process needs/);
+  expect(budget(96).warning).toMatch(/^memory is limited to 96 MiB, but this process needs/);
   expect(budget(256).warning).toBeUndefined();
   const set = budget(256, NODE, { memtableBytes: 64 * MIB });
-  expect(set.warning).toContain('what is set for memtables and caches 192 MiB');
+  expect(set.warning).toContain('the configured memtables and caches need 192 MiB');
 });
 
 describe('tuning: auto', () => {

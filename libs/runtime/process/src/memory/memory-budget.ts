@@ -303,6 +303,7 @@ function within(least: number, bytes: number, most: number): number {
 function warningOf(limitBytes: number, needBytes: number, setBytes: number): string {
   const mib = (bytes: number): string => `${Math.ceil(bytes / MIB)} MiB`;
   const need = `this process needs ${mib(needBytes / (1 - KERNEL_SHARE))} before it holds any data`;
-  const rest = setBytes === 0 ? '' : `, and what is set for memtables and caches ${mib(setBytes)}`;
-  return `its memory is limited to ${mib(limitBytes)}, but ${need}${rest}: it may be killed`;
+  const rest =
+    setBytes === 0 ? '' : `, and the configured memtables and caches need ${mib(setBytes)}`;
+  return `memory is limited to ${mib(limitBytes)}, but ${need}${rest}: it may be killed`;
 }

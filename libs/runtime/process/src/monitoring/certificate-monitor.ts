@@ -44,7 +44,7 @@ function observe(metrics: MetricRegistry, list: CertificatesInUse): void {
   metrics.observe(
     'gauge',
     'kvstore_tls_expiry_timestamp_seconds',
-    'When a certificate or an authority in use expires. `owner` names its options.',
+    'When a certificate or an authority in use expires. `owner` is the option or section that configures it.',
     () =>
       list
         .reports()

@@ -40,7 +40,7 @@ export function monitorDisk(options: DiskMonitorOptions): void {
   };
   metrics.gauge(
     'kvstore_disk_refuses_writes',
-    '1 while the disk takes no more data, as a full one does.',
+    '1 while the disk rejects writes, for example because it is full.',
     () => Number(refusal() !== undefined),
   );
   metrics.gauge(
@@ -99,8 +99,7 @@ export class DiskReport {
     this.#refuses = refuses;
     if (refuses) {
       this.#log.event('error', `the disk of ${this.#path} takes no more data: ${refusal}`, {
-        consequence:
-          'reads continue; writes are refused when the room that is left for them is used up',
+        consequence: 'reads continue; writes are refused once the remaining space is used up',
         remedy: remedyFor(refusal),
       });
     } else {

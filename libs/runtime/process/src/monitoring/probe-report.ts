@@ -33,10 +33,10 @@ export class ProbeReport {
       const line = isDirectoryFault(before) ? `${directory} is back` : `${disk} works again`;
       this.#log.event('info', line, {});
     } else if (isDirectoryFault(fault)) {
-      const what = fault === 'directory-missing' ? 'is missing, or lacks files' : 'was replaced';
+      const what = fault === 'directory-missing' ? 'is missing or incomplete' : 'was replaced';
       this.#log.event('error', `${directory} ${what}`, {
         consequence:
-          'the data of this node is lost when it stops; writes are refused unless a majority of the members still has its data',
+          'the data of this node will be lost when it stops; writes are refused unless a majority of the members still has its data',
         remedy: `if the directory was moved, move it back; if no other member has the data, keep this process running and run kvstore export now: ${manualPage('operate/runbook')}`,
       });
     } else {
@@ -44,9 +44,9 @@ export class ProbeReport {
         cause:
           fault === 'disk-stalled'
             ? `a test write has not finished within ${STALL_TICKS} s`
-            : `a test write ended with ${error}`,
-        consequence: 'this node stores nothing, so writes need a majority without it',
-        remedy: 'stop no other member; check the volume and the kernel log of this machine',
+            : `a test write failed with ${error}`,
+        consequence: 'this node cannot store data, so writes need a majority without it',
+        remedy: 'do not stop any other member; check the volume and the kernel log of this machine',
       });
     }
   }

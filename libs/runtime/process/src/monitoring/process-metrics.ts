@@ -32,7 +32,7 @@ export function observeProcess(metrics: MetricRegistry, log: KvLogger, names: La
   monitorCertificates(metrics, log);
   metrics.gauge(
     'kvstore_lost_secret_files',
-    'Secret files of the configuration that no longer hold what a restart needs.',
+    'Number of configured secret files that no longer hold the secret needed for a restart.',
     () => SecretMonitor.problemsOf(log).length,
   );
   NameMonitor.start(metrics, log);

@@ -38,11 +38,11 @@ export class SecretMonitor {
         if (secret === '' && !field.endsWith('Also')) throw new Error('the file is empty');
         // Nothing that is stored depends on the other secrets.
         if (field === 'backupKey')
-          throw new Error('the file holds another key than the one that encrypts the backups');
+          throw new Error('the file holds a different key from the one that encrypts the backups');
         return inUse;
       },
       onFault(fault) {
-        if (fault === undefined) return log.event('info', `the secret of ${path} is back`);
+        if (fault === undefined) return log.event('info', `the secret in ${path} is back`);
         log.event('warn', describe(path, fault), {
           remedy: 'put the same secret back before a restart',
         });
@@ -61,5 +61,5 @@ function secretIn(path: string, read: ReadFile): string {
 }
 
 function describe(path: string, fault: string): string {
-  return `a restart would not find the secret of ${path}: ${fault}`;
+  return `a restart would not find the secret in ${path}: ${fault}`;
 }

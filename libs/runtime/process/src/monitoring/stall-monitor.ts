@@ -36,7 +36,8 @@ export function logStall(log: EventLog, turns: TurnTimes): void {
   if (stalledMs < STALL_MS) return;
   log.event('warn', `this process was stalled for ${Math.round(stalledMs / 1_000)} s`, {
     duration_ms: stalledMs,
-    cause: 'it or its machine was paused, or had no CPU time or memory left',
-    remedy: 'give it CPU time and memory, and keep the machine from swapping and sleeping',
+    cause: 'the process or its machine was paused, or had no CPU time or memory left',
+    remedy:
+      'give the process more CPU time and memory, and keep the machine from swapping and sleeping',
   });
 }

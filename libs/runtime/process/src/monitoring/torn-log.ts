@@ -11,7 +11,8 @@ export function logTornTail(
   log.event('warn', 'cut a torn record from the end of the log', {
     path: file,
     bytes,
-    cause: 'the machine or the process ended while it was written, or it was damaged right after',
+    cause:
+      'the machine or process stopped while the record was being written, or the record was damaged right after',
     consequence:
       'in a cluster, this member votes only for a candidate that has the record, until every voter has answered',
   });

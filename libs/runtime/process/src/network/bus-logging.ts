@@ -10,8 +10,8 @@ export function logBusEvent(log: EventLog, lane: keyof Lanes, event: BusEvent): 
     case 'disconnected':
       log.event('warn', `NATS: disconnected from ${event.server}`, {
         lane,
-        cause: 'the nats-server has ended or does not answer, or the network between is broken',
-        remedy: 'none when it is back within seconds; else start the nats-server again',
+        cause: 'the nats-server has stopped or is not responding, or the network to it is down',
+        remedy: 'none if it reconnects within seconds; otherwise restart the nats-server',
       });
       return;
     case 'reconnecting':
@@ -20,7 +20,7 @@ export function logBusEvent(log: EventLog, lane: keyof Lanes, event: BusEvent): 
         attempts: event.attempts,
         duration_ms: Math.round(event.forMs),
         ...(event.fault === undefined
-          ? { remedy: 'start the nats-server, and look at the network between' }
+          ? { remedy: 'start the nats-server, and check the network connection to it' }
           : { cause: event.fault.message, remedy: tlsRemedies[event.fault.code] }),
       });
       return;
@@ -34,7 +34,7 @@ export function logBusEvent(log: EventLog, lane: keyof Lanes, event: BusEvent): 
       log.event('warn', 'NATS: unauthorized', {
         lane,
         cause: event.message,
-        remedy: 'give this process the user and password that the nats-server knows it by',
+        remedy: 'give this process the user and password configured for it on the nats-server',
       });
       return;
     case 'unfit':
@@ -57,7 +57,7 @@ export function logBusEvent(log: EventLog, lane: keyof Lanes, event: BusEvent): 
         lane,
         bytes: event.waitingBytes,
         consequence: 'messages are dropped until the nats-server has read the pending ones',
-        remedy: 'look at the load of the nats-server, and at the network between',
+        remedy: 'check the load on the nats-server, and the network connection to it',
       });
       return;
     case 'server-error':

@@ -50,7 +50,7 @@ function noProxyOf(env: NodeJS.ProcessEnv, log: EventLog): readonly string[] {
     if (parseNoProxy(entry) !== undefined) continue;
     log.event(
       'warn',
-      `"${entry}" of NO_PROXY is ignored: write a domain, an address or a CIDR range, there or in outbound_no_proxy`,
+      `"${entry}" in NO_PROXY is ignored: use a domain, an address or a CIDR range, there or in outbound_no_proxy`,
     );
   }
   return entries;
@@ -61,7 +61,7 @@ function warnOfUnusedVariable(config: Config, log: EventLog, env: NodeJS.Process
   if (name === undefined || config.outboundNoProxy?.includes('*')) return;
   log.event(
     'warn',
-    `${name} is set and not used: set outbound_proxy to use a proxy, or outbound_no_proxy to "*" to connect directly without this warning`,
+    `${name} is set but ignored: set outbound_proxy to use a proxy, or outbound_no_proxy to "*" to connect directly without this warning`,
   );
 }
 

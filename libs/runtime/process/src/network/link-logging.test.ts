@@ -14,11 +14,15 @@ const log = {
 
 test.each<[LinkEvent, string, string]>([
   [{ kind: 'opened', peer: 'node-2', endpoint }, 'info', 'node-2 at [::1]:4300 is open'],
-  [{ kind: 'lost', peer: 'node-2', why: 'silent' }, 'info', 'node-2 has ended: NATS carries'],
+  [
+    { kind: 'lost', peer: 'node-2', why: 'silent' },
+    'info',
+    'node-2 was closed: Raft messages go through NATS',
+  ],
   [
     { kind: 'failed', peer: 'node-2', endpoint, why: 'secret' },
     'warn',
-    'no direct link to node-2 at [::1]:4300: NATS carries',
+    'no direct link to node-2 at [::1]:4300: Raft messages go through NATS',
   ],
 ])('%j is logged', (event, level, text) => {
   logLinkEvent(log, 'data', event);

@@ -10,29 +10,29 @@ interface Explained {
 }
 
 const REACH = 'let the consensus processes reach each other at link_address and link_port';
-const NONE = 'none if it is back within seconds';
+const NONE = 'none if it reconnects within seconds';
 
 /** Cause and remedy of each fault. */
 const EXPLAINED: Readonly<Record<LinkFault, Explained>> = {
   unreachable: { cause: 'nothing answers there', remedy: REACH },
   'hung-up': {
-    cause: 'the other process has ended or closes the connection',
-    remedy: `${NONE}; else see the log of the other process`,
+    cause: 'the other process has exited or closed the connection',
+    remedy: `${NONE}; otherwise see the log of the other process`,
   },
   malformed: {
-    cause: 'it violates the link protocol',
+    cause: 'the peer violates the link protocol',
     remedy: `see what else uses that port, or ${REACH}`,
   },
   cluster: {
-    cause: 'it is of another cluster',
+    cause: 'the peer belongs to another cluster',
     remedy: 'give each process a link_port of its own',
   },
   name: {
-    cause: 'another process was meant',
+    cause: 'the connection reached the wrong process',
     remedy: 'give each process a link_address and link_port of its own',
   },
   secret: {
-    cause: 'it does not know the secret of this cluster',
+    cause: 'the peer does not know the secret of this cluster',
     remedy:
       'give every process of the cluster the same cluster_secret, unless it belongs to another store: then stop that one, and keep its data',
   },
@@ -46,16 +46,17 @@ const EXPLAINED: Readonly<Record<LinkFault, Explained>> = {
     remedy: 'renew the certificate that the log of either process names, or correct the clocks',
   },
   plain: {
-    cause: 'its version cannot encrypt links, and this cluster sends no plain text any more',
+    cause:
+      "the peer's version cannot encrypt links, and this cluster no longer allows unencrypted links",
     remedy: 'upgrade that process',
   },
   taken: {
-    cause: 'another process has the name of this one',
+    cause: 'another process has the same name as this one',
     remedy: 'give each node a name and a data directory of its own, or stop the other process',
   },
   silent: {
     cause: 'the other process does not acknowledge messages',
-    remedy: `${NONE}; else check its load and the network`,
+    remedy: `${NONE}; otherwise check its load and the network`,
   },
 };
 
@@ -66,7 +67,7 @@ export function logLinkEvent(log: EventLog, lane: keyof Lanes, event: LinkEvent)
       log.event('info', `direct link to ${peer} at ${formatEndpoint(event)} is open`, { lane });
       return;
     case 'lost':
-      log.event('info', `direct link to ${peer} has ended: NATS carries the messages of Raft`, {
+      log.event('info', `direct link to ${peer} was closed: Raft messages go through NATS`, {
         lane,
         code: event.why,
         ...EXPLAINED[event.why],
@@ -75,7 +76,7 @@ export function logLinkEvent(log: EventLog, lane: keyof Lanes, event: LinkEvent)
     case 'failed':
       log.event(
         'warn',
-        `no direct link to ${peer} at ${formatEndpoint(event)}: NATS carries the messages of Raft`,
+        `no direct link to ${peer} at ${formatEndpoint(event)}: Raft messages go through NATS`,
         { lane, code: event.why, ...EXPLAINED[event.why] },
       );
       return;
@@ -91,13 +92,13 @@ export function logMeshEvent(log: EventLog, lane: keyof Lanes, event: LinkEvent)
     log.event('info', `joined with ${peer} at ${formatEndpoint(event)}`, { lane });
   } else {
     const where = event.kind === 'failed' ? ` at ${formatEndpoint(event)}` : '';
-    log.event(event.kind === 'failed' ? 'warn' : 'info', `not joined with ${peer}${where}`, {
+    log.event(event.kind === 'failed' ? 'warn' : 'info', `not connected to ${peer}${where}`, {
       lane,
       code: event.why,
       ...EXPLAINED[event.why],
       ...(event.kind === 'failed' &&
         event.why === 'unreachable' && {
-          remedy: `start ${peer}, or let its port ${event.endpoint.port} in`,
+          remedy: `start ${peer}, or open its port ${event.endpoint.port} in the firewall`,
         }),
     });
   }

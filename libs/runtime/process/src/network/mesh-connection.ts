@@ -38,7 +38,7 @@ import { PlainLinks } from './plain-links.ts';
 const PORTS_MAX = 100;
 const NAME_CONFLICT_MS = 5_000;
 const NAME_FORGOTTEN_MS = 15_000;
-const OF_ANOTHER_STORE = 'and belongs to another store or has another cluster_secret';
+const OF_ANOTHER_STORE = 'but belongs to another store or has a different cluster_secret';
 
 export interface MeshConnection extends ClusterConnection {
   readonly lanes: Readonly<Record<keyof Lanes, MeshBus>> & { readonly tls: ReadTls | undefined };
@@ -86,7 +86,7 @@ export async function connectToMesh(
   const onRefused = ({ why, call, address = 'an unknown address' }: LinkRefusal): void => {
     if (call === undefined) return;
     if (why === 'name') calledHere.add(call.to);
-    else alarm.raise(`a node at ${address} calls this one, ${OF_ANOTHER_STORE}`);
+    else alarm.raise(`a node at ${address} is connecting to this node, ${OF_ANOTHER_STORE}`);
   };
   const listener = await listen(
     { config, group, node, secret, localTag, tls, plainLinks, metrics, log, onRefused },

@@ -100,7 +100,7 @@ const startErrors: Readonly<
 > = {
   AUTHORIZATION: [
     'NATS_REFUSED',
-    'Give this process the user and password that the nats-server knows it by.',
+    'Give this process the user and password configured for it on the nats-server.',
   ],
   UNREACHABLE: ['NATS_UNREACHABLE', 'Start a nats-server there, or set nats_url.'],
   SERVER_TOO_OLD: ['NATS_UNSUITABLE', 'Use nats-server 2.9.10 or later.'],
@@ -128,7 +128,7 @@ export function observeLanes(metrics: MetricRegistry, lanes: NatsLanes): void {
       ['reconnects', 'Reconnections.', () => bus.counters.reconnects],
       [
         'permission_errors',
-        'Subjects that NATS refused to this process.',
+        'Permission errors that NATS has returned to this process.',
         () => bus.counters.permissionErrors,
       ],
     ] as const) {

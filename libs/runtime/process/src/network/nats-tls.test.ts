@@ -48,7 +48,7 @@ test('without an authority there is no TLS, and incomplete options are an error'
   const path = join(folder.path, 'none.crt');
   await expect(openNatsTls({ ...all, natsTlsCaFile: path }, parts())).rejects.toMatchObject({
     code: 'CONFIGURATION',
-    message: `nats_tls.ca_file: ${path} is not there`,
+    message: `nats_tls.ca_file: ${path} does not exist`,
     remedy: 'Correct the path.',
   });
 });

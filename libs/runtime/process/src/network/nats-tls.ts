@@ -21,14 +21,15 @@ interface Parts {
 /** The remedy for each TLS failure. */
 export const tlsRemedies: Readonly<Record<TlsFaultCode, string>> = {
   NO_TLS: 'Give the nats-server a certificate, or remove nats_tls.ca_file.',
-  TLS_REQUIRED: 'Name the authority that has signed its certificate by nats_tls.ca_file.',
-  SERVER_NOT_TRUSTED: 'Name the authority that has signed it by nats_tls.ca_file.',
+  TLS_REQUIRED: "Set nats_tls.ca_file to the CA that signed the server's certificate.",
+  SERVER_NOT_TRUSTED: "Set nats_tls.ca_file to the CA that signed the server's certificate.",
   EXPIRED: 'Renew that certificate, or correct the clock of this machine.',
-  OTHER_SERVER: 'Name the server in nats_url as its certificate does, or make another one.',
+  OTHER_SERVER:
+    "Use a host name in nats_url that matches the server's certificate, or issue a new certificate.",
   CERTIFICATE_REQUIRED:
-    'Name a certificate of this process and its key by nats_tls.cert_file and nats_tls.key_file.',
+    'Set nats_tls.cert_file and nats_tls.key_file to a client certificate and its key.',
   CERTIFICATE_REFUSED:
-    'Use one that has not expired, and that an authority of the nats-server has signed for clients.',
+    'Use an unexpired client certificate, signed by a CA that the nats-server trusts.',
 };
 
 /** Returns undefined if TLS is off. Rejects with a `StartError` if the files cannot be used. */
@@ -44,12 +45,12 @@ export async function openNatsTls(
   if (caFile === undefined && certFile === undefined && keyFile === undefined) return undefined;
   if (caFile === undefined) {
     const remedy =
-      'Name the file with the authority that has signed the certificates of the nats-servers.';
+      'Set nats_tls.ca_file to the CA that signed the certificates of the nats-servers.';
     throw new StartError('CONFIGURATION', 'nats_tls has no ca_file', remedy);
   }
   if ((certFile === undefined) !== (keyFile === undefined)) {
     const missing = certFile === undefined ? 'cert_file' : 'key_file';
-    const remedy = 'Name the files of the certificate and its key, or neither.';
+    const remedy = 'Set both cert_file and key_file, or neither.';
     throw new StartError('CONFIGURATION', `nats_tls has no ${missing}`, remedy);
   }
   const ca = { option: 'nats_tls.ca_file', path: caFile };

@@ -92,7 +92,7 @@ export async function listen(
   const { config, group, node: name, secret, localTag, tls, plainLinks, metrics, log } = options;
   const { cluster } = config;
   if (tls !== undefined && tls().own === undefined) {
-    const remedy = 'Name a certificate and its key by nats_tls, or remove link_port.';
+    const remedy = 'Set nats_tls.cert_file and nats_tls.key_file, or remove link_port.';
     throw new StartError('CONFIGURATION', 'link_port needs nats_tls.cert_file', remedy);
   }
   const refused = metrics.counter(
@@ -158,8 +158,7 @@ async function locate(
 }
 
 /** Help text of `kvstore_links_open`. */
-export const LINKS_OPEN =
-  'Direct links from this process to other consensus processes that are open.';
+export const LINKS_OPEN = 'Open direct links from this process to other consensus processes.';
 
 function observeLinks(
   metrics: MetricRegistry,

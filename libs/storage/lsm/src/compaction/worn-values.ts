@@ -33,7 +33,7 @@ export class WornValues {
     if (values === undefined) return entry;
     values.seek(key.subarray(0, keyLength), NOTHING);
     if (!values.isAt(key.subarray(0, keyLength)) || values.valueLength !== length) {
-      const detail = 'does not have a value to which a segment refers';
+      const detail = 'is missing a value that a segment refers to';
       throw new SegmentError('SEGMENT_CORRUPT', values.segment.file, detail);
     }
     const { bytes, valueAt, valueLength } = values;

@@ -254,7 +254,7 @@ export class Block {
     entry.valueLength = this.#valueLength;
     entry.isSeparated = this.#isSeparated && this.#valueLength >= 0;
     if (entry.isSeparated && this.#valueLength !== REFERENCE_BYTES) {
-      throw new DecodeError('reference to a value');
+      throw new DecodeError('invalid reference to a value');
     }
   }
 

@@ -19,6 +19,6 @@ export function writeReference(into: Uint8Array, tag: number, file: number, leng
 
 /** Throws `DecodeError`. */
 export function readReference(bytes: Uint8Array, at: number, length: number): SeparatedValue {
-  if (length !== REFERENCE_BYTES) throw new DecodeError('reference to a value');
+  if (length !== REFERENCE_BYTES) throw new DecodeError('invalid reference to a value');
   return new SeparatedValue(u32At(bytes, at + 1), u32At(bytes, at + 5));
 }

@@ -100,7 +100,7 @@ function versionOf({ format, segments }: SnapshotState): number {
 function formatOf(version: number): ManifestFormat {
   if (version === VERSION_OF_FORMAT[2]) return 2;
   if (version === VERSION_OF_FORMAT[3] || version === VERSION_WITH_KEYS) return 3;
-  throw new DecodeError('unknown version of a snapshot');
+  throw new DecodeError('unknown snapshot version');
 }
 
 function fileFault(segments: readonly SnapshotSegment[]): string | undefined {
@@ -112,7 +112,7 @@ function fileFault(segments: readonly SnapshotSegment[]): string | undefined {
     if (formatVersion === 1 && dataKey !== undefined) return 'an encrypted segment of format 1';
     if (id >= ID_END) return 'an id that is too high';
     if (bytes === 0) return 'an empty segment';
-    if (files.has(sha256)) return 'a segment twice';
+    if (files.has(sha256)) return 'a duplicate segment';
     files.add(sha256);
   }
   return undefined;

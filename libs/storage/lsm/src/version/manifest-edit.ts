@@ -54,9 +54,10 @@ export function manifestFault(state: AnyState): string | undefined {
   let last: SegmentProperties | undefined;
   for (const segment of segments) {
     const { id, level } = segment;
-    if (id < 1 || ids.has(id)) return 'a segment without an id of its own';
+    if (id < 1 || ids.has(id)) return 'a segment without a unique id';
     if (segment.position.index > position.index) return 'a segment after the end of the state';
-    if (compareBytes(segment.firstKey, segment.lastKey) > 0) return 'a segment of no keys';
+    if (compareBytes(segment.firstKey, segment.lastKey) > 0)
+      return 'a segment with an empty key range';
     if (level > LEVEL_MAX && level !== VALUE_LEVEL) return 'an unknown level';
     if (format === 2 && level > 0) return 'levels in format 2';
     if (last !== undefined && !follows(last, segment, format)) return 'segments out of order';

@@ -36,18 +36,18 @@ const FIGURES = `
 
 export const ANALYTICS = `
 extend type Query {
-  "Reports the number and size of the keys under a prefix, and its largest folders, at one revision."
+  "Reports the key count, total size and largest folders under a prefix. All keys are read at the same revision."
   usage(${SCAN}
     "The separator that groups keys into folders, such as /. Default: each key is its own group."
     delimiter: String
     "The maximum number of groups to return, up to 1,000. Default: 100."
     limit: Int
   ): Usage!
-  "Count, sum, minimum and maximum of a field of JSON values, at one revision."
+  "Computes the count, sum, minimum and maximum of a numeric field in JSON values. All keys are read at the same revision."
   aggregate(${SCAN}
     """
     A JSON pointer to the number to aggregate, such as /price. If omitted, the whole value is the
-    number; with \`groupBy\`, values are then only counted.
+    number, unless \`groupBy\` is set, in which case the values are only counted.
     """
     field: String
     """
@@ -56,7 +56,7 @@ extend type Query {
     """
     groupBy: String
   ): Aggregate!
-  "The keys that this gateway has read and written most in the last minute."
+  "Lists the keys that were read and written most often through this gateway in the last minute."
   hotKeys(
     "Reports only keys in this namespace. Default: all namespaces."
     onlyNamespace: String
@@ -101,7 +101,7 @@ type AggregateGroup {
   group: String!${FIGURES}
 }
 
-"Keys that an aggregate has left out for one reason."
+"A summary of the keys that the \`aggregate\` query skipped for the same reason."
 type SkippedKeys {
   """
   The reason why the keys were skipped: not_json, too_deep, duplicate_member, large, compressed,
@@ -124,7 +124,7 @@ type HotKeys {
   keys: [HotKey!]!
 }
 
-"The access counts of one key. Under load, they are estimated by sampling."
+"The access counts of one key. Under load, the counts are estimated by sampling."
 type HotKey {
   "The namespace of the key."
   namespace: String!

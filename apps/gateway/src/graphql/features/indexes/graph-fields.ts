@@ -1,9 +1,9 @@
 /** Traversal of the edges of an index. */
 export const GRAPHS = `
 extend type Query {
-  "Traverses a graph breadth first, at one revision, and returns the reachable nodes. Each key in the index is an edge."
+  "Finds reachable graph nodes by breadth-first search at a single revision. Each key in the given index is an edge."
   traverse(
-    "The name of the index of edges. Its first field must hold the source node of each edge."
+    "The name of the index that contains the edges. Its first field must hold the source node of each edge."
     index: String!
     "The nodes to start from, 1 to 1,000, as text. Write numbers as in JSON."
     start: [String!]!
@@ -16,7 +16,7 @@ extend type Query {
     depth: Int
     "The maximum number of nodes to return, up to 10,000. Default: 100."
     first: Int
-    "Follows only edges whose index fields after the first equal these values. Default: all edges."
+    "Follows only edges whose second and subsequent index fields equal these values. Default: all edges."
     eq: [String!]
     "Follows only edges whose keys have this prefix. The caller then needs permissions only for the prefix."
     prefix: String
@@ -35,7 +35,7 @@ extend type Query {
 type Traversal {
   "The reached nodes, without duplicates and ordered by depth. The start nodes come first."
   nodes: [GraphNode!]!
-  "Whether the traversal stopped at a limit, so that more nodes may be reachable."
+  "Whether the traversal stopped at a limit. If true, more nodes may be reachable."
   truncated: Boolean!
   """
   The limit that stopped the traversal: \`depth\`, \`limit\` (node count), \`size\` or \`time\`.
@@ -47,7 +47,7 @@ type Traversal {
   "The number of edges skipped because their \`follow\` field holds no target node."
   skippedEdges: BigInt!
   """
-  The number of keys currently missing from the index because they lack an indexed field. Null if
+  The number of keys currently missing from the index because an indexed field is absent. Null if
   \`prefix\` selects only part of the index, or if the index was built below feature level 22.
   """
   leftOutKeys: BigInt

@@ -10,7 +10,7 @@ extend type Query {
     name: String!
     """
     The values that the leading index fields must equal, as text; write numbers as in JSON. If
-    omitted, all indexed keys match, so prefer \`findOne\` for a lookup.
+    omitted, all indexed keys match. To look up a single entry, use \`findOne\`.
     """
     eq: [String!]
     "Inclusive lower bound for the first index field that \`eq\` does not cover. Default: no bound."
@@ -43,8 +43,8 @@ extend type Query {
     minRevision: BigInt
   ): IndexPage
   """
-  Returns the first entry that matches \`eq\` in a secondary index, or null if none does. Unlike the
-  \`index\` query, it rejects a missing \`eq\`.
+  Looks up one entry in a secondary index. Returns the first entry whose indexed fields equal the
+  values in the required \`eq\` argument, or null if no entry matches.
   """
   findOne(
     "The name of the index."
@@ -72,7 +72,7 @@ type IndexPage {
   nodes: [Entry!]!
   "The cursor to pass as \`after\` to fetch the next page. Null on the last page."
   nextCursor: String
-  "The number of matching keys across all pages. Counting scans all of them."
+  "The number of matching keys across all pages. Requires a scan of all matching keys."
   totalCount: BigInt
   "The store revision at which the data was read."
   revision: BigInt!

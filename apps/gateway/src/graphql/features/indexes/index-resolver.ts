@@ -57,7 +57,7 @@ export class IndexResolver {
     @Context() context: GraphqlContext,
   ): Promise<ListedEntry | null> {
     if (args.eq.length === 0)
-      refuse('The list eq is empty, so any key would match: give the value to find.');
+      refuse('The list eq is empty, so any key would match: pass the value to find.');
     const query = { ...args, name: args['index'], limit: 1 };
     let page = await context.run('IndexQuery', query);
     // After many deletes, a page may be empty although more follow. The document's deadline bounds

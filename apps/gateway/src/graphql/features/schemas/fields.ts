@@ -1,7 +1,7 @@
 /** JSON Schemas for the values under a prefix. */
 export const SCHEMAS = `
 extend type Query {
-  "Reads the JSON Schema of a key prefix, in its latest or a recent version. Fails with KEY_NOT_FOUND if there is none."
+  "Reads the latest or a specified version of a key prefix's JSON Schema. Fails with KEY_NOT_FOUND if there is none."
   schema(
     "The key prefix that the schema applies to. Empty means the whole namespace."
     prefix: String = ""
@@ -35,7 +35,7 @@ extend type Query {
     "The namespace of the schema. Default: \`default\`."
     namespace: String = "default"
   ): SchemaCheck!
-  "Validates a value against the schemas of a key, without writing it."
+  "Validates a value against the schemas that apply to a key, without writing the value."
   schemaValidate(
     "The key that the value would be written to, which determines the schemas that apply."
     key: String!
@@ -82,7 +82,7 @@ type ValueSchema {
   warnings: [String!]!
 }
 
-"The first reason why a value does not match a schema."
+"The first error found when validating a value against a schema."
 type SchemaViolation {
   "The key whose value violates the schema."
   key: String!

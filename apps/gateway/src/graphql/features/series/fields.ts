@@ -39,7 +39,7 @@ extend type Mutation {
     "The time series and the samples to append to it."
     input: SeriesAppendInput!
   ): SeriesAppended!
-  "Deletes the samples of a time series in a range of time."
+  "Deletes all samples within a time range from a time series."
   seriesDelete(
     "The time series and the time range to delete."
     input: SeriesDeleteInput!
@@ -105,7 +105,7 @@ input SeriesAppendInput {
   it sets \`keepOthers\`.
   """
   samples: [SampleInput!]!
-  "The time to keep these samples, in seconds from now. Default: they do not expire."
+  "How long to keep these samples, in seconds from now. Default: they do not expire."
   retentionSeconds: BigInt
   "The namespace of the time series. Default: \`default\`."
   namespace: String
@@ -137,7 +137,7 @@ input SeriesDeleteInput {
 
 "The result of \`seriesDelete\`."
 type SeriesDeleted {
-  "The number of deleted samples, including stored samples that later appends had replaced."
+  "The number of deleted samples, including overwritten samples that were still stored."
   deleted: BigInt!
   "The store revision at which the deletion was complete."
   revision: BigInt!

@@ -55,7 +55,7 @@ export const traverse: Handler<'Traverse'> = async (request, context) => {
         continue;
       }
       skipped += 1;
-      warning ??= `Some edges lead to no node, and were skipped. The first is ${JSON.stringify(decodeKey(key))}: ${targets}.`;
+      warning ??= `Some edges have no valid target and were skipped. The first is ${JSON.stringify(decodeKey(key))}: ${targets}.`;
     }
     memory.release(pageFootprint(found));
     found.page.release();
@@ -96,7 +96,9 @@ export const traverse: Handler<'Traverse'> = async (request, context) => {
 function startNodes({ start }: RequestOf<'Traverse'>, reader: EdgeReader): NodeName[] {
   return start.map((id) => {
     const node = reader.nodeNamed(id);
-    return typeof node === 'string' ? refuseField(`start does not fit follow: ${node}`) : node;
+    return typeof node === 'string'
+      ? refuseField(`start does not match the type of follow: ${node}`)
+      : node;
   });
 }
 
@@ -105,7 +107,7 @@ function withCaseOf({ spec }: FoundResult, follow: IndexField): IndexField {
   const ignoresCase = spec.fields[0]?.ignoresCase === true;
   if (follow.ignoresCase && !ignoresCase) {
     refuseField(
-      'follow has nocase:, but the first field of the index does not: leave it out, or use an index that has it',
+      'follow has nocase:, but the first field of the index does not: remove it, or use an index that has it',
     );
   }
   return { ...follow, ignoresCase };
@@ -128,11 +130,11 @@ function leftOutWarning(
 
 function limitsOf({ depth, limit, start }: RequestOf<'Traverse'>) {
   if (depth > DEPTH_MAX) refuseField(`depth is ${depth}, the limit is ${DEPTH_MAX}`);
-  if (limit > NODES_MAX) refuseField(`limit is ${limit}, and may be ${NODES_MAX} at most`);
+  if (limit > NODES_MAX) refuseField(`limit is ${limit}, but must be at most ${NODES_MAX}`);
   const nodes = limit || NODES_MAX;
   if (start.length === 0 || start.length > Math.min(nodes, STARTS_MAX)) {
     refuseField(
-      `start has ${start.length} nodes, and may have 1 to ${STARTS_MAX}, but not more than limit`,
+      `start has ${start.length} nodes, but must have 1 to ${STARTS_MAX}, and no more than limit`,
     );
   }
   return { depth: depth || DEPTH_MAX, nodes };

@@ -24,24 +24,27 @@ export async function addActive(
 ): Promise<ActiveState> {
   const present = await stateOf(client, namespace);
   const why = present && whyStopped(present);
-  if (why !== undefined) refuse(`Nothing was changed. It has stopped: ${why}. ${JOIN_AGAIN}`);
+  if (why !== undefined)
+    refuse(`Nothing was changed. Replication has stopped: ${why}. ${JOIN_AGAIN}`);
   if (present !== undefined) return present;
   const own = clusterOf(client);
   const fields = { namespace, cluster: own };
   const { cluster = '', has_keys: hasKeys } = orThrow(
     await peer.call<Partial<ActiveReadResponse>>('GET', '/active/page', fields, timeoutMs),
   );
-  if (!/^[\da-f]{13}$/.test(cluster)) refuse('The peer does not answer as a KVStore does.');
+  if (!/^[\da-f]{13}$/.test(cluster)) refuse('The peer does not appear to be a KVStore.');
   const empty = await emptyAt(client, namespace);
   if (empty === undefined && hasKeys === true) {
     refuse(
-      `Nothing was changed: the namespace ${namespace} has keys in both regions. Export those of one region and delete them there, add the namespace in both, and import them.`,
+      `Nothing was changed: the namespace ${namespace} has keys in both regions. Export and delete the keys in one region, add the namespace in both regions, then import the keys.`,
     );
   }
   const settings = { peer: cluster, winsTies: own > cluster, backlogMax: BACKLOG_MAX };
   const epoch = randomInt(1, 2 ** 48);
   await change(client, namespace, { kind: 'add', epoch, ...settings, emptyAt: empty });
-  return (await stateOf(client, namespace)) ?? refuse('Another request has removed it since.');
+  return (
+    (await stateOf(client, namespace)) ?? refuse('Another request has since removed the namespace.')
+  );
 }
 
 /** Removes a namespace from the exchange. Its keys stay. Writes that the peer has not read are not sent any more. Returns whether it was there. */

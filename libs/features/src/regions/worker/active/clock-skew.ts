@@ -18,7 +18,7 @@ export class ClockSkew {
     this.#log = log;
     metrics.gauge(
       'kvstore_gateway_active_clock_skew_seconds',
-      'By how much the clock of the other active-active region is at least ahead. Negative: behind. 0 unless this gateway pulls.',
+      'Lower bound on the clock skew of the other active-active region: positive if its clock is ahead, negative if behind. 0 unless this gateway is pulling from that region.',
       () => this.currentMs / 1_000,
     );
   }

@@ -15,7 +15,7 @@ export const ROLLED_BACK =
  */
 const SILENT_MS = 10_000;
 const WAITING =
-  'No gateway exchanges it now. If this lasts, check that this region has a quorum, and that a gateway has mirror.peer in its configuration.';
+  'No gateway is replicating this namespace. If this persists, check that this region has a quorum, and that a gateway has mirror.peer in its configuration.';
 
 /**
  * `warning` is a problem known only to this gateway. A detail from the stored state takes
@@ -42,7 +42,7 @@ export function activeDocument(
 
 /** Returns why the exchange is stopped, or undefined if it is not stopped. */
 export function whyStopped({ phase, backlogMax }: ActiveState): string | undefined {
-  if (phase === 'restored') return 'this store was restored, or has followed another one';
+  if (phase === 'restored') return 'this store was restored, or has followed another store';
   if (phase === 'rolled-back') return ROLLED_BACK;
   return phase === 'overflowed'
     ? `the other region has not acknowledged the writes of more than ${backlogMax} keys`

@@ -139,10 +139,13 @@ export class Exchange {
     if (is && !was)
       this.#parts.log.event(
         'warn',
-        `the active-active namespace ${namespace} is not copied: ${is}`,
+        `the active-active namespace ${namespace} is not replicating: ${is}`,
       );
     if (was && !is)
-      this.#parts.log.event('info', `the active-active namespace ${namespace} is copied again`);
+      this.#parts.log.event(
+        'info',
+        `the active-active namespace ${namespace} is replicating again`,
+      );
     if (before === undefined)
       return { state, firstAt: this.#parts.client.logTimeMs, stepMs: performance.now() };
     // Ignore a stale state: this storage may lag behind the one that answered the previous poll.
@@ -211,7 +214,7 @@ export class Exchange {
         this.#signal,
       ),
     );
-    if (!parts?.length || !next) refuse('The peer does not answer as a KVStore does.');
+    if (!parts?.length || !next) refuse('The peer does not appear to be a KVStore.');
     return { parts, next, more, time };
   }
 

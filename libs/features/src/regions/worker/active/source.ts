@@ -37,7 +37,7 @@ export async function readActivePage(
 ): Promise<Page> {
   const cluster = clusterOf(client);
   if (asker === cluster)
-    refuse('A store cannot be its own peer: give it the address of the other one.');
+    refuse('A store cannot be its own peer: give it the address of the other store.');
   if (meant !== '' && meant !== cluster) {
     refuse(
       `This is the cluster ${cluster}, not ${meant}: it was set up again, or the address is wrong. ${JOIN_AGAIN}`,
@@ -125,7 +125,9 @@ export function positionText({ stamp, key }: ActivePosition): string {
 function parsePosition(text: string): ActivePosition {
   const [, stamp, key] = POSITION.exec(text) ?? [];
   if (!isCount(Number(stamp))) {
-    throw new FailureException(failure('CURSOR_INVALID', 'Send `next` of a page unchanged.'));
+    throw new FailureException(
+      failure('CURSOR_INVALID', 'Pass the previous page’s `next` unchanged.'),
+    );
   }
   return { stamp: Number(stamp), key: key === undefined ? key : Buffer.from(key, 'base64url') };
 }
@@ -134,7 +136,7 @@ function parsePosition(text: string): ActivePosition {
 async function hasKeysForNewPeer(client: MirrorClient, namespace: string, asker: string) {
   const [state] = (await ask(client, { kind: 'active', namespace, after: undefined })).states;
   if (state && (state.phase !== 'running' || state.peerEpoch !== 0 || state.peer !== asker)) {
-    refuse(`The namespace is still active-active here, from an earlier time. ${JOIN_AGAIN}`);
+    refuse(`The namespace is still active-active here, from an earlier pairing. ${JOIN_AGAIN}`);
   }
   if (state !== undefined && (state.isSeed || state.backlog > 0)) return true;
   return (await emptyAt(client, namespace)) === undefined;
@@ -159,7 +161,7 @@ function expectRunning(
     refuse(`The namespace is not sent: ${ROLLED_BACK}. ${JOIN_AGAIN}`);
   }
   if (after.stamp < state.acknowledged) {
-    refuse(`The asking region has lost writes that it had acknowledged. ${JOIN_AGAIN}`);
+    refuse(`The requesting region has lost writes that it had acknowledged. ${JOIN_AGAIN}`);
   }
 }
 
@@ -169,7 +171,9 @@ async function chunksOf(client: MirrorClient, record: StoredRecord | undefined) 
   for (let n = 0; n < count; n++) {
     const { chunk } = await ask(client, { kind: 'chunk', upload, n });
     if (chunk === undefined) {
-      throw new FailureException(failure('UNAVAILABLE', 'A large value was replaced meanwhile.'));
+      throw new FailureException(
+        failure('UNAVAILABLE', 'A large value was replaced while it was being read.'),
+      );
     }
     chunks.push(chunk);
   }

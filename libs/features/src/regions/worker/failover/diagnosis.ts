@@ -44,7 +44,7 @@ export function whyNotServing(region: Region | undefined, hasActiveNamespaces: b
   if (role === 'demoted') return 'this region is demoted';
   if (role !== 'primary') return 'this region is the standby';
   if (hasActiveNamespaces && state.pair === undefined) {
-    return 'this region has active-active namespaces, so mirror.peer names no standby, which failover.witness needs: restart the gateways without the options under failover';
+    return 'this region has active-active namespaces, so mirror.peer is not a standby, but failover.witness requires one: restart the gateways without the options under failover';
   }
   return 'neither the other region nor the witness confirms that this region is the primary';
 }

@@ -22,7 +22,7 @@ const UNFENCED: ReadonlySet<Query['kind']> = new Set([
 
 const LATE = failure(
   'COMMIT_UNKNOWN',
-  'This region may have been replaced while the write was in progress. It may or may not be in the new primary.',
+  'This region may have been replaced while the write was in progress. The write may or may not have reached the new primary.',
 );
 
 export class FencedClient implements KvClient {

@@ -14,6 +14,6 @@ export function observeFailover(metrics: MetricRegistry, read: () => FailoverHea
   gauge(
     'witness_ok',
     'isWitnessOk',
-    '1 if the witness answers, and has the lock of these regions.',
+    '1 if the witness responds and holds the lock for this pair of regions.',
   );
 }

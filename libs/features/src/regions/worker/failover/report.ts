@@ -47,7 +47,7 @@ export function decodeReport(answer: unknown): Report {
     lock_serial: serial,
   } = reply;
   if (role === undefined || phase === undefined || typeof generation !== 'number') {
-    throw new Error('its answer has an unknown form: run the same version in both regions');
+    throw new Error('its response has an unknown format: run the same version in both regions');
   }
   const state = {
     phase,

@@ -31,7 +31,7 @@ export class Witness {
     if (!result.entry) return 'missing';
     const lock = parseLock(result.entry.value ?? '');
     if (lock === undefined)
-      throw new Error(`the key ${key} is no lock: delete it, or change failover.lock`);
+      throw new Error(`the key ${key} is not a lock: delete it, or change failover.lock`);
     // The id includes the revision, because an old value that a restore brings back must count as a
     // different lock.
     return { ...lock, id: `${lock.id}@${result.entry.create_revision}` };

@@ -62,8 +62,10 @@ function ofPrimary(
   if (!isForced) return { detail: problem || undefined };
   const hasDiverged = shared < cursor;
   const since =
-    syncedAt === 0 || hasDiverged ? '' : `, and none before ${new Date(syncedAt).toISOString()}`;
-  const detail = `It was promoted by force. Writes of the cluster ${source} from revision ${shared + 1} on may be lost${since}.`;
+    syncedAt === 0 || hasDiverged
+      ? ''
+      : `, but none from before ${new Date(syncedAt).toISOString()}`;
+  const detail = `This store was promoted by force. Writes of the cluster ${source} from revision ${shared + 1} on may be lost${since}.`;
   return { lost_from: shared + 1, detail: `${problem} ${detail}`.trim() };
 }
 
@@ -71,8 +73,8 @@ function ofDemoted({ cursor, changedRevision }: MirrorState, shared = 0): Status
   // A former standby has no revisions below the start of its generation.
   const copied = cursor || shared || changedRevision - (changedRevision % REVISIONS_APART);
   if (copied >= changedRevision)
-    return { detail: 'It takes no writes. All its writes were copied.' };
-  const detail = `It takes no writes. Those from revision ${copied + 1} on may not be copied: \`kvstore mirror export\` prints them.`;
+    return { detail: 'This store does not accept writes. All its writes were copied.' };
+  const detail = `This store does not accept writes. Writes from revision ${copied + 1} on may not be copied: \`kvstore mirror export\` prints them.`;
   return { lost_from: copied + 1, detail };
 }
 
@@ -80,7 +82,7 @@ function ofMirror(state: MirrorState, logTimeMs: number): Status {
   const { namespace, prefix, holder, claimExpiresAt, problem } = state;
   const isClaimed = holder !== '' && claimExpiresAt > logTimeMs;
   const waiting =
-    'No gateway copies now. If this lasts, check that this region has a quorum, and that a gateway has follow or mirror.peer in its configuration.';
+    'No gateway is copying. If this persists, check that this region has a quorum, and that a gateway has follow or mirror.peer in its configuration.';
   return {
     only_namespace: namespace || undefined,
     prefix: decodeUtf8(prefix) || undefined,

@@ -89,15 +89,11 @@ export class Follower {
       '1 if both regions are primaries, or one was set up again and does not follow the other. 0 with active-active.',
       () => this.#state && Number(this.alarm !== undefined),
     );
-    metrics.observe(
-      'gauge',
-      'kvstore_gateway_mirror_role',
-      '1 for the role that the store has.',
-      () =>
-        MIRROR_ROLES.map((role) => ({
-          value: Number(this.#state?.role === role),
-          labels: { role },
-        })),
+    metrics.observe('gauge', 'kvstore_gateway_mirror_role', '1 for the store’s current role.', () =>
+      MIRROR_ROLES.map((role) => ({
+        value: Number(this.#state?.role === role),
+        labels: { role },
+      })),
     );
     const gauge = (name: string, help: string, read: (state: MirrorState) => number): void =>
       metrics.gauge(
@@ -111,7 +107,7 @@ export class Follower {
     gauge('lag_revisions', 'Known revisions of the source that are not copied.', lagOf);
     metrics.gauge(
       'kvstore_gateway_mirror_age_seconds',
-      'Time since a mirror last had all writes of its source, or took its role. Otherwise the highest age of an active-active namespace, or 0.',
+      'Time since a mirror last had all writes of its source, or since it became a mirror. For other roles: the highest age of an active-active namespace, or 0.',
       () => {
         const state = this.#state;
         if (state === undefined || !isMirror(state)) return state && this.active.ageMs / 1_000;
@@ -119,7 +115,9 @@ export class Follower {
         return (ageMsOf(state, logTimeMs) ?? Math.max(logTimeMs - state.changedAt, 0)) / 1_000;
       },
     );
-    gauge('failing', '1 while it cannot copy.', ({ problem }) => Number(problem !== ''));
+    gauge('failing', '1 while the mirror cannot copy its source.', ({ problem }) =>
+      Number(problem !== ''),
+    );
   }
 
   /** The mirror state as last read from a storage, less than a second ago. */
@@ -195,7 +193,7 @@ export class Follower {
 
   whyUnusable(state: MirrorState): string | undefined {
     if (state.role === 'demoted')
-      return 'this store was demoted, and lacks the writes of the other region';
+      return 'this store was demoted, and is missing the writes of the other region';
     return state.role === 'standby' && isIncomplete(state)
       ? 'this standby has no complete copy yet'
       : undefined;
@@ -379,7 +377,7 @@ export class Follower {
 
   #report(problem: string): void {
     if (problem !== '' && this.#problem === '')
-      this.#parts.log.event('warn', `the mirror does not copy: ${problem}`);
+      this.#parts.log.event('warn', `the mirror is not copying: ${problem}`);
     this.#problem = problem;
   }
 }

@@ -59,7 +59,7 @@ export function openPeer(
   for (const url of urls) {
     const refusal = refusedAddress(url, ['https', 'http'], true);
     if (refusal !== undefined)
-      refuse(`${option}: ${url} ${refusal}`, 'Name gateways of the other store.');
+      refuse(`${option}: ${url} ${refusal}`, 'Specify gateways of the other store.');
   }
   const credentials = reloading((readFile) => credentialsOf(login, readFile), login.section, log);
   const { cert, ca } = credentials();
@@ -81,7 +81,7 @@ function credentialsOf(login: Login, readFile: ReadFile): Credentials {
     if (cert !== undefined) createSecureContext({ cert, key });
   } catch (error) {
     const cause = `${section}.cert_file and ${section}.key_file cannot be used (${errorCode(error)})`;
-    refuse(cause, 'Give a certificate and its own key.');
+    refuse(cause, 'Provide a certificate and its matching key.');
   }
   return { ca, cert, key, allowsPinning: true, authorization: authorizationOf(login, readFile) };
 }
@@ -101,7 +101,7 @@ function authorizationOf(
     if (!(error instanceof DecodeError)) throw error;
     return refuse(
       `${section}.token_file: ${error.message}`,
-      'Write a token of the other store into it.',
+      'Put a token for the other store in the file.',
     );
   }
 }
@@ -109,7 +109,7 @@ function authorizationOf(
 function pemOf(name: string, path: string | undefined, readFile: ReadFile): Buffer | undefined {
   const pem = path === undefined ? undefined : read(name, path, readFile);
   if (pem?.includes('-----BEGIN ') !== false) return pem;
-  return refuse(`${name}: ${path} is not in PEM`, 'Convert it with openssl.');
+  return refuse(`${name}: ${path} is not in PEM format`, 'Convert it with openssl.');
 }
 
 function read(name: string, path: string, readFile: ReadFile): Buffer {
@@ -117,7 +117,7 @@ function read(name: string, path: string, readFile: ReadFile): Buffer {
     return readFile(path);
   } catch (error) {
     const cause = `${name}: cannot read ${path} (${errorCode(error)})`;
-    return refuse(cause, 'Check the path, and let the user of this process read it.');
+    return refuse(cause, 'Check the path, and that this process has permission to read the file.');
   }
 }
 

@@ -32,7 +32,7 @@ type Replaced = 'own' | 'peer' | 'unknown' | undefined;
 
 const TWO_PRIMARIES = 'The other region is a primary too, and the two diverge: demote one of them.';
 const REPLACED = {
-  own: 'The other region was paired with another store than this one. Run `kvstore mirror follow` here, after `kvstore mirror promote --force` there if that is not a primary. To use this store by itself, promote it with --force.',
+  own: 'The other region was paired with a different store. Run `kvstore mirror follow` here, after `kvstore mirror promote --force` there if that is not a primary. To use this store by itself, promote it with --force.',
   peer: 'The other region is not the store that this one was paired with, and has no copy of the keys. Run `kvstore mirror follow` there.',
 } as const;
 const NOT_VETTED = failure(

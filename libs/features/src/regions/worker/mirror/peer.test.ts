@@ -32,7 +32,7 @@ test('after a failure the client tries the next address, with its credentials re
 
 test.each([
   ['a version without mirrors', 404, '{"code":"NOT_FOUND","detail":"no route"}', /upgrade it/],
-  ['another program', 200, '<html>', /not as a KVStore does/],
+  ['another program', 200, '<html>', /does not appear to be a KVStore/],
   ['a redirect', 302, '', /answers with 302/],
 ])('%s is reported', async (_, status, body, says) => {
   const url = await serve((_request, answer) => answer.writeHead(status).end(body));

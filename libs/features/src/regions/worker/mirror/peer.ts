@@ -69,7 +69,7 @@ export class Peer {
       const { message, code } = error as NodeJS.ErrnoException;
       // Replace the message of Node.js, which recommends a Node.js flag instead of our option.
       const cause = UNTRUSTED.test(code ?? '')
-        ? `its certificate is not trusted (${code}). Name its authority in ${this.#section}.ca_file`
+        ? `its certificate is not trusted (${code}). Add its CA to ${this.#section}.ca_file`
         : message || code;
       why = failure('UNAVAILABLE', `${origin} cannot be reached: ${cause}.`);
     }
@@ -146,7 +146,10 @@ function failureOf(
     );
   }
   if (code === undefined || typeof detail !== 'string') {
-    return failure('UNAVAILABLE', `${origin} answers with ${status}, and not as a KVStore does.`);
+    return failure(
+      'UNAVAILABLE',
+      `${origin} answers with ${status}, and does not appear to be a KVStore.`,
+    );
   }
   const said = `${origin} answers: ${detail.slice(0, DETAIL_LENGTH_MAX)}`;
   if (typeof common_revision === 'number')

@@ -36,7 +36,9 @@ export function positionText({ revision, taken, chunk, place }: Position): strin
 export function parsePosition(text: string): Position {
   const [, revision, taken, chunk, place = ''] = TEXT.exec(text) ?? [];
   if (!isCount(Number(revision))) {
-    throw new FailureException(failure('CURSOR_INVALID', 'Send `next` of a page unchanged.'));
+    throw new FailureException(
+      failure('CURSOR_INVALID', 'Pass the previous page’s `next` unchanged.'),
+    );
   }
   const numbers = { taken: Number(taken), chunk: Number(chunk) };
   return { revision: Number(revision) as Revision, ...numbers, place };

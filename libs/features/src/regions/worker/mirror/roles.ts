@@ -35,7 +35,7 @@ export interface FollowOptions {
 
 export const INCOMPLETE = failure(
   'CONDITION_FAILED',
-  'Nothing was changed: its copy of the keys is incomplete. To take what is there, promote with --force --incomplete.',
+  'Nothing was changed: its copy of the keys is incomplete. To accept the partial copy, promote with --force --incomplete.',
 );
 
 /**
@@ -101,13 +101,13 @@ export function follow(client: MirrorClient, link: MirrorLink, options: FollowOp
       ),
     );
     const { source = '', lineage: sourceLineage = 0 } = hello;
-    if (!/^[\da-f]{13}$/.test(source)) refuse('The peer does not answer as a KVStore does.');
+    if (!/^[\da-f]{13}$/.test(source)) refuse('The peer does not appear to be a KVStore.');
     if (options.ifReplaces !== undefined && options.ifReplaces !== hello.predecessor) {
       refuse('The peer has not replaced the source.');
     }
     if (edge === undefined && hello.needs_protection === true && !options.isProtected) {
       refuse(
-        'The source asks for credentials that are not stored in it, and this store would serve its keys to all. Set auth_token_file or tls.client_auth here, too.',
+        'The source requires credentials that are not replicated, so this store would serve its keys to anyone. Set auth_token_file or tls.client_auth here, too.',
       );
     }
     const { result: state, revision: own } = orThrow(
@@ -173,6 +173,6 @@ async function isCopiedBy(client: MirrorClient, peer: Peer, state: MirrorState, 
 function remedyOf({ role }: MirrorState): string {
   if (role === 'primary') return 'To replace its keys, demote it, and follow with --discard.';
   return role === 'demoted'
-    ? 'The peer may not have all its writes. Save them with `kvstore mirror export`, and follow with --discard.'
-    : 'It has the keys of another source. To replace them, follow with --discard.';
+    ? 'The peer may not have all of this store’s writes. Save them with `kvstore mirror export`, and follow with --discard.'
+    : 'This store has the keys of another source. To replace them, follow with --discard.';
 }

@@ -127,7 +127,7 @@ export class Turn {
         await this.#rememberDivergence(page);
         await this.#report({
           problem: isGap
-            ? 'The source has compacted changes that were not copied. All keys are copied again.'
+            ? 'The source has compacted changes that were not copied. All keys will be copied again.'
             : page.detail,
         });
         if (await this.#parts.moveOn()) return;
@@ -196,7 +196,7 @@ export class Turn {
     );
     if (isFailure(page)) return page;
     if (page.source !== source || typeof page.next !== 'string') {
-      return failure('UNAVAILABLE', 'The source does not answer as a KVStore does.');
+      return failure('UNAVAILABLE', 'The source does not appear to be a KVStore.');
     }
     if (isDue) this.#acknowledgedMs = performance.now();
     return { ...page, askedAt };
@@ -266,8 +266,8 @@ export class Turn {
     const { log } = this.#parts;
     const { problem: before } = this.#progress;
     const { problem } = (this.#progress = { ...this.#progress, ...progress });
-    if (problem !== '' && before === '') log.event('warn', `the mirror does not copy: ${problem}`);
-    if (problem === '' && before !== '') log.event('info', 'the mirror copies again');
+    if (problem !== '' && before === '') log.event('warn', `the mirror is not copying: ${problem}`);
+    if (problem === '' && before !== '') log.event('info', 'the mirror is copying again');
     await this.#sendAll([this.#progress]);
   }
 

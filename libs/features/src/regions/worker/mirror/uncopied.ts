@@ -46,7 +46,8 @@ export async function differingSettings(
   const { settings, rules = '' } = orThrow(
     await peer.call<Partial<MirrorReadResponse>>('GET', '/mirror/page', fields, timeoutMs),
   );
-  if (settings === undefined) refuse('The other region needs an upgrade for that.');
+  if (settings === undefined)
+    refuse('The other region needs an upgrade before settings can be compared.');
   const theirs = new Map([
     ...readRules(Buffer.from(rules, 'base64')),
     ...decodeMirrorItems(Buffer.from(settings, 'base64')).map(settingOf),
@@ -63,7 +64,7 @@ export async function differingSettings(
 }
 
 function settingOf(item: MirrorItem): Setting {
-  if (item.kind !== 'definition') return ['rule for history', JSON.stringify(item)];
+  if (item.kind !== 'definition') return ['history retention rule', JSON.stringify(item)];
   const name = DEFINITION_KINDS.describe(item.id).replace(/^the /, '');
   const content = Buffer.from(item.body ?? []).toString('base64');
   return [name, content];

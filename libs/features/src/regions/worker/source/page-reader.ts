@@ -184,7 +184,9 @@ export class PageReader {
       if (this.#isFull) return n;
       const { chunk: bytes } = await ask(this.#client, { kind: 'chunk', upload: chunks.upload, n });
       if (bytes === undefined) {
-        throw new FailureException(failure('REVISION_COMPACTED', 'A large value is compacted.'));
+        throw new FailureException(
+          failure('REVISION_COMPACTED', 'A large value has been compacted.'),
+        );
       }
       this.parts.add({ kind: 'chunk', namespace, bytes });
     }

@@ -41,7 +41,7 @@ export class PageRoom {
   async waitHolding(pageBytes: number): Promise<void> {
     if (this.#memory.budget.waiting < WAITING_MAX) return this.waitFor(pageBytes);
     const detail =
-      'Too many answers wait for memory on this node. Try again, or raise its memory limit.';
+      'Too many responses are waiting for memory on this node. Try again, or raise its memory limit.';
     throw new FailureException(failure('OVERLOADED', detail, { retryAfterMs: 1_000 }));
   }
 

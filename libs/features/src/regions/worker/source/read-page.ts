@@ -37,7 +37,7 @@ type Request = RequestOf<'MirrorRead'>;
 type Page = Draft<MirrorReadResponse>;
 
 const DEMOTED =
-  'The source was demoted, so newer writes are in another region. Name the gateways of both regions in follow.';
+  'The source was demoted, so newer writes are in another region. List the gateways of both regions in follow.';
 const START_OVER =
   'The mirror keeps its keys. At a standby, `kvstore mirror promote --force` serves them. `kvstore mirror follow --discard` at the mirror deletes them, and copies this source.';
 
@@ -173,7 +173,7 @@ async function rulesOf(client: MirrorClient): Promise<Page> {
 
 function expectSource(cluster: string, { role, lineage }: MirrorState, request: Request): void {
   if (request.mirror === cluster) {
-    refuse('A store cannot follow itself: give it the address of the other one.');
+    refuse('A store cannot follow itself: give it the address of the other store.');
   }
   if (request.source !== '' && request.source !== cluster) {
     refuse(

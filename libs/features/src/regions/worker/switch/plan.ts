@@ -50,7 +50,9 @@ export async function planForced(
   if (state.role === 'primary') return NO_CHANGE;
   if (state.role === 'edge') refuse(EDGE);
   if (state.role === 'demoted') {
-    const losses = ['This store lacks all that the other region has written since the demotion.'];
+    const losses = [
+      'This store is missing everything that the other region has written since the demotion.',
+    ];
     if (hasWitness)
       losses.push('If it was replaced, it drops its history, and its sinks need a resync.');
     return { waits_for: [], would_lose: losses };
@@ -66,7 +68,7 @@ export async function planForced(
     .map(({ id }) => `The sink ${id.name} loses its backlog, and needs a resync.`);
   const builds = (await ownIndexes(client, 'building')).map(
     (path) =>
-      `The index ${path} is being built here. Its queries fail until then, and so do puts if it is unique.`,
+      `The index ${path} is being built here. Its queries fail until it is ready, and so do puts if it is unique.`,
   );
   const stalled = await undeliverableSinks(client, destinations);
   return { waits_for: builds, would_lose: [writes, ...sinks, ...stalled, LEASES] };
@@ -91,6 +93,6 @@ function missingDestinations(
     .filter(({ destination }) => destination !== PULL && !destinations.includes(destination))
     .map(
       ({ name, destination }) =>
-        `The sink ${name} may stop delivering: this gateway lacks its destination ${destination}.`,
+        `The sink ${name} may stop delivering: this gateway is not configured with its destination ${destination}.`,
     );
 }

@@ -25,7 +25,7 @@ export interface SwitchOptions {
 const POLL_MS = 100;
 /** A standby that is further behind would keep both regions from writing for too long. */
 const SWITCH_AGE_MS_MAX = 10_000;
-const SINK_REMEDY = 'Let it catch up, or give up its backlog with --skip-sinks.';
+const SINK_REMEDY = 'Let it catch up, or discard its backlog with --skip-sinks.';
 export const EDGE = 'An edge has only a part of the keys, and cannot be promoted.';
 
 export function switchOver(
@@ -114,7 +114,7 @@ async function takeOver(
     const builds = await unfinishedIndexes(client, peer);
     if (builds.length > 0) return builds;
     const { drained } = await ask(client, { kind: 'mirror' });
-    if (drained !== turn) return ['It has not copied all writes of its source.'];
+    if (drained !== turn) return ['This store has not copied all writes of its source.'];
     sinks = await sinksAt(peer);
     const behind = skipsSinks ? [] : backlogs(sinks, last);
     return behind.length === 0 ? [] : [...behind, SINK_REMEDY];
@@ -145,7 +145,7 @@ function expectCurrent({ role, copy, problem, syncedAt }: MirrorState, logTimeMs
   if (role === 'edge') refuse(EDGE);
   if (role === 'demoted') {
     refuse(
-      'This store was demoted. Make sure that the other region takes no writes, and promote with --force.',
+      'This store was demoted. Make sure that the other region is not accepting writes, and promote with --force.',
     );
   }
   if (copy !== undefined) refuse('Nothing was changed: the copy of the keys is not complete yet.');

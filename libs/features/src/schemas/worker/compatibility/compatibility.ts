@@ -300,5 +300,5 @@ function hasPatterns(group: Keywords, patterns: readonly string[]): boolean {
 }
 
 function undecidable(at: string, what: string): string {
-  return `at ${shortPointer(at)}, ${what} has changed, and the effect of that cannot be decided`;
+  return `at ${shortPointer(at)}, ${what} has changed, and the effect cannot be determined`;
 }

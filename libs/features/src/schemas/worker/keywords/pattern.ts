@@ -33,7 +33,7 @@ function compileTranslated(source: string): RegExp {
   try {
     return new RegExp(source.replace(LEADING_FLAGS, '').replaceAll(TOKENS, translate), `${flags}u`);
   } catch (cause) {
-    const remedy = String.raw`Use the syntax of JavaScript, such as [A-Za-z] for [[:alpha:]] and \p{Script=Greek} for \p{Greek}`;
+    const remedy = String.raw`Use JavaScript syntax, such as [A-Za-z] for [[:alpha:]] and \p{Script=Greek} for \p{Greek}`;
     throw new SyntaxError(`${(cause as Error).message}. ${remedy}`, { cause });
   }
 }

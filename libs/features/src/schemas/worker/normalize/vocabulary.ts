@@ -72,7 +72,7 @@ export function treatmentOf(keyword: string, schema: JsonObject, draft: Draft): 
     return {
       kind: 'refused',
       what: keyword,
-      remedy: 'draft 7 does not have it, so set $schema to 2020-12',
+      remedy: 'draft 7 does not support it, so set $schema to 2020-12',
     };
   }
   const needed = NEEDS.get(keyword);
@@ -98,7 +98,7 @@ function treatmentOfUnknown(keyword: string): Treatment {
   return {
     kind: 'refused',
     what: `unknown keyword: ${quoted(keyword)}`,
-    remedy: `write ${meant}, or begin a keyword of your own with x-`,
+    remedy: `write ${meant}, or prefix a custom keyword with x-`,
   };
 }
 

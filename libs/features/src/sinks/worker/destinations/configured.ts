@@ -31,7 +31,7 @@ export async function configuredDestinations(
     fields.allowOnly(['name', 'type', ...type.fields]);
     const name = fields.text('name');
     if (!isNodeId(name)) fields.refuse('name does not match [a-z0-9][a-z0-9-]{0,31}');
-    if (name === 'pull') fields.refuse('the name pull is for sinks without a destination');
+    if (name === 'pull') fields.refuse('the name pull is reserved for sinks without a destination');
     if (destinations.has(name)) fields.refuse(`an earlier entry has the name ${name}, too`);
     const siblings = entries.filter((each) => each !== fields && typeOf(each) === typeOf(fields));
     destinations.set(name, type.make(fields, log, siblings));

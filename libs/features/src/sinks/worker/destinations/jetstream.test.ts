@@ -241,15 +241,15 @@ test('the destination logs in over TLS, and reports a wrong password, a missing 
 });
 
 test.each([
-  [{ url: 'nats://kv:secret@127.0.0.1' }, 'url is not a list'],
-  [{ url: 'tls://127.0.0.1,nats://127.0.0.1' }, 'url is not a list'],
-  [{ url: '127.0.0.1:4222' }, 'url is not a list'],
-  [{ subject: 'events.>' }, 'subject is not'],
-  [{ replicas: 0 }, 'replicas is not'],
-  [{ max_age: 'long' }, 'max_age is not'],
+  [{ url: 'nats://kv:secret@127.0.0.1' }, 'url must be a list'],
+  [{ url: 'tls://127.0.0.1,nats://127.0.0.1' }, 'url must be a list'],
+  [{ url: '127.0.0.1:4222' }, 'url must be a list'],
+  [{ subject: 'events.>' }, 'subject must be'],
+  [{ replicas: 0 }, 'replicas must be'],
+  [{ max_age: 'long' }, 'max_age must be'],
   [{ user: 'kv' }, 'password is missing'],
   [{ user: 'kv', password: 'a', token: 'b' }, 'only one of'],
-  [{ credentials_file: import.meta.filename }, 'is no .creds file'],
+  [{ credentials_file: import.meta.filename }, 'is not a NATS .creds file'],
 ])('%j is refused', async (fields, message) => {
   const made = destinationOf({ type: 'jetstream', url: 'nats://127.0.0.1', ...fields });
   await expect(made).rejects.toThrow(message);

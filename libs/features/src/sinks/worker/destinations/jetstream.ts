@@ -86,12 +86,12 @@ function streamOf(fields: Fields): Omit<Stream, 'messageId'> {
   if (!/^[\w-]{1,64}$/.test(name)) fields.refuse('stream does not match [A-Za-z0-9_-]{1,64}');
   const subject = fields.text('subject', 'kvstore.events');
   if (!/^[\w-]+([.][\w-]+)*$/.test(subject)) {
-    fields.refuse('subject is not words with dots between them, such as kvstore.events');
+    fields.refuse('subject must be dot-separated words, such as kvstore.events');
   }
   const replicas = fields.text('replicas', '1');
-  if (!/^[1-5]$/.test(replicas)) fields.refuse('replicas is not a number from 1 to 5');
+  if (!/^[1-5]$/.test(replicas)) fields.refuse('replicas must be a number from 1 to 5');
   const ageMs = parseDuration(fields.text('max_age', '7d'));
-  if (!ageMs) fields.refuse('max_age is not a duration, such as 7d');
+  if (!ageMs) fields.refuse('max_age must be a duration, such as 7d');
   const config = {
     subjects: [`${subject}.>`],
     num_replicas: Number(replicas),
@@ -117,7 +117,7 @@ function credentialsOf(fields: Fields): Omit<ConnectionOptions, 'servers'> {
     return { authenticator };
   } catch (error) {
     return fields.refuse(
-      `credentials_file ${path} is no .creds file of NATS (${errorCode(error) ?? 'it has no JWT and seed'})`,
+      `credentials_file ${path} is not a NATS .creds file (${errorCode(error) ?? 'it has no JWT and seed'})`,
     );
   }
 }

@@ -116,10 +116,10 @@ const topic = 'changes';
 });
 
 test.each([
-  [{ url: 'nats://127.0.0.1' }, 'url is not a list of kafka://'],
+  [{ url: 'nats://127.0.0.1' }, 'url must be a list of kafka://'],
   [{ topic: 'a b' }, 'topic does not match'],
   [{ user: 'kv', password: 'a' }, 'sasl must be PLAIN or'],
-  [{ ca_file: 'ca.crt' }, 'the address has no TLS'],
+  [{ ca_file: 'ca.crt' }, 'the address does not use TLS'],
 ])('%j is refused', async (fields, message) => {
   const made = destinationOf({ type: 'kafka', url: 'kafka://127.0.0.1', topic, ...fields });
   await expect(made).rejects.toThrow(message);

@@ -15,8 +15,8 @@ export interface Servers {
 export function serversOf(fields: Fields, scheme: string, defaultPort: number): Servers {
   const refuse = (): never =>
     fields.refuse(
-      `url is not a list of ${scheme}://HOST:PORT, or of tls://HOST:PORT`,
-      'Separate them by commas. Credentials have fields of their own.',
+      `url must be a list of ${scheme}://HOST:PORT, or of tls://HOST:PORT`,
+      'Separate addresses with commas. Put credentials in their own fields.',
     );
   const texts = fields.text('url').split(',');
   const urls = texts.map((text) => URL.parse(text.trim()) ?? refuse());
@@ -29,7 +29,7 @@ export function serversOf(fields: Fields, scheme: string, defaultPort: number): 
   );
   for (const { host } of addresses) {
     const refusal = refusedHost(host);
-    if (refusal !== undefined) fields.refuse(`a server of url ${refusal}`);
+    if (refusal !== undefined) fields.refuse(`a server in url ${refusal}`);
   }
   return {
     addresses,

@@ -27,8 +27,8 @@ export const webhook: DestinationType = {
     const secret =
       SECRET.exec(fields.text('secret'))?.[1] ??
       fields.refuse(
-        'secret is not whsec_ and at least 24 bytes in base64',
-        'Make one with: echo whsec_$(openssl rand -base64 32)',
+        'secret must be whsec_ followed by at least 24 bytes in base64',
+        'Generate one with: echo whsec_$(openssl rand -base64 32)',
       );
     const key = Buffer.from(secret, 'base64');
     const given = fields.headers('headers');

@@ -88,7 +88,7 @@ export const accessHandlers = {
       return others.length === users.length ? document : { ...document, users: others };
     });
     if (isFailure(done) || !done.existed || !mapsGroups(context.logins ?? ALL_LOGINS)) return done;
-    const warning = `A person named ${JSON.stringify(username)} can now log in through group_roles. To bar that person, create the user again without roles.`;
+    const warning = `A person named ${JSON.stringify(username)} can now log in through group_roles. To block that person, create the user again without roles.`;
     return { ...done, warnings: [warning] };
   },
   LimitList: async (_request, context) => {
@@ -124,7 +124,10 @@ export async function readAccess(
   const { revision, document: bytes } = answer.result;
   const document = revision === 0 ? NO_DOCUMENT : decodeDocument(bytes);
   if (document !== undefined) return { document, revision };
-  return failure('UNAVAILABLE', 'The access rules are of a newer version: upgrade this gateway.');
+  return failure(
+    'UNAVAILABLE',
+    'The access rules were written by a newer version: upgrade this gateway.',
+  );
 }
 
 async function change(
@@ -167,7 +170,7 @@ async function change(
 
 function checkSize({ length }: Uint8Array): Failure | undefined {
   if (length <= ACCESS_DOCUMENT_BYTES_MAX) return undefined;
-  const detail = `All roles and users together have ${length} bytes, the limit is ${ACCESS_DOCUMENT_BYTES_MAX}. Give people their roles by group_roles, and their own keys by a permission with \${sub}.`;
+  const detail = `All roles and users together have ${length} bytes, the limit is ${ACCESS_DOCUMENT_BYTES_MAX}. Assign roles through group_roles, and grant per-user keys through a permission with \${sub}.`;
   return failure('VALUE_TOO_LARGE', detail);
 }
 

@@ -29,6 +29,6 @@ export async function invite(
 
 function cannotInvite(): Failure {
   const detail =
-    'Only nodes that `kvstore start` runs can admit other nodes. `kvstore cluster add` adds a node on the machine of a local cluster, `kvstore configure` on others.';
+    'Only nodes that `kvstore start` runs can admit other nodes. Use `kvstore cluster add` to add a node to a local cluster on the same machine, or `kvstore configure` for other machines.';
   return failure('CONDITION_FAILED', detail);
 }

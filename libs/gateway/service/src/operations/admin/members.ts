@@ -40,7 +40,7 @@ const remove: Handler<'MemberRemove'> = async (request, context) => {
   const isOnlyBackupNode = backupNodes.length === 1 && backupNodes[0] === node;
   const runsElsewhere = duties.isRunning && duties.node !== node;
   if (!isOnlyBackupNode || runsElsewhere) return reply;
-  const warning = `${node} made the backups, and no other node stands by: no backups are made from now on. Restart a member with backup_folder or backup_bucket.`;
+  const warning = `${node} made the backups, and no other node is on standby: no backups are made from now on. Restart a member with backup_folder or backup_bucket.`;
   return { members: { ...reply.members, warning } };
 };
 

@@ -38,11 +38,13 @@ function requestOf(request: RequestOf<'Restore'>): RestoreRequest {
   const points = { time: time !== '', revision: revision !== 0, backup: backup !== '' };
   const given = Object.entries(points).flatMap(([name, isGiven]) => (isGiven ? [name] : []));
   if (given.length > 1)
-    refuseField(`${given[1]} cannot be combined with ${given[0]}: give one of them`);
+    refuseField(`${given[1]} cannot be combined with ${given[0]}: specify only one`);
   const refusal = prefix === '' ? undefined : checkKey(bytesOf(prefix));
-  if (refusal !== undefined) refuseField('prefix is longer than a key can be');
+  if (refusal !== undefined) refuseField('prefix exceeds the maximum key length');
   if (from.length > FROM_LENGTH_MAX)
-    refuseField('from is too long: give the id or the name of the cluster that made the backups');
+    refuseField(
+      'from is too long: specify the id or the name of the cluster that made the backups',
+    );
   const isWhole = namespace === '' && prefix === '';
   return {
     kind: 'restore',
@@ -57,7 +59,9 @@ function requestOf(request: RequestOf<'Restore'>): RestoreRequest {
 }
 
 export function backupIdOf(id: string, field: string): string {
-  return BACKUP_ID.test(id) ? id : refuseField(`${field} is "${id}", and not the id of a backup`);
+  return BACKUP_ID.test(id)
+    ? id
+    : refuseField(`${field} is "${id}", which is not a valid backup id`);
 }
 
 /** Any other reason is a conflict with the state of the cluster or of the backups. */

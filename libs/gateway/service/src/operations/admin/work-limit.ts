@@ -18,7 +18,7 @@ const NO_STORAGE = failure(
 );
 const NO_LIMIT = failure(
   'CONDITION_FAILED',
-  'The store has no work limit until all its processes are upgraded. `kvstore status` names the others.',
+  'The store has no work limit until all its processes are upgraded. `kvstore status` lists the outdated processes.',
 );
 
 export const workLimitHandlers = {
@@ -30,7 +30,7 @@ export const workLimitHandlers = {
 
   WorkLimitSet: async ({ bytes, automatic }, { kv, principal, timeoutMs }) => {
     if (automatic === (bytes !== undefined))
-      refuseField('bytes or automatic is needed, but not both');
+      refuseField('bytes or automatic is required, but not both');
     if (bytes !== undefined && (bytes < WORK_LIMIT_MIN || bytes > WORK_LIMIT_MAX)) {
       refuseField(
         `bytes is ${bytes}: use ${sizeText(WORK_LIMIT_MIN)} to ${sizeText(WORK_LIMIT_MAX)}`,

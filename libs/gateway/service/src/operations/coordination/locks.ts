@@ -10,7 +10,7 @@ import type { Handlers } from '../operation.ts';
 import { TimeLeft } from '../time-left.ts';
 
 const CONFLICT = 409;
-const NO_LOCK = 'there is a key of this name without a lease, which is not a lock';
+const NO_LOCK = 'a key with this name exists, but it has no lease and so is not a lock';
 /** The part of a request's time that may be spent waiting. The rest is for taking the lock. */
 const WAITING_SHARE = 0.75;
 
@@ -26,7 +26,8 @@ export const lockHandlers = {
     for (;;) {
       // A client that has disconnected must not get the lock: it would hold it without knowing, for
       // as long as it keeps its lease alive.
-      if (context.call.hasLeft()) return failure('DEADLINE_EXCEEDED', 'The client has gone.');
+      if (context.call.hasLeft())
+        return failure('DEADLINE_EXCEEDED', 'The client has disconnected.');
       const found = await takeLock({ ...context, time }, lock, { lease, value });
       if (isFailure(found)) return found;
       if (found.isDone) return { name, revision: found.revision };
@@ -69,7 +70,7 @@ export const lockHandlers = {
     const time = new TimeLeft(context.timeoutMs);
     const found = await releaseLock({ ...context, time }, lock, lease);
     if (isFailure(found)) return found;
-    if (found.holder !== undefined) return lockHeld('The lock is not released', found.holder);
+    if (found.holder !== undefined) return lockHeld('The lock was not released', found.holder);
     return { revision: found.revision, existed: found.isDone };
   },
 } satisfies Partial<Handlers>;
@@ -80,7 +81,9 @@ function lockOf(request: { readonly namespace: string; readonly name: string }):
 
 function lockHeld(what: string, { lease, createRevision }: LockHolder): Failure {
   const why =
-    lease === undefined ? NO_LOCK : `another lease holds the lock since revision ${createRevision}`;
+    lease === undefined
+      ? NO_LOCK
+      : `another lease has held the lock since revision ${createRevision}`;
   const extra = { create_revision: createRevision };
   return failure('CONDITION_FAILED', `${what}: ${why}.`, { extra });
 }

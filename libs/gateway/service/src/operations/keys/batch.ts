@@ -27,7 +27,7 @@ import { TimeLeft } from '../time-left.ts';
 const READS_AT_ONCE = 64;
 const TOO_LARGE = failure(
   'INVALID_ARGUMENT',
-  'The values of these keys exceed 3.5 MiB: ask for fewer.',
+  'The values of these keys exceed 3.5 MiB: request fewer keys.',
 );
 
 export const batchPut: Handler<'BatchPut'> = async (request, context) => {
@@ -153,7 +153,7 @@ export const batchGet: Handler<'BatchGet'> = async (request, context) => {
 function checkBatch(items: readonly unknown[], idempotencyKey: string): void {
   const { batchItemsMax: max } = Limits;
   if (items.length === 0 || items.length > max) {
-    refuse(`The batch has ${items.length} items: it may have 1 to ${max}.`);
+    refuse(`The batch has ${items.length} items: it must have 1 to ${max}.`);
   }
   orThrow(checkIdempotencyKey(idempotencyKey || undefined));
 }

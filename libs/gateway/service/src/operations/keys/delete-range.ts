@@ -48,7 +48,7 @@ export const deleteRange: Handler<'DeleteRange'> = async (request, context) => {
 /** Reports a partial deletion. The original failure would claim that nothing was written. */
 function partlyDeleted({ detail }: Failure, done: ReplyOf<'DeleteRange'>): Failure {
   const deleted = done.deleted ?? 0;
-  const message = `${deleted} keys are deleted, and others may be left: repeat the request. ${detail}`;
+  const message = `${deleted} keys were deleted, but others may remain: repeat the request. ${detail}`;
   return failure('COMMIT_UNKNOWN', message, { extra: { deleted } });
 }
 
@@ -57,7 +57,7 @@ function boundsOf({ prefix, start, end }: DeleteRangeRequest): {
   readonly to: Uint8Array | undefined;
 } {
   if (prefix === '' && start === '' && end === '') {
-    return refuseField('prefix is empty: name what to delete by prefix, start or end');
+    return refuseField('prefix is empty: specify what to delete with prefix, start or end');
   }
   const prefixBytes = bytesOf(prefix);
   const startBytes = bytesOf(start);
@@ -65,7 +65,7 @@ function boundsOf({ prefix, start, end }: DeleteRangeRequest): {
   const from = compareBytes(prefixBytes, startBytes) < 0 ? startBytes : prefixBytes;
   const to = earlierEnd(prefixEnd(prefixBytes, prefixBytes.length), endBytes);
   if (to !== undefined && compareBytes(from, to) >= 0) {
-    refuse('The range is empty: its first key would not be before its end.');
+    refuse('The range is empty: its start must be before its end.');
   }
   return { from, to };
 }

@@ -58,6 +58,6 @@ function digestOf(listing: Listing, position: Uint8Array): Buffer {
 
 function invalid(): FailureException {
   const detail =
-    'The cursor does not belong to this listing: send next_cursor unchanged, with the other parameters of the first page.';
+    'The cursor does not belong to this listing: send next_cursor unchanged, with the same parameters as for the first page.';
   return new FailureException(failure('CURSOR_INVALID', detail));
 }

@@ -155,7 +155,7 @@ export function boundOf<Name extends string>(
   const bytes = encodeUtf8(request[name]);
   if (bytes.length <= Limits.keyBytesMax) return bytes;
   return refuseField(
-    `${name} has ${bytes.length} bytes: no key has more than ${Limits.keyBytesMax}`,
+    `${name} has ${bytes.length} bytes: the maximum key length is ${Limits.keyBytesMax}`,
   );
 }
 

@@ -46,7 +46,7 @@ export class Scan {
   ): Promise<ResultOf<Asked>> {
     try {
       if (this.#hasBegun && this.#context.call.hasLeft()) {
-        throw new FailureException(failure('UNAVAILABLE', 'The client has gone.'));
+        throw new FailureException(failure('UNAVAILABLE', 'The client has disconnected.'));
       }
       const result = await (bytesOf
         ? this.#run.keep(query, this.#context.memory, bytesOf)

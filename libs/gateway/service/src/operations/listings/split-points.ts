@@ -35,7 +35,7 @@ export async function splitPoints(
   memory: AnswerMemory,
 ): Promise<ListPage> {
   if (query.give !== 'keys') refuseField('every needs keys_only');
-  if (query.delimiter !== undefined) refuseField('every cannot be given together with delimiter');
+  if (query.delimiter !== undefined) refuseField('every cannot be combined with delimiter');
   const listing = [...range, every];
   // A thousand keys always fit into the bytes of a page.
   const { limit: pointsMax } = new PageRoom(limit);

@@ -36,7 +36,7 @@ export class Statistics {
   get sum(): number {
     const sum = this.#sum + this.#compensation;
     if (Number.isFinite(sum)) return sum;
-    const detail = 'The sum is beyond the range of a 64-bit float: ask for fewer values.';
+    const detail = 'The sum overflows a 64-bit float: select fewer values.';
     throw new FailureException(failure('CONDITION_FAILED', detail));
   }
 }

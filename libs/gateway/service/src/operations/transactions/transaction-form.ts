@@ -9,8 +9,8 @@ import { refuse } from '@kvstore/contract';
 /** The fields that each type has besides its key. A missing type is reported elsewhere. */
 const ALLOWED_FIELDS = {
   PUT: 'value, content_type, content_encoding, ttl_seconds, tags, lease, keep_ttl',
-  DELETE: 'no more than a key',
-  GET: 'no more than a key',
+  DELETE: 'only a key',
+  GET: 'only a key',
   ADD: 'by, ttl_seconds',
 } as const;
 
@@ -20,7 +20,7 @@ export function checkForm(request: TransactionRequest): void {
   const isPlain = operations.length > 0;
   const hasExactlyOneForm = isPlain !== isBranching;
   if (!hasExactlyOneForm) {
-    refuse('A transaction has either operations, or compare with success and failure.');
+    refuse('A transaction must have either operations, or compare with success and failure.');
   }
   checkList(operations, 'operations');
   checkList(success, 'success');
@@ -40,7 +40,7 @@ function unusedField(operation: TransactionOperation): string | undefined {
   const content = type === 'PUT' ? undefined : firstContent(operation);
   const hasUnusedBy = type !== 'ADD' && by !== 0;
   const field = content ?? (hasUnusedBy ? 'by' : undefined);
-  return field && `${field}, which ${type} does not take: it has ${ALLOWED_FIELDS[type]}`;
+  return field && `${field}, which ${type} does not accept: it takes ${ALLOWED_FIELDS[type]}`;
 }
 
 /** Returns the name of the first put-only field that is set. */
@@ -64,7 +64,9 @@ function conditionFault(
 ): string | undefined {
   if (conditions.length === 0) return undefined;
   if (!allowsConditions) return 'conditions: move them to compare';
-  return conditions.some(isEmpty) ? 'an empty condition: say what must hold' : undefined;
+  return conditions.some(isEmpty)
+    ? 'an empty condition: set at least one of its fields'
+    : undefined;
 }
 
 function isEmpty(condition: object): boolean {

@@ -17,7 +17,7 @@ import type { DoneOperation } from './transaction-answer.ts';
 const READS_AT_ONCE = 64;
 const TOO_LARGE = failure(
   'INVALID_ARGUMENT',
-  'The values that the transaction reads exceed 3.5 MiB: ask for fewer.',
+  'The values that the transaction reads exceed 3.5 MiB: read fewer keys.',
 );
 
 /** Pairs each operation with its result, including the small values that the outcome contains. */
@@ -73,6 +73,6 @@ export async function readLargeValues(
  * written.
  */
 export function appliedUnread(revision: number, { detail: why }: Failure): Failure {
-  const detail = `The transaction is applied at revision ${revision}, but some of the values that it read cannot be returned. ${why}`;
+  const detail = `The transaction was applied at revision ${revision}, but some of the values that it read cannot be returned. ${why}`;
   return failure('COMMIT_UNKNOWN', detail, { extra: { revision } });
 }

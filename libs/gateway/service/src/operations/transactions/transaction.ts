@@ -130,7 +130,7 @@ function compareOf({ key, target, op, value, number }: CompareMessage, place: nu
   }
   if (target === 'VALUE') {
     if (value === undefined) {
-      return refuseField(`compare[${place}] compares a value: it needs a text or bytes`);
+      return refuseField(`compare[${place}] compares a value: it needs a string or bytes`);
     }
     return { key: bytesOf(key), relation, target: 'value', operand: value };
   }
