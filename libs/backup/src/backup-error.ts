@@ -30,7 +30,7 @@ export type BackupErrorCode =
   | 'INVALID_SETTINGS'
   /** The requested time or revision is not in the backups, or the log lacks entries before it. */
   | 'OUT_OF_RANGE'
-  /** An entry of the log does not continue the backup: it is damaged, or of another cluster. */
+  /** An entry of the log does not continue the backup: it is damaged, or belongs to another cluster. */
   | 'FOREIGN_LOG'
   /** The local scratch folder of a restore is full, damaged or in use. */
   | 'SCRATCH_FAILED'
@@ -76,7 +76,7 @@ export class ArchiveGapError extends BackupError {
   }
 }
 
-/** For `catch`: ignores a `BackupError`, and throws anything else again. */
+/** For `catch`: ignores a `BackupError`, and rethrows anything else. */
 export function ifBackupError(error: unknown): undefined {
   if (error instanceof BackupError) return undefined;
   throw error;

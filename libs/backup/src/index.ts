@@ -1,4 +1,4 @@
-/** backup: copies of a cluster's data outside of it, and what can be restored from them. */
+/** Backs up a cluster's data to external storage, and restores it from there. */
 export { BackupError } from './backup-error.ts';
 export type { BackupErrorCode } from './backup-error.ts';
 export { BackupKey } from './objects/backup-key.ts';

@@ -19,7 +19,10 @@ export class Schedule {
     if (this.#cron.nextRun() === null) throw invalid(line, 'it matches no date');
   }
 
-  /** The first time after `afterMs`. Undefined if there is none, which takes thousands of years. */
+  /**
+   * Returns the first scheduled time after `afterMs`, or undefined if there is none. That can
+   * happen only thousands of years from now.
+   */
   nextAt(afterMs: number): number | undefined {
     return this.#cron.nextRun(new Date(afterMs))?.getTime();
   }

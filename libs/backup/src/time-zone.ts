@@ -1,4 +1,4 @@
-/** Time zones by their IANA names, as the operator writes them. */
+/** Validates an IANA time zone name from the configuration. */
 import { BackupError } from './backup-error.ts';
 
 /** Throws `BackupError` INVALID_SCHEDULE. */

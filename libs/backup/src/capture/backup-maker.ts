@@ -1,6 +1,6 @@
 /**
- * Makes a backup: streams a snapshot from a storage into the target. It contains everything that
- * was committed when it began. The storage keeps serving, and only retains its files a while
+ * Makes a backup: streams a snapshot from a storage into the target. The backup contains everything
+ * that was committed when it began. The storage keeps serving, and only retains its files a while
  * longer.
  *
  * Runs one at a time, and never concurrently with `prune`.
@@ -20,7 +20,10 @@ export interface BackupMakerOptions extends Pick<
   'bus' | 'frames' | 'subjects' | 'pulls' | 'marked'
 > {
   readonly storages: StoragePeers;
-  /** Asks the members for their commit index; 0 if none answers. A mark may be older than the last write. */
+  /**
+   * Asks the members for their commit index; 0 if none answers. Needed because the leader's mark
+   * (its periodic commit broadcast) may be older than the last write.
+   */
   readonly committed: () => Promise<number>;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -28,7 +31,7 @@ export interface BackupMakerOptions extends Pick<
   /** The cluster's tag in frames. */
   readonly clusterTag: number;
   readonly version: string;
-  /** Has the cluster's master key. A backup of an encrypted store needs it. */
+  /** Holds the cluster's master key. Required to back up an encrypted store. */
   readonly keyring?: Keyring | undefined;
 }
 
@@ -138,10 +141,13 @@ export class BackupMaker {
 }
 
 const NOTHING = logIndex(0);
-/** A storage waits five seconds for its flush before it says that it is behind. On a busy disk that flush takes longer. */
+/**
+ * Several rounds are needed because a storage waits only five seconds for its flush before
+ * reporting that it is behind, and a busy disk takes longer.
+ */
 const ROUNDS_MAX = 6;
 const SECOND_MS = 1_000;
 const SET_BACK_MS = 60_000;
-/** An idle storage sends a beacon within this time. */
+/** An idle storage broadcasts its progress within this time. */
 const SOURCES_WAIT_MS = 10_000;
 const SOURCES_POLL_MS = 50;

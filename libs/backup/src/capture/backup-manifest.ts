@@ -1,4 +1,7 @@
-/** The data keys in the manifest of a snapshot: a backup has them wrapped by the backup key, a store by its master key. */
+/**
+ * Rewraps the data keys in a snapshot's manifest. In a backup they are wrapped with the backup key,
+ * and in a store with the master key.
+ */
 import {
   decodeWrappedKey,
   encodeWrappedKey,
@@ -17,7 +20,10 @@ import { BackupError } from '../backup-error.ts';
 import type { BackupKey } from '../objects/backup-key.ts';
 import { BackupKeyring } from '../objects/backup-keyring.ts';
 
-/** `keyring` has the cluster's master key. Throws `DecodeError`, or `BackupError` WRONG_KEY. */
+/**
+ * Converts a store's manifest for a backup. `keyring` holds the cluster's master key. Throws
+ * `DecodeError`, or `BackupError` WRONG_KEY.
+ */
 export async function backupManifest(
   manifest: Uint8Array,
   keyring: Keyring | undefined,
@@ -64,7 +70,7 @@ export async function storeManifest(
   });
 }
 
-/** Calls `rewrap` once for each key: it may ask a key service. */
+/** Calls `rewrap` only once per distinct key, because each call may contact a key service. */
 async function rewrapped(
   state: SnapshotState,
   rewrap: (key: WrappedKey) => Promise<WrappedKey>,

@@ -1,7 +1,7 @@
 /**
- * Follows a cluster for the backup service: the leader's marks and the storages' beacons. The first
- * mark identifies the founded cluster; messages from another cluster of the same name are ignored
- * from then on.
+ * Follows a cluster's periodic broadcasts for the backup service: marks (the leader's commit index
+ * and members) and beacons (each storage's progress). The first mark identifies the cluster;
+ * messages from another cluster of the same name are then ignored.
  */
 import {
   type BusSubscription,
@@ -29,9 +29,12 @@ export interface ClusterFeedOptions {
   readonly clusterTag?: number | undefined;
 }
 
-/** No storage has this name: node ids end with a number, or are chosen by an operator. */
+/**
+ * A placeholder for this service's own name in `StoragePeers`. Generated node ids end with a
+ * number, so they never collide with it.
+ */
 const NO_STORAGE = nodeId('backup');
-/** A lower mark after this long is not merely late: the cluster was rolled back. */
+/** A mark with a lower commit index after this long is not merely late: the cluster was rolled back. */
 const CROSSING_MS = 5_000;
 
 export class ClusterFeed {

@@ -1,6 +1,7 @@
 /**
- * Archives the committed log as it grows, in pieces of a second or of 8 MiB. A second later
- * everything that was committed can be restored. The next piece is read while one is written.
+ * Archives the committed log as it grows, writing a piece every second or every 8 MiB. A committed
+ * entry can therefore be restored about a second later. The next piece is read while the previous
+ * one uploads.
  *
  * Small pieces are merged into larger ones, because a target with a million objects is slow to
  * list. Until the small ones are removed, entries are in the archive twice, which readers expect.

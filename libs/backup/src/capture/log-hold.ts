@@ -1,7 +1,7 @@
 /**
  * Asks the members to retain the log from a given entry until it is archived. They do so up to
- * their lag limit, also after the last request, so a restarted service can continue
- * where it stopped.
+ * their lag limit, even after the requests stop, so a restarted service can continue where it
+ * stopped.
  */
 import type { ConsensusPulls } from '@kvstore/replica';
 import { crash, logIndex, type LogIndex, type Timer, type Timers } from '@kvstore/std';

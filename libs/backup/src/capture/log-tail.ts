@@ -1,9 +1,9 @@
 /**
- * The committed log as it grows, from some entry on. A storage reads it in the same way: from the
- * consensus process of any member, and from the archive in JetStream for entries that the members
- * have truncated.
+ * Tails the committed log from a given entry. Like a storage, it reads from the consensus process
+ * of any member, and from the archive in JetStream for entries that the members have truncated.
  *
- * Invariant: entries come in order, without gaps, and each continues the chain of the one before.
+ * Invariant: entries come in order, without gaps, and each continues the hash chain of the one
+ * before.
  */
 import type { LogEntry, Mark } from '@kvstore/contract';
 import type { ConsensusPulls, EntryArchive } from '@kvstore/replica';
@@ -28,7 +28,7 @@ export class LogChainError extends Error {
 export interface LogTailOptions {
   readonly pulls: ConsensusPulls;
   readonly archive: EntryArchive | undefined;
-  /** The leader's latest mark, or undefined if none has been received yet. */
+  /** The leader's latest mark (its periodic commit broadcast), or undefined if none has been received yet. */
   readonly marked: () => Mark | undefined;
   readonly timers: Timers;
 }
@@ -41,7 +41,7 @@ const PAUSE_MS = 100;
  * needed entry. Several are needed because a member may be lagging.
  */
 const GAP_ROUNDS = 3;
-/** Pulls after `stop`: more would delay the shutdown. */
+/** The maximum number of pulls after `stop`. More would delay the shutdown. */
 const LAST_PULLS = 8;
 
 export class LogTail {

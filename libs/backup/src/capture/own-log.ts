@@ -1,9 +1,15 @@
-/** Whether an archived entry is in this cluster's log. Equal chains at one index mean equal logs up to there. */
+/**
+ * Checks whether an archived entry belongs to this cluster's log. An entry's `chain` is a running
+ * hash, so equal values at one index mean that the logs are equal up to that index.
+ */
 import { logIndex, type LogPosition, nextChain } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
 import type { LogTailOptions } from './log-tail.ts';
 
-/** `unknown` means that the members have already truncated the entry from their logs. */
+/**
+ * `unknown` means that the members have already truncated the entry from their logs, or that the
+ * archived entry is unreadable.
+ */
 export type Ancestry = 'own' | 'foreign' | 'unknown';
 
 export interface OwnLogOptions extends Pick<LogTailOptions, 'pulls' | 'marked' | 'timers'> {
@@ -26,7 +32,8 @@ export async function ancestryOf(entry: ArchivedEntry, options: OwnLogOptions): 
   for (let round = 0; round < ROUNDS_MAX; round++) {
     const found = await compare(entry, options);
     if (found !== undefined) return found;
-    // The mark is not enough here: it may come from a deposed or newly elected leader.
+    // The broadcast commit index (the mark) is not enough here: it may come from a deposed or newly
+    // elected leader.
     const committed = await options.confirmedCommit();
     if (committed !== undefined && committed < entry.index) return 'foreign';
     await new Promise<void>((resolve) => void options.timers.after(PAUSE_MS, resolve));

@@ -22,20 +22,20 @@ export interface UploadedSnapshot {
   readonly id: string;
   readonly position: LogPosition;
   /**
-   * The current revision of the snapshot's state. 0 for data from before feature level 5. Lower if
-   * the state has skipped revisions and nothing was written since.
+   * The current revision of the snapshot's state. 0 for data from before feature level 5. It is too
+   * low if the state has skipped revisions and nothing has been written since.
    */
   readonly revision: Revision;
   readonly manifest: string;
   readonly files: readonly BackupFile[];
-  /** Bytes of the files that were sent now. */
+  /** Total size of the files that this backup had to upload. */
   readonly sentBytes: number;
 }
 
 /** A file upload in progress, fed through `parts`. */
 interface Sending {
   readonly parts: Handoff;
-  /** Undefined on success. */
+  /** Resolves to the error, or to undefined on success. */
   readonly done: Promise<Error | undefined>;
 }
 
@@ -55,12 +55,12 @@ export class SnapshotUpload implements Pick<ReplicaStore, 'receive'> {
     this.#timeMs = timeMs;
   }
 
-  /** Set when everything is in the target. */
+  /** Undefined until the upload is complete. */
   get uploaded(): UploadedSnapshot | undefined {
     return this.#uploaded;
   }
 
-  /** Aborts the backup. Uploaded files stay for the next one. */
+  /** Aborts the backup. Uploaded files are kept for the next backup to reuse. */
   async abandon(): Promise<void> {
     await this.#incoming?.abandon();
     if (this.#id !== undefined) await this.#repository.backups.abandon(this.#id);

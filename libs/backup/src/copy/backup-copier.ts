@@ -1,15 +1,15 @@
 /**
- * Keeps a copy of the current history in a second target. It runs concurrently with the jobs of the
- * service, and none of them waits for it.
+ * Keeps a copy of the current history (the backups and the archived log) in a second target. The
+ * copier runs concurrently with the service's jobs and never blocks them.
  *
- * A round copies the newest pieces of the log. A full round compares all backups and pieces, and
- * applies the retention of the copy. A full round runs at startup, after each backup, after a
+ * A normal round copies the newest pieces of the log. A full round compares all backups and pieces,
+ * and applies the copy's retention rule. A full round runs at startup, after each backup, after a
  * failure, and every hour.
  *
  * Invariants
- *   1. Nothing is removed from the copy because the source lacks it.
- *   2. A history of the copy holds one log: it is claimed like one of the source, and only if its last
- *      entry is not of another log.
+ *   1. An object is never removed from the copy just because it is missing from the source.
+ *   2. Each history in the copy holds a single log. The copier claims it for writing, as in the
+ *      source, and only if its last entry does not belong to another log.
  *   3. Unless verification is off, retention runs only while the newest backup of the copy is
  *      proven restorable. Damaged objects in the copy are copied again.
  */
@@ -142,7 +142,7 @@ export class BackupCopier {
     return promise;
   }
 
-  /** Copies what was archived since the last round. Takes as long as the targets do. */
+  /** Copies what was archived since the last round. Has no timeout of its own. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.#timer?.cancel();
@@ -206,8 +206,8 @@ export class BackupCopier {
     await source.claim.check();
     const { copy, claim } = await this.#claim(source);
     await health?.load(copy);
-    // Prune a full target first. Otherwise it would stay full, even after its retention was
-    // lowered.
+    // If the target is out of space, prune it first. Otherwise it would stay full, even after its
+    // retention was lowered.
     if (this.#error?.code === 'TARGET_FULL') await this.#prune(copy, sharedTo);
     const stored = (await copy.backups.list()).backups;
     this.#newest = stored[0];
@@ -227,7 +227,7 @@ export class BackupCopier {
     const from = await transfer.log(0, isWanted);
     for (const backup of older) await transfer.backup(backup, clock.wallMs());
     await this.#checkAndRepair(copy, transfer, isVerification);
-    // Why: only the verification of the source shows a backup that differs from the cluster.
+    // Why: only verifying the source can detect that a backup differs from the cluster.
     const isProven = health === undefined || source.proven === health.state.point?.backup;
     const pruned = isProven ? await this.#prune(copy, sharedTo) : NOTHING_PRUNED;
     const now = (await copy.backups.list()).backups;

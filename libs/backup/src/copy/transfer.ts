@@ -15,7 +15,10 @@ import { type LogPiece, pieceName } from '../repository/log-archive.ts';
 import type { Repository } from '../repository/repository.ts';
 import { fileName } from '../repository/stored-files.ts';
 
-/** More than the archiver merges into one piece, so that a merged piece begins within them. */
+/**
+ * How many pieces the next call lists again. This is more than the archiver merges at once, so a
+ * newly merged piece starts within this window.
+ */
 const RECENT_PIECES = 128;
 const UNREADABLE = new Set(['DAMAGED', 'WRONG_KEY', 'NEWER_FORMAT']);
 
@@ -23,8 +26,8 @@ export class Transfer {
   readonly #source: Repository;
   readonly #copy: Repository;
   /**
-   * The error for the first object that was skipped because it is bad in the source. Other objects
-   * are still copied.
+   * The error for the first object that was skipped because it is unreadable in the source. Other
+   * objects are still copied.
    */
   skipped: BackupError | undefined;
 
@@ -60,7 +63,7 @@ export class Transfer {
     const { log, folder } = this.#copy;
     const stored = await log.list(from);
     let pieces = await this.#source.log.list(from);
-    // Why: a listing during a merge may have neither all small pieces nor the merged one.
+    // Why: a listing taken during a merge may miss both the merged piece and some of its inputs.
     if (hasGap(outermost([...stored, ...pieces]))) pieces = await this.#source.log.list(from);
     const had = new Set(stored);
     for (const piece of outermost([...stored, ...pieces.filter(isWanted)])) {
@@ -80,7 +83,7 @@ export class Transfer {
     return pieces.at(-RECENT_PIECES)?.first ?? from;
   }
 
-  /** Copies the pieces that have this entry again. Throws `BackupError` if a target fails. */
+  /** Re-copies the pieces that contain this entry. Throws `BackupError` if a target fails. */
   async replacePieces(index: number): Promise<void> {
     for await (const piece of this.#source.log.pieces()) {
       if (piece.first > index) return;

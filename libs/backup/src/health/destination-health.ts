@@ -29,7 +29,7 @@ export interface HealthState extends HealthRecord {
   readonly error: BackupError | undefined;
 }
 
-/** The time between two checks that read only what is new. */
+/** Interval between incremental checks, which read only new objects. */
 const CHECK_MS = 60_000;
 
 export class DestinationHealth {
@@ -62,7 +62,10 @@ export class DestinationHealth {
     this.#checkedAtMs = -Infinity;
   }
 
-  /** Call it before files are sent to the repository. Throws `BackupError`. */
+  /**
+   * Loads the stored health record. Must be called before files are sent to the repository. Throws
+   * `BackupError`.
+   */
   async load(repository: Repository): Promise<void> {
     if (repository !== this.#repository) await this.#inTurn(() => this.#load(repository));
   }
@@ -81,7 +84,7 @@ export class DestinationHealth {
     });
   }
 
-  /** The destination cannot be used. It is not restorable until the next check says so. */
+  /** Records an outage. The destination counts as not restorable until a check succeeds. */
   fail(error: BackupError): void {
     this.#outage = error;
     this.#checkedAtMs = this.#options.clock.monotonicMs();
@@ -108,8 +111,8 @@ export class DestinationHealth {
       await writeHealth(folder, this.#record);
       this.#stored = this.#record;
     } catch (error) {
-      // A failed write is ignored, because a full destination still needs the proof to run
-      // retention. The next check stores the record.
+      // A failed write is ignored, because a destination that is out of space must still pass the
+      // check, so that retention can run. The next check stores the record.
       if (!(error instanceof BackupError)) throw error;
     }
   }

@@ -33,7 +33,7 @@ const pointSchema = z.object({
 const recordSchema = z.object({
   /** When the files of the newest backup were last read. */
   verifiedAtMs: z.number().optional(),
-  /** The proof holds for these backup keys. */
+  /** Ids of the backup keys that the check used. The result is valid only for these keys. */
   keyIds: z.array(z.string()),
   /** The newest point that is proven restorable. */
   point: pointSchema.optional(),
@@ -60,7 +60,7 @@ export type HealthRecord = z.infer<typeof recordSchema>;
 
 export const UNCHECKED: HealthRecord = { keyIds: [], damage: {}, damagedBackups: [] };
 
-/** A record that is missing or damaged proves nothing. Throws `BackupError` if the target fails. */
+/** Returns `UNCHECKED` if the record is missing or damaged. Throws `BackupError` if the target fails. */
 export async function readHealth(folder: ClusterFolder): Promise<HealthRecord> {
   try {
     return await folder.readJson(NAME, recordSchema);
@@ -78,7 +78,7 @@ export function isFault(error: unknown): error is BackupError & Fault {
   return error instanceof BackupError && FAULT_CODES.some((code) => code === error.code);
 }
 
-/** Throws `error` again if it is not about an object. */
+/** Rethrows `error` unless it concerns a single object. */
 export function faultOf(error: unknown): Fault {
   if (!isFault(error)) throw error;
   return { code: error.code, message: error.message };

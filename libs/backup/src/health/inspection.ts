@@ -1,10 +1,10 @@
 /**
- * One check of a destination. It finds the backup that a restore would take, and proves it and the
- * log after it. It changes nothing.
+ * One check of a destination. It finds the backup that a restore would use, and verifies that
+ * backup and the log after it. The check is read-only.
  *
  * Invariants
- *   1. A point is reported only if its files and its log were read with the present keys, and are
- *      still listed.
+ *   1. A restore point is reported only if its files and log were read with the current keys, and
+ *      are still listed.
  *   2. A file counts as damaged until it is read intact, or until no backup needs it.
  */
 import { isDeepStrictEqual } from 'node:util';
@@ -91,7 +91,8 @@ export class Inspection {
       for (const sha256 of filesOf(backup)) this.#read.add(sha256);
       return;
     }
-    // Why: a trial stops at the first damaged file, and all of them have to be sent again.
+    // Why: a trial restore stops at the first damaged file, but every damaged file must be found
+    // and uploaded again.
     await this.#readFiles(backup);
     if (error.code === 'DAMAGED' && this.#faultOf(backup) === undefined) {
       this.#damage.set(backup.id, faultOf(error));
@@ -138,7 +139,7 @@ function partsOf(backup: BackupRecord): readonly string[] {
   return [backup.id, ...filesOf(backup)];
 }
 
-/** Drops the findings that depend on other backup keys. */
+/** Drops the key-dependent findings if the backup keys have changed. */
 function forKeys(record: HealthRecord, keyIds: string[]): HealthRecord {
   if (isDeepStrictEqual(record.keyIds, keyIds)) return record;
   const damage = Object.entries(record.damage).filter(([, fault]) => !isOfSetup(fault));

@@ -1,6 +1,7 @@
 /**
- * Proves that the archived log continues a backup: it has no gap, the keys open it, and each entry
- * continues the chain. Pieces that an earlier proof has read are only looked up in the listing.
+ * Proves that the archived log continues a backup: it has no gap, the keys decrypt it, and each
+ * entry continues the hash chain. Pieces that an earlier proof has read are only looked up in the
+ * listing.
  */
 import { decodeEntryHeader } from '@kvstore/contract';
 import { logIndex, nextChain } from '@kvstore/std';
@@ -16,7 +17,7 @@ export interface LogProof {
   readonly fault?: Fault;
 }
 
-/** The archiver merges pieces meanwhile, so one listing may show a gap that does not exist. */
+/** The archiver merges pieces concurrently, so one listing may show a gap that does not exist. */
 const TRIES = 3;
 
 /** The log must reach the entry `archived`. Throws `BackupError` if the target fails. */

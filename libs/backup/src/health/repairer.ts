@@ -1,7 +1,7 @@
 /**
- * Checks the first destination regularly, and repairs it from the cluster. A gap in the log is
- * archived again. Any other fault, and a gap that stays, gets a new backup, which sends the damaged
- * files again.
+ * Checks the primary destination regularly, and repairs it from the cluster. A gap in the log is
+ * archived again. Any other fault, or a gap that persists, triggers a new backup, which uploads the
+ * damaged files again.
  *
  * A wrong key is not repaired: a repair would encrypt the files of older backups with the wrong
  * key.
@@ -24,7 +24,7 @@ export interface RepairerOptions {
 
 /** Limits repair backups, so that they do not fill a destination that corrupts every write. */
 const BACKUPS_MAX = 3;
-/** The archiver writes a piece after one second. */
+/** How long to wait for a refill. The archiver writes a piece after one second. */
 const REFILL_MS = 3_000;
 
 export class Repairer {
@@ -37,7 +37,7 @@ export class Repairer {
     this.#options = options;
   }
 
-  /** Checks and repairs, or joins the run in progress. Rejects for bugs only. */
+  /** Checks and repairs, or joins the run in progress. Rejects only on a bug. */
   run(): Promise<void> {
     this.#running ??= this.#repair()
       .catch((error: unknown) => {

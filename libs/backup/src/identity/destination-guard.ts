@@ -17,7 +17,7 @@ export interface GuardOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>;
 }
 
-/** A demoted store refuses the write until it is promoted. */
+/** Backoff for writes to the registry. A demoted store refuses writes until it is promoted. */
 const RETRY = { pauseMsMin: 1_000, pauseMsMax: 600_000 };
 
 export class DestinationGuard {
@@ -50,7 +50,7 @@ export class DestinationGuard {
     this.#isAdmitted = true;
   }
 
-  /** Call it regularly with the id of the newest backup. Rejects for bugs only. */
+  /** Records the id of the newest backup in the registry. Must be called regularly. Rejects only on a bug. */
   async remember(backup: string | undefined): Promise<void> {
     const { clock } = this.#options;
     if (backup === undefined || backup === this.#remembered) return;

@@ -1,6 +1,7 @@
 /**
- * The cluster's memory of its backup destinations: one definition for each, which names its newest backup.
- * It is replicated, so a node that has never made a backup knows what its destination has to hold.
+ * The cluster's record of its backup destinations. Each destination is stored as a definition (a
+ * replicated metadata record) that names its newest backup. So even a node that has never made a
+ * backup knows what its destination must contain.
  */
 import { hash } from 'node:crypto';
 import * as z from 'zod';
@@ -11,7 +12,10 @@ import { decodeUtf8, encodeUtf8 } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
 
 const knownSchema = z.object({
-  /** A restored store has the definitions of the old cluster, and ignores them. */
+  /**
+   * The cluster that wrote the record. A restored store inherits the old cluster's records, and
+   * ignores them.
+   */
   clusterId: z.string(),
   /** `BackupTarget.name`. */
   place: z.string(),
@@ -38,8 +42,8 @@ export type RegistryClient = Pick<
 >;
 
 /**
- * Released versions store definitions of any kind, and do not mirror kinds with this prefix. So
- * this kind needs no feature level.
+ * Released versions store definitions of any kind, and do not mirror kinds with the prefix
+ * `region-`. So this kind needs no feature level.
  */
 const KIND = 'region-backups';
 const TIMEOUT_MS = 10_000;
@@ -64,7 +68,7 @@ export function clusterRegistry(client: RegistryClient, clusterId: string): Dest
   };
 }
 
-/** True during an upgrade from 0.1, and in a new cluster of which a process has never run. */
+/** True during an upgrade from 0.1, and in a new cluster until each of its processes has started once. */
 function lacksDefinitions(client: RegistryClient): boolean {
   const { definitionKinds, featureLevel, upgradePending, notReady } = client;
   const isBelow = featureLevel < definitionKinds.of(KIND).level(undefined);

@@ -1,6 +1,6 @@
 /**
- * Decides whether a target is the destination that the cluster remembers under its name. A path may be
- * another disk on each node, and an address may lead to another server.
+ * Decides whether a target is the destination that the cluster remembers under its name. The same
+ * path may be on a different disk on each node, and the same address may reach a different server.
  */
 import { join } from 'node:path';
 import { BackupError, ifBackupError } from '../backup-error.ts';
@@ -11,9 +11,10 @@ import type { BackupTarget } from '../target/backup-target.ts';
 import type { KnownDestination } from './destination-registry.ts';
 
 /**
- * Resolves to `emptied` if the backups may begin again there: it is the very same directory, or the
- * operator has prepared it. `writer` is the location of the calling service. Throws `BackupError`:
- * TARGET_INVALID if this is not the cluster's destination.
+ * Resolves to `emptied` if the known backup is gone but backups may start over: either the
+ * directory is physically the same, or the operator has created an empty folder for the cluster.
+ * `writer` is the location of the calling service. Throws `BackupError`: TARGET_INVALID if this is
+ * not the cluster's destination.
  */
 export async function recognize(
   target: BackupTarget,
@@ -37,7 +38,7 @@ export async function recognize(
   );
 }
 
-/** The backups in all histories of a cluster. Needs no key. Throws `BackupError`. */
+/** Lists the backup ids in all histories of a cluster. Needs no key. Throws `BackupError`. */
 export async function backupIdsIn(
   target: BackupTarget,
   clusterId: string,
@@ -55,7 +56,8 @@ export async function checkKeys(
   keys: readonly BackupKey[],
 ): Promise<void> {
   for (const { backups } of await historiesIn(target, known.clusterId)) {
-    // Why ignored: the backup is in another history, or the service reports its damage.
+    // Errors are ignored: either the backup is in another history, or it is damaged, which the
+    // service reports.
     const record = await backups.read(known.backup).catch(ifBackupError);
     if (record?.keyId !== undefined) keyOf(`the backup ${record.id}`, record.keyId, keys);
   }

@@ -29,7 +29,7 @@ export interface StandbyCheckOptions {
 /** The cluster's record of its destinations. */
 export interface Expectation {
   readonly known: readonly KnownDestination[];
-  /** The first destination of the active backup service. */
+  /** The primary destination of the active backup service. */
   readonly inUse: KnownDestination | undefined;
 }
 
@@ -52,7 +52,8 @@ export async function readExpectation({
     if (newest === undefined)
       return { known, inUse: known.find(({ place }) => place === report.target) };
     const inUse = { clusterId, place: report.target, backup: newest.id };
-    // A 0.3.0 service does not record its destination, and is about to be stopped for its upgrade.
+    // Record the destination here, because a 0.3.0 service does not record its destination, and is
+    // about to be stopped for its upgrade.
     if (report.ranges === undefined) await registry.set(inUse);
     return { known, inUse };
   } catch (error) {
@@ -72,7 +73,7 @@ export class DestinationProbe {
     this.#options = options;
   }
 
-  /** With `writes`, also stores and removes an object. Takes as long as the destination does. */
+  /** With `writes`, also stores and removes an object. Has no timeout of its own. */
   async check(expectation: Expectation, writes: boolean): Promise<DestinationTrouble | undefined> {
     try {
       this.#target ??= await this.#open();

@@ -1,6 +1,7 @@
 /**
- * The backup keys as master keys. A backup of an encrypted store has its data keys wrapped by the
- * backup key, and a scratch store encrypts under it. So neither needs the cluster's master key.
+ * A keyring that uses the backup keys as master keys. They wrap the data keys in a backup of an
+ * encrypted store, and the data key of the temporary (scratch) store that a restore uses. So
+ * neither needs the cluster's master key.
  */
 import { randomBytes } from 'node:crypto';
 import {
@@ -27,7 +28,7 @@ export class BackupKeyring implements Keyring {
     this.#keys = keys;
   }
 
-  /** The first of `keys` wraps, all of them unwrap. Undefined if there is none. */
+  /** The first key is used for wrapping, and any key for unwrapping. Returns undefined if `keys` is empty. */
   static of(keys: readonly BackupKey[]): BackupKeyring | undefined {
     return keys[0] && new BackupKeyring(keys[0], keys);
   }

@@ -1,7 +1,7 @@
 /**
  * Compresses each frame separately with zstd, off the main thread. Unlike one stream per object,
- * this bounds the output of a frame whatever its bytes claim, and an object needs only one context
- * at a time, with a window of at most 1 MiB.
+ * this bounds the decompressed size even of a corrupt frame, and an object needs only one zstd
+ * context at a time, with a window of at most 1 MiB.
  */
 import { promisify } from 'node:util';
 import { constants, zstdCompress, zstdDecompress } from 'node:zlib';

@@ -12,7 +12,7 @@ import { crc32c } from '@kvstore/std';
 
 export interface FrameGuard {
   readonly tagBytes: number;
-  /** The frame as it is stored. */
+  /** Returns the frame in its stored form. */
   seal(number: number, bytes: Uint8Array, isLast: boolean): Uint8Array;
   /** `sealed` begins with the length. Returns undefined if verification fails. */
   open(number: number, sealed: Uint8Array): Uint8Array | undefined;
@@ -40,7 +40,7 @@ const GCM_TAG_BYTES = 16;
 const NONCE_BYTES = 12;
 const NUMBER_BYTES = 6;
 
-/** `key` belongs to this object alone: the nonce is the number of the frame. */
+/** `key` must be unique to this object, because the nonce is just the frame number. */
 export class EncryptingGuard implements FrameGuard {
   readonly tagBytes = GCM_TAG_BYTES;
   readonly #header: Uint8Array;

@@ -4,7 +4,7 @@
  *   `KVBACKUP` · u8 version · u8 compression · u8 encryption · u8+key id · 32 bytes salt
  *
  * The salt has 16 random bytes, then 16 bytes of the SHA-256 of those random bytes and the object's
- * path. So a swapped object can be distinguished from a damaged one, also without a key.
+ * path. So a swapped object can be distinguished from a damaged one, even without a key.
  */
 import { createHash, randomBytes } from 'node:crypto';
 import { ByteReader, ByteWriter, equalBytes } from '@kvstore/std';
@@ -67,7 +67,10 @@ export function headerRestBytes(path: string, start: Uint8Array): number {
   return keyIdBytes + SALT_BYTES;
 }
 
-/** Decodes the whole header. Throws `BackupError`, also if the object was stored at another path. */
+/**
+ * Decodes the whole header. Throws `BackupError` if the header is invalid or the object was written
+ * for a different path.
+ */
 export function decodeObjectHeader(path: string, bytes: Uint8Array): ObjectHeader {
   const restBytes = headerRestBytes(path, bytes.subarray(0, HEADER_START_BYTES));
   if (bytes.length < HEADER_START_BYTES + restBytes)

@@ -1,6 +1,7 @@
 /**
- * Reads a sealed object. Yields only bytes that were sealed at this position of this object, and
- * throws `BackupError` before the end if anything is missing or added.
+ * Reads a sealed (encrypted or checksummed) object. Each frame is verified to belong at its
+ * position in this object before it is yielded. Throws `BackupError` before the stream ends if data
+ * is missing or was added.
  */
 import { BackupError } from '../backup-error.ts';
 import { type BackupKey, keyOf } from './backup-key.ts';

@@ -1,4 +1,7 @@
-/** Reads a stream in pieces of requested lengths. A part is copied before the next one is asked for. */
+/**
+ * Reads a stream in pieces of requested lengths. Each part (chunk) of the stream is copied before
+ * the next is requested.
+ */
 
 const NOTHING = new Uint8Array(0);
 
@@ -32,7 +35,7 @@ export class PartReader {
     return !(await this.#fill());
   }
 
-  /** Lets the source release what it holds, if it was not read to its end. */
+  /** Releases the source's resources if it was not read to the end. */
   async close(): Promise<void> {
     if (this.#isEnded) return;
     this.#isEnded = true;

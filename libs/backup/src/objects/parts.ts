@@ -1,4 +1,4 @@
-/** Content that is small enough to be in memory as a whole. */
+/** Converts between a buffer and a stream of parts, for content that fits in memory. */
 
 export async function* onePart(bytes: Uint8Array): AsyncGenerator<Uint8Array, void, undefined> {
   yield bytes;

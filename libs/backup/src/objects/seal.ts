@@ -1,6 +1,6 @@
 /**
- * A sealed object: a header, then frames. Its plain content is cut into frames of 1 MiB, and each is
- * compressed, then encrypted or given a checksum. Holds a frame at a time.
+ * Writes a sealed object: a header, then frames. The content is split into frames of 1 MiB, and
+ * each is compressed, then encrypted or checksummed. Only one frame is in memory at a time.
  */
 import type { BackupKey } from './backup-key.ts';
 import { compressFrame, FRAME_BYTES } from './frame-compression.ts';
@@ -8,7 +8,7 @@ import { ChecksumGuard, EncryptingGuard } from './frame-guard.ts';
 import { encodeObjectHeader, ObjectCompression, saltFor } from './object-header.ts';
 
 export interface SealOptions {
-  /** The object's path in the target. It cannot be opened at any other. */
+  /** The object's path in the target. The object cannot be opened at any other path. */
   readonly path: string;
   /** If undefined, the object is not encrypted. */
   readonly key: BackupKey | undefined;

@@ -1,11 +1,14 @@
-/** Finds the stretches of the log that can be restored, from the names of the pieces alone. Pure. */
+/** Finds the restorable spans of the archived log, using only the names of its pieces (files). Does no IO. */
 import type { LogPiece } from '../repository/log-archive.ts';
 
 interface Positioned {
   readonly position: { readonly index: number };
 }
 
-/** A backup, and the log that continues it without a gap. Later backups within it add nothing. */
+/**
+ * A backup, and the log that continues it without a gap. A later backup inside the span does not
+ * start a new span.
+ */
 export interface LogSpan<Backup> {
   readonly backup: Backup;
   /**
@@ -13,11 +16,17 @@ export interface LogSpan<Backup> {
    * no log continues the backup.
    */
   readonly pieces: { readonly first: LogPiece; readonly last: LogPiece } | undefined;
-  /** The archive has later entries, so those that follow the span are missing and not merely late. */
+  /**
+   * True if the archive has later entries. The entries right after the span are then missing,
+   * rather than not yet archived.
+   */
   readonly endsAtGap: boolean;
 }
 
-/** Both lists and the result are in the order of the log. `archiveEnd` includes pieces that are unusable. */
+/**
+ * Both lists and the result are in the order of the log. `archiveEnd` is the last archived index,
+ * counting unusable pieces too.
+ */
 export function logSpans<Backup extends Positioned>(
   backups: readonly Backup[],
   pieces: readonly LogPiece[],

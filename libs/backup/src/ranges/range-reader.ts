@@ -2,7 +2,8 @@
  * Determines the time ranges that can be restored from a destination. It lists all backups and
  * pieces, and reads only the pieces at the ends of ranges and those that were found damaged before.
  *
- * Invariant: a restore accepts both ends of a range as its time, unless they are equal.
+ * Invariant: either end of a range is a valid target time for a restore, unless the two ends are
+ * equal.
  */
 import { decodeEntryHeader, type RestoreRange } from '@kvstore/contract';
 import { type HealthRecord, isFault } from '../health/health-record.ts';
@@ -78,7 +79,7 @@ export class RangeReader {
     return { backup: backup.id, fromMs, toMs, endsAtGap };
   }
 
-  /** Marks an unreadable piece, and returns 0 for it. */
+  /** Returns the timestamp of an entry. If the piece is unreadable, records that and returns 0. */
   async #stampOf({ log }: Repository, piece: LogPiece, index: number): Promise<number> {
     const name = pieceName(piece);
     if (this.#unreadable.has(name)) return 0;

@@ -1,7 +1,8 @@
 /**
  * Keeps the restorable ranges of one destination up to date, and reports each gap once.
  *
- * A year of log has hundreds of thousands of pieces. So the pause after a survey grows with the time that it took.
+ * A year of log has hundreds of thousands of pieces. So the longer a survey (a scan of the
+ * destination) takes, the longer the pause before the next one.
  */
 import type { RestoreRange } from '@kvstore/contract';
 import type { Clock } from '@kvstore/std';
@@ -13,7 +14,7 @@ export interface SurveyOptions {
   /** Throws `BackupError`. */
   readonly repository: () => Promise<Repository>;
   readonly damage: () => KnownDamage | undefined;
-  /** `isNew`: an earlier survey of this process did not have the gap. */
+  /** `isNew` is true if the gap has appeared since an earlier survey by this process. */
   readonly onGap: (fromMs: number, toMs: number | undefined, isNew: boolean) => void;
   readonly clock: Pick<Clock, 'monotonicMs'>;
 }
@@ -47,7 +48,7 @@ export class RangeSurvey {
     return this.#ranges;
   }
 
-  /** Begins a survey if one is due, or joins the one in progress. Rejects for bugs only. */
+  /** Begins a survey if one is due, or joins the one in progress. Rejects only on a bug. */
   async refresh(cause: keyof typeof PAUSES): Promise<void> {
     const { factor, msMin, msMax } = PAUSES[cause];
     const pauseMs = Math.min(Math.max(factor * Math.min(...this.#durationsMs), msMin), msMax);
@@ -55,7 +56,7 @@ export class RangeSurvey {
     if (cause === 'request' || this.#running === undefined) await this.#run();
   }
 
-  /** Resolves after a survey that began after the call, and relied on nothing that was read before. */
+  /** Waits for any running survey, then runs a new one with an empty cache. */
   async repeat(): Promise<void> {
     await this.#running;
     this.#reader.forget();

@@ -70,7 +70,7 @@ export const recordSchema: z.ZodType<BackupRecord> = z.looseObject({
   verified: z.looseObject({ time, how: z.string() }).optional(),
 });
 
-/** `20261223T020000Z-<revision>`: names sort by time. */
+/** Returns an id like `20261223T020000Z-<revision>`, so that ids sort by time. */
 export function backupIdOf(timeMs: number, at: Revision): string {
   const [seconds = ''] = new Date(timeMs).toISOString().replaceAll(/[-:]/g, '').split('.');
   return `${seconds}Z-${at}`;

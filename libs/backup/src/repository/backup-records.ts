@@ -22,7 +22,7 @@ import { forEachConcurrently } from './concurrent-requests.ts';
 import type { StoredFiles } from './stored-files.ts';
 
 export interface BackupList {
-  /** The newest first. */
+  /** Sorted newest first. */
   readonly backups: readonly BackupRecord[];
   /** Records that are damaged, or that a later version wrote. */
   readonly unreadable: readonly BackupError[];
@@ -46,13 +46,13 @@ export class BackupRecords {
     this.#files = files;
   }
 
-  /** To be called before a file of the backup is sent or looked for. */
+  /** Marks the backup as in progress. Must be called before any of its files is uploaded or looked up. */
   async begin(id: string, files: readonly string[], nowMs: number): Promise<void> {
     assert(isBackupId(id), 'not the id of a backup');
     await this.#folder.writeJson(unfinishedName(id), { sinceMs: nowMs, files }, this.#folder.key);
   }
 
-  /** Abandons the backup. Its uploaded files are reused by the next one, or removed. */
+  /** Abandons the backup. Its uploaded files are reused by the next backup, or removed. */
   async abandon(id: string): Promise<void> {
     await this.#folder.remove([unfinishedName(id)]);
   }

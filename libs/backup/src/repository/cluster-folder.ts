@@ -1,4 +1,7 @@
-/** The objects of one history of a cluster in a target, by their names within its folder. */
+/**
+ * The folder in a backup target that holds one history (the backups and archived log) of a cluster.
+ * Objects are addressed by their names relative to the folder.
+ */
 import type { z } from 'zod';
 import { assert } from '@kvstore/std';
 import type { BackupKey } from '../objects/backup-key.ts';
@@ -8,7 +11,7 @@ import type { BackupTarget, StoredObject } from '../target/backup-target.ts';
 import { forEachConcurrently } from './concurrent-requests.ts';
 import { checkedFields, decodeCheckedJson, encodeCheckedJson } from './checked-json.ts';
 
-/** The record of a backup with 100,000 files has some 10 MiB. */
+/** The record of a backup with 100,000 files is about 10 MiB. */
 const JSON_BYTES_MAX = 32 << 20;
 
 /**

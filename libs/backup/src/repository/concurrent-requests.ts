@@ -1,4 +1,4 @@
-/** Concurrent requests to a target. Why: the latency of S3 exceeds the work for each request. */
+/** Concurrent requests to a target. Why: an S3 request spends most of its time waiting on the network. */
 
 const CONCURRENCY = 16;
 

@@ -1,6 +1,7 @@
 /**
- * The histories of a cluster beyond its first one: `histories/<cluster id>/<history id>.json`. The index spares a
- * service the listing of the whole target. An entry whose history an operator has removed is ignored.
+ * An index of a cluster's forks, in `histories/<cluster id>/<history id>.json`. A fork is a new
+ * backup history, started because the previous one could not be continued. The index avoids listing
+ * the whole target. An entry is ignored if an operator has removed its history.
  */
 import * as z from 'zod';
 import { BackupError } from '../backup-error.ts';
@@ -35,7 +36,7 @@ export class Forks {
     this.#keys = keys;
   }
 
-  /** To be called after the history was claimed. */
+  /** Must be called after the new history has been claimed. */
   async add({ id, ...fields }: Fork): Promise<void> {
     const path = `${this.#prefix}${id}.json`;
     const bytes = encodeCheckedJson(path, fields, this.#keys[0]);
@@ -66,7 +67,7 @@ export class Forks {
   }
 }
 
-/** Up to this entry a history is also the past of another one; -1 if of none. */
+/** Returns the last log index that `history` may share with any of its forks, or -1 if it has no forks. */
 export function sharedEnd(forks: readonly Fork[], history: string): number {
   const children = forks.filter(({ parent }) => parent === history);
   return Math.max(-1, ...children.map(({ parentEnd }) => parentEnd));

@@ -1,6 +1,7 @@
 /**
- * The committed log in pieces, `log/<first>-<last>`. Their content is opaque here. Pieces may
- * overlap: a restarted archiver does not know where the last one stopped.
+ * Stores the committed log as pieces: objects named `log/<first>-<last>`, whose content is opaque
+ * here. Pieces may overlap, because a restarted archiver does not know where its previous run
+ * stopped.
  */
 import { logIndex, type LogIndex } from '@kvstore/std';
 import { type BackupError, ArchiveGapError } from '../backup-error.ts';
@@ -13,7 +14,7 @@ export interface LogPiece {
   readonly last: LogIndex;
 }
 
-/** A piece to read, without the entries before `from`: an earlier piece had them. */
+/** A piece to read. Entries before `from` are skipped, because an earlier piece contained them. */
 export interface LogStep extends LogPiece {
   readonly from: LogIndex;
 }
@@ -69,7 +70,7 @@ export class LogArchive {
     }
   }
 
-  /** The last entry of any piece; 0 without pieces. */
+  /** Returns the highest archived index, or 0 if there are no pieces. */
   async end(): Promise<LogIndex> {
     let end = logIndex(0);
     for await (const { last } of this.pieces()) if (last > end) end = last;
@@ -96,8 +97,8 @@ export class LogArchive {
 
   /**
    * Yields the pieces that cover all entries from `first` to `last`, or to the end of the archive.
-   * Throws `BackupError` OUT_OF_RANGE where entries are missing, after the pieces before them.
-   * Pieces that begin before `listFrom` are not considered.
+   * At a gap, yields the pieces before it and then throws `BackupError` OUT_OF_RANGE. Pieces that
+   * begin before `listFrom` are not considered.
    */
   async *steps(
     first: LogIndex,

@@ -1,6 +1,6 @@
 /**
- * The entries of a piece of the log, one after the other: u32 length · entry (`encodeEntry`). Pieces can
- * be merged by concatenation.
+ * Encodes and decodes a piece of the archived log: a sequence of u32 length · entry
+ * (`encodeEntry`). Pieces can be merged by concatenation.
  */
 import { decodeEntry, encodeEntry, Limits, type LogEntry } from '@kvstore/contract';
 import { ByteReader, ByteWriter, DecodeError } from '@kvstore/std';

@@ -1,5 +1,5 @@
 /**
- * The layout in a target of one history of a cluster:
+ * One backup history of a cluster, as laid out in a target. Sealed means encrypted or checksummed.
  *
  *   about.json              which cluster it is
  *   writer.json             which service writes to it
@@ -50,13 +50,16 @@ export class Repository {
     await this.folder.writeJson(ABOUT, about, this.folder.key);
   }
 
-  /** Throws `BackupError`, NOT_FOUND if the target has nothing of this cluster. */
+  /** Throws `BackupError`, NOT_FOUND if the target has no `about.json` for this cluster. */
   about(): Promise<About> {
     return this.folder.readJson(ABOUT, aboutSchema);
   }
 }
 
-/** Ids of the clusters, and of their later histories, that have a folder in the target. Reads the whole list of its objects. */
+/**
+ * Ids of the clusters, and of their later histories, that have a folder in the target. Lists every
+ * object in the target.
+ */
 export async function clustersIn(target: BackupTarget): Promise<readonly string[]> {
   const ids = new Set<string>();
   for await (const { path } of target.list('')) {

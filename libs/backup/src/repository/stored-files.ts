@@ -1,6 +1,6 @@
 /**
- * Segments and manifests of snapshots, `files/<sha256>`, by the SHA-256 of their plain content. A
- * file that several backups have in common is stored once.
+ * Stores snapshot segments and manifests as `files/<sha256>`, named by the SHA-256 of their plain
+ * content. A file that several backups have in common is stored once.
  */
 import { createHash } from 'node:crypto';
 import { BackupError } from '../backup-error.ts';

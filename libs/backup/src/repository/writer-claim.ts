@@ -1,11 +1,11 @@
 /**
- * Records which service writes to a history: `writer.json` has the token of one running service.
- * Writing the file takes the history from the previous writer.
+ * Records which service writes to a history: `writer.json` holds the token of one running service.
+ * Writing the file claims the history, taking it over from the previous writer.
  *
- * Targets have no locks, so the claim is read before every change, and again after each piece of
- * the log and each record. A new writer claims first and reads the end of the history second. So of
- * two writers at least one sees the other: the new one finds the object, or the old one finds its
- * claim gone and removes the object.
+ * Targets have no locks, so the claim is read before every change, and again after writing each log
+ * piece or backup record. A new writer claims first and reads the end of the history second. So if
+ * two writers race, at least one notices: either the new writer sees the object just written, or
+ * the old writer finds its claim gone and removes the object.
  */
 import * as z from 'zod';
 import { BackupError } from '../backup-error.ts';
@@ -44,7 +44,7 @@ export class WriterClaim implements WriteGuard {
   /** A lost claim is never regained. */
   #lost: BackupError | undefined;
 
-  /** `folder` has no guard. `onLost` is called once. */
+  /** `folder` must not have a `WriteGuard` of its own. `onLost` is called at most once. */
   constructor(folder: ClusterFolder, writer: Writer, onLost: (error: BackupError) => void) {
     this.#folder = folder;
     this.#writer = writer;

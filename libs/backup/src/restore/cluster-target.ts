@@ -56,8 +56,8 @@ const NOTHING = new Uint8Array(0);
 /** Origin of store-wide commands. The namespace is a placeholder, because every write must name one. */
 const OF_STORE = { ...ORIGIN, namespace: 'default' } as const;
 /**
- * Limit on the revisions that a new store uses by itself: two for each gateway whose etcd port is
- * used, and one for an index.
+ * The most revisions that a new store consumes without any user write: two for each gateway whose
+ * etcd port is used, and one for an index.
  */
 const OWN_REVISIONS_MAX = 256;
 const PUT_TRIES_MAX = 10;
@@ -71,7 +71,10 @@ export class ClusterTarget implements RestoreTarget {
   readonly #clock: Pick<Clock, 'wallMs'>;
   readonly #retrier: Retrier;
   readonly #definitions: Definitions;
-  /** How far the cluster's clock is ahead of the local one, judging by outcomes. */
+  /**
+   * How far the cluster's clock is ahead of the local one, estimated from the timestamps of write
+   * results.
+   */
   #aheadMs = 0;
 
   constructor({ client, clock, retrier }: ClusterTargetOptions) {
@@ -239,7 +242,8 @@ export class ClusterTarget implements RestoreTarget {
   async #pauseKind(kind: string, pause: RestorePause): Promise<void> {
     const definitions = await this.definitions(kind);
     const claimEnds = await Promise.all(definitions.map(({ id }) => this.#pause(id, pause)));
-    // A gateway notices the pause within a second, and in any case when it cannot renew its claim.
+    // A gateway notices the pause within a second, or at the latest when it fails to renew its
+    // claim on the definition.
     const waitMs = Math.min(Math.max(0, ...claimEnds) - this.#clock.wallMs(), pause.claimMs);
     if (waitMs > 0) await sleep(waitMs);
   }
@@ -266,7 +270,7 @@ export class ClusterTarget implements RestoreTarget {
     return featureLevel < level && upgradePending.length > 0;
   }
 
-  /** Each write names the version that it replaces, so that it never replaces a key of a lease. */
+  /** Each write is conditional on the revision that it replaces, so that it never overwrites a leased key. */
   async #put(live: LiveKey): Promise<boolean> {
     const { namespace, key, value, bytes, contentType, contentEncoding, tags, expiresAt } = live;
     const keepsMetadata = !this.#isBelow(RESTORED_METADATA_LEVEL);
@@ -302,7 +306,7 @@ export class ClusterTarget implements RestoreTarget {
       if (Math.abs(done.expiresAt - expiresAt) <= END_MS_MAX) return true;
       replaces = done.revision;
     }
-    // If the key is not as in the backup, the comparison at the end reports it.
+    // If the key differs from the backup, the final comparison reports it.
     return true;
   }
 

@@ -118,8 +118,8 @@ export async function entryOf(
 
 /**
  * Removes the keys that have no lease, and returns their number. The transaction itself checks the
- * leases, so a lock that is taken meanwhile stays, too. Keys that exceed the work limit together
- * are removed in halves.
+ * leases, so a lock acquired concurrently is kept too. A batch that exceeds the work limit is split
+ * in half.
  */
 export async function removeUnleased(
   client: ClusterCalls,

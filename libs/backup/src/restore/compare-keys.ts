@@ -25,7 +25,7 @@ export async function compareKeys(
   keys: AsyncIterable<LiveKey>,
   { target, held, nowMs, onCompared }: CompareOptions,
 ): Promise<Compared> {
-  /** The key, if it differs. */
+  /** Returns the key if it differs from the cluster's. */
   const compare = async (key: LiveKey): Promise<LiveKey | undefined> => {
     if (hasEnded(key, nowMs()) || (held.size > 0 && held.has(idOf(key)))) return undefined;
     const found = await target.read(key);

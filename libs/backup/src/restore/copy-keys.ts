@@ -1,8 +1,8 @@
 /**
- * Copies the live keys of a scratch store into a cluster, in order. After an interruption it
- * resumes after the last acknowledged prefix. Some keys are written again then, with the same
- * values. A key that the cluster refuses does not stop the copy: the old keys have already been
- * removed.
+ * Copies the live keys of a scratch store (the temporary store that holds the backup) into a
+ * cluster, in order. After an interruption it resumes after the last key up to which all writes
+ * were acknowledged, so some keys are rewritten with the same values. A key that the cluster
+ * refuses does not stop the copy: the old keys have already been removed.
  */
 import type { LiveKey } from '../scratch/live-keys.ts';
 import { inOrder } from './in-order.ts';

@@ -8,7 +8,7 @@ import { REVISIONS_AHEAD } from '@kvstore/state-machine';
 
 /** Two clusters with a million writes each overlap with a chance of one in two million. */
 const SPREAD = 2 ** 42;
-/** The limit of `advance-revision`. */
+/** The highest revision that `advance-revision` accepts. */
 const REVISION_MAX = 2 ** 52;
 
 export function firstRevisionAfter(known: number): number {

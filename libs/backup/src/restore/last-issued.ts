@@ -1,12 +1,12 @@
 /**
  * Finds the highest revision and id that the old cluster issued, even after the restored point.
  *
- * A restore's margin covers ordinary writes, but not a skip: a restore in the old cluster, or its
- * conversion into a mirror. The records of later backups show most skips of the revision, and the
- * archived log has the rest.
+ * A restore advances the revision by a safety margin. That covers ordinary writes, but not the
+ * revisions that the old cluster skipped when it was itself restored or converted into a mirror.
+ * The records of later backups reveal most skips, and the archived log reveals the rest.
  *
- * Invariant: a log that cannot be read after the point never fails a restore. Its damage may be why
- * that point was chosen.
+ * Invariant: an unreadable log after the restored point never fails a restore. The damage may be
+ * why that point was chosen.
  */
 import { decodeBatch, decodeEntryBody } from '@kvstore/contract';
 import { type Command, FeatureLevelError, type StateMachine } from '@kvstore/state-machine';
@@ -21,10 +21,16 @@ export interface LastIssued {
   readonly lastId: number;
 }
 
-/** Each failure lists the pieces again, and all of them fail if the log has another key. */
+/**
+ * Limits read failures: each one causes a new listing, and every piece fails if the log is
+ * encrypted with another key.
+ */
 const FAILURES_MAX = 16;
 
-/** `machine` has the restored state, which began with `backup`. Rejects if the destination does not answer. */
+/**
+ * `machine` holds the restored state, which was built from `backup`. Rejects if the destination
+ * does not answer.
+ */
 export async function lastIssued(
   source: SourceCluster,
   backup: BackupRecord,
@@ -72,7 +78,7 @@ async function* readableCommands(
       }
       return;
     } catch (error) {
-      // The old cluster was upgraded beyond this build after the point.
+      // After the restored point, the old cluster was upgraded to a version newer than this build.
       if (error instanceof FeatureLevelError) return;
       if (!(error instanceof BackupError) || error.retryable) throw error;
       const unreadable = index + 1;

@@ -26,7 +26,10 @@ const EMPTYING_PAUSE_MS = 500;
 const IDS_WARNING =
   'This cluster has processes of an older version, so it may reuse lease ids of the old cluster. Finish the upgrade before you let clients in, or restart the clients that held leases or locks there.';
 
-/** `foreign` is undefined if the backup is of the cluster's own history. */
+/**
+ * `foreign` has the last revision and id that the old cluster issued. It is undefined if the backup
+ * comes from this cluster's own history.
+ */
 export async function makeRoom(
   options: RoomOptions,
   range: KeyChoice,
@@ -41,7 +44,8 @@ export async function makeRoom(
   const first = startsOver ? firstRevisionAfter(Math.max(old, present)) : undefined;
   const { base = first, undo = { history: clusterId, revision: present } } = progress.note;
   await progress.save({ isChanging: true, undo, base });
-  // Otherwise receivers and mirrors would get the removal of every key, and none of the restored ones.
+  // Detach and pause first. Otherwise sinks and mirrors would get the removal of every key, and
+  // none of the restored ones.
   if (isWhole) {
     await cluster.detachMirrors();
     await cluster.pauseDefinitions();

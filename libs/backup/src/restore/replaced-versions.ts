@@ -5,8 +5,8 @@
  *
  *   for each key of the backup, in the order of `LiveKeys`: u64 version of the live key (0: none)
  *
- * Invariant: the file is durable before a key is removed and is not written again after that.
- * It has no names of keys, and so needs no encryption.
+ * Invariant: the file is durable before a key is removed and is not written again after that. It
+ * contains no key names, and so needs no encryption.
  */
 import { createReadStream, existsSync } from 'node:fs';
 import { open, rename, rm, writeFile } from 'node:fs/promises';

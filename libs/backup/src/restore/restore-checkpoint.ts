@@ -13,22 +13,25 @@ export interface RestoreCheckpoint {
   readonly clusterId?: string;
   readonly request: RestoreRequest;
   readonly state: RestoreState;
-  /** The cluster may be changed already. */
+  /** True once the restore may have modified the cluster. */
   readonly isChanging?: boolean;
-  /** The revision from which the cluster continues. Saved before it is sent. */
+  /** The revision from which the cluster continues. It is checkpointed before being sent to the cluster. */
   readonly base?: number | undefined;
   /** The range has been emptied, so it holds only keys written by this restore. */
   readonly isEmptied?: boolean;
-  /** Keys of the backup that were not written, because a live lease had their name. */
+  /**
+   * Keys of the backup that were not written, because a key of the same name was attached to a live
+   * lease.
+   */
   readonly held?: readonly string[];
   readonly refused?: RefusedKeys | undefined;
-  /** The point of the cluster's own backups that undoes the restore. */
+  /** The point in the cluster's own backups to restore in order to undo this restore. */
   readonly undo?: { readonly history: string; readonly revision: number };
   /** Time of the last save, on the wall clock. */
   readonly savedMs: number;
 }
 
-/** Undefined if the file is missing or damaged: nothing is then known of an earlier restore. */
+/** Returns undefined if the file is missing or damaged. */
 export async function readCheckpoint(path: string): Promise<RestoreCheckpoint | undefined> {
   try {
     const note = JSON.parse(await readFile(path, 'utf8')) as Partial<RestoreCheckpoint> | null;

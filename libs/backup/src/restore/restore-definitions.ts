@@ -2,12 +2,12 @@
  * Restores stored definitions, such as quotas, indexes and schemas.
  *
  * Invariants
- *   1. A full restore adds the definitions that the cluster lacks, without their claims. The
+ *   1. A full restore adds the definitions missing from the cluster, without gateways' claims. The
  *      cluster keeps its own. Kinds with a `pause` are paused before a key is removed. A partial
  *      restore changes none.
  *   2. Definitions are added after the keys, so that a namespace which was above its quota comes
  *      back whole.
- *   3. A warning names those that the cluster refuses, or has with other content.
+ *   3. A warning lists definitions that the cluster refuses or already has with different content.
  */
 import type { RestoredSettings, SettingOutcome } from '@kvstore/contract';
 import type { DefinitionId, DefinitionKinds, FoundDefinition } from '@kvstore/state-machine';
@@ -20,7 +20,10 @@ export type DefinitionOutcomes = Omit<RestoredSettings, 'users' | 'roles' | 'lim
 const WRITES_AT_ONCE = 64;
 const NAMED_MAX = 20;
 
-/** Predicts the outcomes for the definitions, assuming that the cluster accepts all that it lacks. */
+/**
+ * Predicts the outcomes for the definitions, assuming that the cluster accepts every definition
+ * that it does not have yet.
+ */
 export async function planDefinitions(
   scratch: ScratchStore,
   cluster: Pick<RestoreTarget, 'definitions'>,
@@ -110,7 +113,7 @@ export function definitionsIn(scratch: ScratchStore): Pick<RestoreTarget, 'defin
   return { definitions: async (kind) => [...pagesOf(scratch, [kind])].flat() };
 }
 
-/** Names the definitions of the restored store that stay paused. */
+/** Returns warnings that list the definitions left paused in the restored store. */
 export async function pauseWarnings(
   store: Pick<RestoreTarget, 'definitions'>,
   kinds: DefinitionKinds,

@@ -1,6 +1,6 @@
 /**
- * Makes the storage of a new node from the files of a backup and the log after it. No key is written
- * again, and the result is that of `runRestore` into an empty cluster.
+ * Builds a new node's storage directly from the files of a backup and the log after it. Keys are
+ * not rewritten one by one, but the result is the same as running `runRestore` on an empty cluster.
  *
  * Invariant: the storage is complete and durable when `restoreFiles` resolves. Until then, and
  * after a failure, the folder must not be served: the caller ensures that.
@@ -89,9 +89,9 @@ export async function restoreFiles(options: RestoreFilesOptions): Promise<Restor
 }
 
 /**
- * The replay stops between two commands. Expiries after `at` do no harm, because those keys are
- * left out. But a write that finds its key expired uses one revision for the expiry, and another
- * for itself.
+ * A replay can stop only between commands, so it may overshoot `at`. Extra expiries are harmless,
+ * because expired keys are not restored. But a write to an expired key uses two revisions, one for
+ * the expiry and one for the write, and the replay cannot stop between them.
  */
 function expectNoWriteAfter(scratch: ScratchStore, at: Revision): void {
   const { revision: last } = scratch.machine;

@@ -1,10 +1,10 @@
 /**
- * Checks, before anything is changed, whether the cluster's definitions would refuse the writes of
- * a restore. They stay in force during the restore.
+ * Checks, before anything is changed, whether the cluster's definitions (such as quotas and
+ * schemas) would refuse the writes of a restore. Definitions stay in force during the restore.
  *
  * Each rule is checked against the state after the restore: the keys that it writes, and those that
  * stay because they are outside its range or belong to a lease. A refusal names no key, because a
- * user who may restore need not be allowed to read.
+ * user with permission to restore may not have permission to read.
  */
 import type { PreviewedKey, RestorePreview } from '@kvstore/state-machine';
 import { type Revision, sharesPrefix } from '@kvstore/std';
@@ -54,7 +54,10 @@ function previewOf(plan: PlannedRestore, namespace: string): RestorePreview {
   };
 }
 
-/** Leaves out the keys that have expired, and those whose name a live lease holds. */
+/**
+ * Yields the keys that the restore would write. Skips expired keys, and keys that are attached to a
+ * live lease in the cluster.
+ */
 async function* writtenKeys(
   { cluster, scratch, at, nowMs }: PlannedRestore,
   namespace: string,

@@ -10,14 +10,15 @@ import { planSettings, type Settings } from './settings-plan.ts';
 /** A few retries are enough, because access rules are changed by hand. */
 const TRIES_MAX = 10;
 
-/** `definitions` is only reported. Throws `BackupError`. */
+/** `definitions` is included in the progress report, but not applied here. Throws `BackupError`. */
 export async function restoreSettings(
   backup: Settings,
   cluster: Pick<RestoreTarget, 'settings' | 'setAccess' | 'setRetention'>,
   progress: RestoreProgress,
   definitions: DefinitionOutcomes,
 ): Promise<void> {
-  // Why: after an interruption, settings that were already restored look like the cluster's own.
+  // Keep the outcome of the first attempt: after an interruption, settings that were already
+  // restored look like the cluster's own.
   const { request, state: before } = progress.note;
   for (let tries = 0; tries < TRIES_MAX; tries++) {
     const own = await cluster.settings();

@@ -73,7 +73,10 @@ export async function sourceCluster(options: SourceOptions): Promise<SourceClust
   );
 }
 
-/** A cluster's id names its first history, which lacks the writes that were archived after a fork. */
+/**
+ * A cluster's id names its first history, which does not include the writes that were archived
+ * after a fork.
+ */
 async function branchWarnings(
   { target, keys, clusterId }: SourceOptions,
   source: SourceCluster,

@@ -5,7 +5,7 @@ import { BackupError } from '../backup-error.ts';
 import type { KeptValue, KeyChoice, LiveKey } from '../scratch/live-keys.ts';
 import type { Settings } from './settings-plan.ts';
 
-/** A key as the cluster has it now. */
+/** A key with its current record in the cluster. */
 export interface PresentKey {
   readonly key: Uint8Array;
   readonly record: ValueRecord;
@@ -16,7 +16,7 @@ export interface PresentVersion {
   readonly version: number;
 }
 
-/** The cluster refuses one key, and may take the others. */
+/** The cluster refused one key, but may still accept the others. */
 export class KeyRefusedError extends BackupError {}
 
 /**
@@ -32,8 +32,8 @@ export interface RestoreTarget {
   /** Number of live keys. */
   count(range: KeyChoice): Promise<number>;
   /**
-   * Removes the keys of the range, except those of live leases, and returns how many of these
-   * stayed. `onRemoved` gets the count of each step.
+   * Removes the keys in the range, except those attached to live leases. Returns the number of keys
+   * kept. `onRemoved` receives the number removed by each batch.
    */
   remove(range: KeyChoice, onRemoved: (keys: number) => void): Promise<number>;
   /**
@@ -59,8 +59,8 @@ export interface RestoreTarget {
   /** Detaches the cluster's standbys and edges. They keep their data, but copy no later changes. */
   detachMirrors(): Promise<void>;
   /**
-   * Pauses the definitions whose kind has a `pause`, such as sinks, and resolves when no gateway
-   * acts on one.
+   * Pauses the definitions whose kind has a `pause`, such as sinks, and resolves once no gateway is
+   * running any of them.
    */
   pauseDefinitions(): Promise<void>;
   /**
@@ -71,7 +71,7 @@ export interface RestoreTarget {
   put(key: LiveKey): Promise<boolean>;
   /** True if older processes forced `put` to write a key without its original version and timestamps. */
   readonly hasResetMetadata: boolean;
-  /** The key as it is now. */
+  /** Reads the key's current value. */
   read(key: LiveKey): Promise<KeptValue | undefined>;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Runs a whole restore. Nothing in the cluster changes until the complete state is in the scratch
- * store. An interrupted restore is run again from its checkpoint.
+ * Runs a whole restore. Nothing in the cluster changes until the complete state is in a temporary
+ * local store (the scratch store). An interrupted restore is run again from its checkpoint.
  */
 import { rm } from 'node:fs/promises';
 import type { RestoreRequest } from '@kvstore/contract';

@@ -2,7 +2,7 @@
  * Decides what a restore does with users, roles, limits and the retention of history.
  *
  * Invariants
- *   1. After a restore of everything, a cluster has users if the backup had any.
+ *   1. After a full restore, a cluster has users if the backup had any.
  *   2. A cluster that has users keeps its access rules. Any cluster keeps its own limits and retention.
  *   3. A partial restore changes none of them.
  */
@@ -64,8 +64,8 @@ export function planSettings(backup: Settings, cluster: Settings, isWhole: boole
 }
 
 /**
- * The outcome for `old` items of the backup, restored or not, and `own` items that the cluster
- * keeps.
+ * `old` is the number of items in the backup, and `isTaken` says whether they are restored. `own`
+ * is the number of existing items that the cluster keeps.
  */
 export function outcomeOf(old: number, own: number, isTaken: boolean): SettingOutcome {
   if (old > 0 && isTaken) return own > 0 ? 'merged' : 'restored';

@@ -18,7 +18,10 @@ export interface RetentionRule {
   readonly jumps?: readonly ClockJump[];
 }
 
-/** Log time has skipped `ms`. Backups from before the jump are dated before `atMs`, and the others after it. */
+/**
+ * A forward jump of log time (the cluster's clock) by `ms`. Backups from before the jump are dated
+ * before `atMs`, and the others after it.
+ */
 export interface ClockJump {
   readonly atMs: number;
   readonly ms: number;

@@ -16,16 +16,16 @@ export interface Pruned {
   /** Number of removed files and pieces of the log. */
   readonly objects: number;
   /**
-   * Records that cannot be read. While any exists, only records are removed, because the files that
-   * it needs are unknown.
+   * Records that cannot be read. If there are any, no files or log pieces are removed, because an
+   * unreadable record might need them.
    */
   readonly unreadable: readonly BackupError[];
 }
 
 /**
  * Objects removed between two checks for backups in progress. Kept small, because a backup that
- * begins meanwhile may rely on files that are about to be removed. It detects that when it
- * finishes.
+ * begins meanwhile may rely on files that are about to be removed. Such a backup detects the
+ * missing files when it finishes.
  */
 const BATCH = 1_000;
 /**

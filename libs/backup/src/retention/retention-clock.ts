@@ -1,11 +1,12 @@
 /**
- * The time by which backups age: log time, and the jumps that it has made (ADR 42).
+ * The clock that retention uses to age backups: log time (the cluster's clock), together with its
+ * jumps (ADR 42).
  *
- * A jump is an advance of log time without a matching advance of the monotonic clock. A store of
- * one node has no second clock, so there the time between two runs of the service counts as a jump,
- * too.
+ * A jump is an advance of log time without a matching advance of the monotonic clock. A single-node
+ * store has no other node's clock to check against, so its downtime between two runs of the service
+ * also counts as a jump.
  *
- * Invariant: a reading has every jump up to its `nowMs`.
+ * Invariant: a reading includes every jump up to its `nowMs`.
  */
 import type { LogClock } from '@kvstore/cluster-client';
 import * as z from 'zod';
@@ -56,7 +57,7 @@ export class RetentionClock {
     this.#readAtMs = options.clock.monotonicMs();
   }
 
-  /** Rejects for bugs only. */
+  /** Rejects only on a bug. */
   read(): Promise<RetentionTime> {
     const reading = this.#reading.then(() => this.#read());
     this.#reading = reading;
@@ -82,8 +83,8 @@ export class RetentionClock {
   }
 
   /**
-   * The latest time that is known to have passed when the service started. Undefined if the target
-   * does not answer.
+   * Returns the baseline for the first reading: the latest time known to have been reached before
+   * the service started. Returns undefined if the target does not respond.
    */
   async #atStart(): Promise<RetentionTime | undefined> {
     const { clock, notePath, isSingleNode, backups } = this.#options;
@@ -94,7 +95,8 @@ export class RetentionClock {
     try {
       const times = (await backups()).map(({ time }) => Date.parse(time));
       const newestMs = times.find((ms) => ms < startMs - JUMP_MS_MIN) ?? startMs;
-      // An earlier version, which wrote no note, may have run for a day after its last backup.
+      // An earlier version, which wrote no state file, may have run for a day after its last
+      // backup.
       return { nowMs: startMs - newestMs > DAY_MS ? newestMs : startMs, jumps: [] };
     } catch (error) {
       if (error instanceof BackupError) return undefined;

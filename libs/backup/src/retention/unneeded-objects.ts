@@ -6,10 +6,13 @@ import { sha256OfName } from '../repository/stored-files.ts';
 export type KeptBackup = Pick<BackupRecord, 'position' | 'manifest' | 'files'>;
 
 /**
- * Decides by an object's name whether it can be removed. The log stays from the oldest kept backup
- * on, so that every moment since then can be restored. Without a backup all of it stays. Objects
- * other than files and log pieces always stay. Backups up to `sharedTo` keep the log up to there,
- * and no further, unless they are among `keptByRule`.
+ * Returns a predicate that tells from an object's name whether it can be removed. Only files and
+ * log pieces are ever removed.
+ *
+ * The log is kept from the oldest kept backup on, so that any later point can be restored. If there
+ * is no backup, the whole log is kept. `sharedTo` is the last index shared with a forked history. A
+ * backup that is kept only for the fork (it is not in `keptByRule`) protects the log only up to
+ * `sharedTo`.
  */
 export function unneededObjects(
   kept: readonly KeptBackup[],

@@ -1,7 +1,7 @@
 /**
- * Compares a sample of the keys of a scratch store with what another reader gives for them. It shows
- * whether a backup can be restored, and has what the cluster had. Keys that only the other reader
- * has are not noticed.
+ * Compares a sample of the keys in a scratch store (a backup restored to a temporary folder) with
+ * another source, such as the running cluster. This shows that the backup can be restored and
+ * matches the cluster. Keys that exist only in the other source are not detected.
  */
 import { createHash } from 'node:crypto';
 import type { Random, Revision } from '@kvstore/std';
@@ -25,7 +25,7 @@ export interface ComparisonOptions {
 export interface Difference {
   readonly namespace: string;
   readonly key: Uint8Array;
-  /** The part that differs. `key` means that the other reader lacks the key. */
+  /** The part that differs. `key` means that the key is missing from the other source. */
   readonly in: 'key' | (typeof ATTRIBUTES)[number] | 'value';
 }
 
@@ -36,7 +36,10 @@ export interface Comparison {
   readonly differing: number;
   /** The first 100 differences. */
   readonly differences: readonly Difference[];
-  /** The other source no longer has the revision, or nothing was to be compared. The keys were only read. */
+  /**
+   * True if keys were read but not compared, because the other source no longer has the revision or
+   * `rate` is 0.
+   */
   readonly isFilesOnly?: boolean;
 }
 

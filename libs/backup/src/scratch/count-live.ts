@@ -1,4 +1,4 @@
-/** Counts the keys of a scratch store that were live at a revision, also those with a lease. */
+/** Counts the keys of a scratch store that were live at a revision, including leased keys. */
 import type { NamespacesPosition, RangeQuery } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
 import type { KeyChoice } from './live-keys.ts';
@@ -6,7 +6,7 @@ import type { ScratchStore } from './scratch-store.ts';
 
 const NOTHING = new Uint8Array(0);
 
-/** Asks for the number of keys of a range, which may come in several parts. */
+/** Builds a query that counts the keys of a range. The result may span several pages. */
 export function countQuery(
   namespace: string,
   prefix: Uint8Array,

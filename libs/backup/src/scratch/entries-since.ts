@@ -1,9 +1,9 @@
 /**
- * The archived log after a backup, for `replay`.
+ * Reads the archived log after a backup, for `replay`.
  *
- * The archiver runs concurrently: it merges small pieces, and removes them. So a piece may be gone
- * when its turn comes, or a list may show neither it nor the merged one. Then the pieces are listed
- * again.
+ * The archiver concurrently merges small log pieces and removes the originals. So a listed piece
+ * may be gone by the time it is read, or a listing may miss both a piece and its merged
+ * replacement. In either case the pieces are listed again.
  */
 import type { LogEntry } from '@kvstore/contract';
 import { logIndex } from '@kvstore/std';

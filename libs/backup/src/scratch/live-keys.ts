@@ -1,6 +1,6 @@
 /**
- * The keys of a scratch store that were live at a revision, with everything that a restore
- * gives them. They are read page by page, and large values chunk by chunk, so memory is bounded.
+ * The keys of a scratch store that were live at a revision, with all the attributes that a restore
+ * preserves. They are read page by page, and large values chunk by chunk, so memory is bounded.
  *
  * As in every read at a revision, only removals hide a key. So a key that had expired but was not
  * removed yet is included.
@@ -43,9 +43,9 @@ export interface KeyChoice {
 
 /** State that belongs to clients of the old cluster, and is not restored. */
 export interface LeftOut {
-  /** Selected keys that are attached to a lease. Complete after the last key. */
+  /** Number of selected keys that are attached to a lease. Final only once iteration has finished. */
   keys: number;
-  /** All leases and sessions after the last applied entry. */
+  /** Numbers of leases and sessions as of the last applied entry. */
   readonly leases: number;
   readonly sessions: number;
 }

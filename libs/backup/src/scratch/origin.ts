@@ -1,9 +1,10 @@
 /**
  * Remembers which snapshot a scratch store was built from, and how far back its history reaches.
- * Without this file, the content of the store is not known, and the snapshot is taken again.
+ * This is kept in `origin.json`. Without that file, the store's content is unknown, and the
+ * snapshot is installed again.
  *
- * Invariant: if the file exists, the store has that snapshot, and perhaps entries after it. So it
- * is removed before an installation, and written after it.
+ * Invariant: if the file exists, the store has that snapshot, and perhaps entries after it. So the
+ * file is removed before a snapshot is installed, and written afterwards.
  */
 import { AtomicFile } from '@kvstore/files';
 import { type Disk, DiskError, type LogTimeMs, type Revision } from '@kvstore/std';
@@ -30,7 +31,7 @@ export async function readOrigin(disk: Disk): Promise<Origin | undefined> {
   }
 }
 
-/** Undefined for damaged content: taking the snapshot again repairs the file. */
+/** Returns undefined if the content is damaged. Reinstalling the snapshot rewrites the file. */
 function parse(bytes: Uint8Array): Origin | undefined {
   try {
     const { manifest, revision, logTime } = JSON.parse(Buffer.from(bytes).toString()) as Origin;

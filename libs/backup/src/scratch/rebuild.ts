@@ -1,7 +1,7 @@
 /**
- * Brings a scratch store to the requested point: from the newest backup before it, and the log
- * after that. If this backup is damaged or incomplete, the one before it is taken, with more of the
- * log.
+ * Brings a scratch store to the requested point, by installing the newest backup before that point
+ * and replaying the log. If that backup is damaged or incomplete, falls back to an older backup and
+ * replays more of the log.
  */
 import type { LogEntry, RestoreRequest } from '@kvstore/contract';
 import { logTimeMs, revision } from '@kvstore/std';

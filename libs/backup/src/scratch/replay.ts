@@ -1,11 +1,11 @@
 /**
- * Applies the archived log to a scratch store, as a storage does (`Applier`), up to the requested
- * point.
+ * Applies the archived log to a scratch store, as the storage service does (`Applier`), up to the
+ * requested point.
  *
  * Invariants
  *   1. An entry is applied only at `applied + 1`, and only if it continues the chain of the backup. So
  *      an interrupted replay resumes, and applies nothing twice.
- *   2. Whatever ends a replay, the store is between two entries.
+ *   2. However a replay ends, the store is left at an entry boundary.
  */
 import { setImmediate } from 'node:timers/promises';
 import { decodeEntryHeader, type LogEntry } from '@kvstore/contract';
@@ -23,7 +23,7 @@ import type { ScratchStore } from './scratch-store.ts';
 
 /** Where a replay has ended. */
 export interface Replayed {
-  /** The revision to read. The last entry may have later ones, too. */
+  /** The revision to read. The last entry may also contain later revisions. */
   readonly revision: Revision;
   /** The last entry that was applied. */
   readonly index: LogIndex;

@@ -1,4 +1,4 @@
-/** Failures of the local folder in which a restore works, as `BackupError`. */
+/** Converts failures of a restore's local working folder (the scratch folder) to `BackupError`. */
 import { KeyUnavailableError } from '@kvstore/encryption';
 import { ManifestError, SegmentError } from '@kvstore/lsm';
 import { DirectoryInUseError } from '@kvstore/sqlite';
@@ -6,7 +6,10 @@ import { FeatureLevelError } from '@kvstore/state-machine';
 import { DecodeError, DiskError } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
 
-/** How long a flush may fail before the restore ends. The engine itself retries forever. */
+/**
+ * How long flushes may keep failing before the restore is aborted. The storage engine itself
+ * retries forever.
+ */
 const FAILING_MS_MAX = 30_000;
 const POLL_MS = 1_000;
 

@@ -7,13 +7,16 @@ import { containerMemoryBytes } from '@kvstore/system';
 import { BackupError } from '../backup-error.ts';
 
 const MIB = 1024 ** 2;
-/** Smaller than for a storage, because each entry and key is read only once, in order. */
+/**
+ * Upper bound on the memtable size and the sizes derived from it. It is smaller than in the storage
+ * service, because each entry and key is read only once, in order.
+ */
 const SIZE_MAX = 32 * MIB;
 const SIZE_MIN = 2 * MIB;
 const MEMORY_PER_SIZE = 128;
 /**
- * The multiple of the work limit that would kill the process. The limit itself leaves room for
- * caches and requests.
+ * An entry that needs this multiple of the work limit would run the process out of memory. The work
+ * limit itself is lower, to leave room for caches and requests.
  */
 const LIMITS_MAX = 3;
 
@@ -35,9 +38,9 @@ export function scratchSizes(memoryBytes: number): Partial<LsmConfig> {
 }
 
 /**
- * Ends a replay at an entry that a larger machine has accepted and that would kill this process. A
- * restore resumes at each start, so without this guard the node would never serve again. Entries
- * within this machine's own limit always pass.
+ * Aborts a replay at an entry that a larger machine accepted, but that would run this process out
+ * of memory. A restore resumes at each start, so without this guard the node would never serve
+ * again. Entries within this machine's own limit always pass.
  */
 export function replayGuard(
   machine: Pick<StateMachine, 'workLimit'>,

@@ -1,10 +1,10 @@
 /**
- * The store in which a restore works: in a folder of its own, it takes the snapshot of a backup,
- * and then entries of the log (`replay.ts`). It serves no clients. Afterwards the folder is removed,
- * or `startOver` makes it the storage of a new node.
+ * The temporary store of a restore, in a folder of its own. It installs the snapshot of a backup,
+ * and then applies log entries (`replay.ts`). It serves no clients. Afterwards the folder is
+ * removed, or `startOver` makes it the storage of a new node.
  *
  * Invariants
- *   1. The store has one snapshot and entries that follow it, each once (`Applier`).
+ *   1. The store holds one snapshot and the entries after it, each applied once (`Applier`).
  *   2. An interrupted restore resumes: received parts of files, the installed snapshot and flushed
  *      entries are kept.
  *   3. After an entry that was applied only in part, the content is never used again.
@@ -64,7 +64,7 @@ export interface ScratchStoreOptions {
   readonly config?: Partial<LsmConfig>;
   /** The keys that decrypt a snapshot. The first also encrypts replayed entries. */
   readonly backupKeys?: readonly BackupKey[];
-  /** Shared by all stores of a process. The caller closes it after them. */
+  /** Shared by all stores of a process. The caller closes the thread after closing the stores. */
   readonly thread?: SegmentThread;
   /** Set if the store is to become a node's storage. */
   readonly storage?: NewStorage;
@@ -78,7 +78,7 @@ export interface NewStorage {
   readonly directory: string;
   readonly label: string;
   /**
-   * Has the node's master key, which takes the place of the backup keys. Undefined if the storage
+   * Holds the node's master key, which takes the place of the backup keys. Undefined if the storage
    * is not encrypted.
    */
   readonly keyring: Keyring | undefined;
@@ -135,12 +135,12 @@ export class ScratchStore {
     }
   }
 
-  /** What the store was built from. A snapshot must have been taken. */
+  /** The snapshot that the store was built from. Available only after `take`. */
   get origin(): Origin {
     return this.#taken.origin;
   }
 
-  /** The state after the last entry that was applied. A snapshot must have been taken. */
+  /** The state after the last entry that was applied. Available only after `take`. */
   get machine(): StateMachine {
     return this.#taken.machine;
   }

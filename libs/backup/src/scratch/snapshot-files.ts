@@ -1,5 +1,5 @@
 /**
- * Receives the files of a snapshot. Parts that are here already are not read again, so a restore
+ * Receives the files of a snapshot. Parts that are already on disk are not read again, so a restore
  * that was interrupted resumes.
  */
 import type { ReceivedSnapshot } from '@kvstore/lsm';
@@ -8,7 +8,10 @@ import { readAhead } from '../objects/read-ahead.ts';
 
 export type Incoming = Pick<ReceivedSnapshot, 'files' | 'write' | 'finish'>;
 
-/** Gives the bytes of the file with this SHA-256, from the offset `from` on. A part stays valid while the next one is read. */
+/**
+ * Streams the bytes of the file with this SHA-256, from the offset `from` on. A part stays valid
+ * while the next one is read.
+ */
 export type ReadFile = (sha256: string, from: number) => AsyncIterable<Uint8Array>;
 
 /**

@@ -1,5 +1,5 @@
 /**
- * The namespaces that a scratch store has, in order. The query for namespaces also counts their
+ * Lists the namespaces of a scratch store, in order. The query for namespaces also counts their
  * keys, which would read everything twice. So the query runs in short slices, each starting after
  * the last namespace found.
  */

@@ -13,8 +13,8 @@ import type { Repository } from '../repository/repository.ts';
 type Base = Pick<BackupRecord, 'position'>;
 
 /**
- * The last entry that need not be archived. It is before the newest backup if the archive has not
- * reached that yet. `older` is sorted newest first. Throws `BackupError`.
+ * Returns the position after which archiving resumes. If the archive lags, this position may be
+ * before the newest backup. `older` is sorted newest first. Throws `BackupError`.
  */
 export async function resumePoint(
   repository: Repository,
@@ -32,7 +32,10 @@ export async function resumePoint(
   }
 }
 
-/** Removes damaged pieces at the end: their entries are archived again. */
+/**
+ * Returns the end of the contiguous log after `backup`. Damaged pieces at the end are removed, so
+ * that their entries are archived again.
+ */
 async function archiveEnd(repository: Repository, backup: Base): Promise<LogPosition> {
   for (;;) {
     const last = await lastStep(repository, backup);
@@ -75,7 +78,7 @@ async function lastStep({ log }: Repository, { position }: Base): Promise<LogSte
   try {
     for await (const step of log.steps(logIndex(position.index + 1))) last = step;
   } catch (error) {
-    // The archive continues after a gap, which is filled from here.
+    // Stop at a gap. The archiver resumes here and fills it.
     if (!(error instanceof BackupError && error.code === 'OUT_OF_RANGE')) throw error;
   }
   return last;

@@ -1,6 +1,7 @@
 /**
- * The age of the oldest committed entry that is not archived yet. A service that receives no marks
- * from the leader cannot know what is committed, so everything since the last mark counts as lag.
+ * The age of the oldest committed entry that is not archived yet. The leader announces its commit
+ * index in periodic messages called marks. A service that receives none cannot know what is
+ * committed, so everything since the last mark counts as lag.
  */
 import type { Mark } from '@kvstore/contract';
 import type { LogIndex } from '@kvstore/std';
@@ -15,7 +16,10 @@ interface Heard {
  * has caught up.
  */
 const HEARD_MAX = 1_000;
-/** Allowed silence beyond the idle period that the last mark announced. An election takes less time. */
+/**
+ * How long a mark may be overdue, beyond the idle period that the previous mark announced. This is
+ * longer than an election takes.
+ */
 const SILENT_MS = 10_000;
 
 export class ArchiveLag {

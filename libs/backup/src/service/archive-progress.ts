@@ -11,7 +11,7 @@ interface ArchiveProgressOptions extends Pick<LogTailOptions, 'marked'> {
   readonly target: BackupTarget;
   readonly runner: JobRunner;
   readonly clock: Clock;
-  /** Called when the archive works after it has failed or hung. */
+  /** Called when archiving recovers from a failure or a stall. */
   readonly onResumed: () => void;
 }
 
@@ -45,7 +45,10 @@ export class ArchiveProgress {
     this.#lag.archived(logIndex(0), this.#options.clock.monotonicMs());
   }
 
-  /** Returns whether this proves that the target takes the log. One that can be read may still refuse writes. */
+  /**
+   * Records the last archived entry. Returns true if the archive has advanced or caught up.
+   * Otherwise the target is only known to be readable, and may still refuse writes.
+   */
   archived(last: LogIndex): boolean {
     this.#lag.archived(last, this.#options.clock.monotonicMs());
     const hasAdvanced = last > (this.end ?? last) || this.#lag.entries === 0;
@@ -62,7 +65,7 @@ export class ArchiveProgress {
     this.#wasInterrupted = true;
     const isOfTarget = error instanceof BackupError;
     if (isOfTarget) runner.errors.failed('archive', error);
-    // Why not transient errors: nothing is lost yet, and the lag shows if they persist.
+    // Transient errors are not counted: nothing is lost yet, and if they persist, the lag grows.
     if (!isOfTarget || !error.retryable) runner.count(error);
   }
 

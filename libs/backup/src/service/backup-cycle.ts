@@ -1,8 +1,8 @@
 /**
  * Makes a backup when one is due or requested, has it verified, and then removes old ones.
  *
- * A backup that was due while the service did not run is made when it starts. Unless verification
- * is off, old backups are removed only while the newest one is proven restorable.
+ * A backup that fell due while the service was down is made at startup. Unless verification is off,
+ * old backups are removed only while the newest one is proven restorable.
  */
 import { backoffMs, type Clock, crash } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
@@ -23,7 +23,7 @@ export interface CycleSettings {
   readonly maker: Pick<BackupMaker, 'make'>;
   /** Shared with restores from the same target. */
   readonly jobs: Jobs;
-  /** Undefined: backups are made only when asked for, and the first one. */
+  /** If undefined, only the first backup is automatic, and later ones are made on request. */
   readonly schedule: Schedule | undefined;
   readonly retention: RetentionRule;
   /** Default: `clock`, without jumps. */
@@ -47,7 +47,7 @@ interface CycleOptions extends CycleSettings {
 interface Unverified {
   readonly backup: BackupRecord;
   readonly failures: number;
-  /** Monotonic clock: when it is verified again. */
+  /** When to retry the verification, on the monotonic clock. */
   readonly atMs: number;
 }
 
@@ -62,12 +62,12 @@ export class BackupCycle {
   last: BackupRecord | undefined;
   /** Verification and retention after the last backup. */
   followUp: Promise<void> = Promise.resolve();
-  /** The target was unavailable and its state is unknown, so a backup is due once it works. */
+  /** The target was unavailable and its state is unknown, so a backup is due once the target recovers. */
   wasAway = false;
   made = 0;
   sentBytes = 0;
   readonly #options: CycleOptions;
-  /** A backup that has not begun. */
+  /** A queued backup that has not started yet. */
   #waiting: Promise<BackupRecord> | undefined;
   #unverified: Unverified | undefined;
 
@@ -90,7 +90,8 @@ export class BackupCycle {
   }
 
   make(): Promise<BackupRecord> {
-    // Why only until it begins: later calls may follow writes that it does not have.
+    // Callers share a backup only until it starts, because a running backup may miss a later
+    // caller's writes.
     this.#waiting ??= this.#options.runner.run('backup', () => {
       this.#waiting = undefined;
       return this.#make();
@@ -106,9 +107,10 @@ export class BackupCycle {
 
   tick(): void {
     const { clock, jobs } = this.#options;
-    // Why: until the list was read, it is not known when the last one was made.
+    // No backup is due until the list has been read, because the time of the last backup is
+    // unknown.
     const isDue = this.last !== undefined && clock.wallMs() >= (this.nextAtMs ?? Infinity);
-    // Why ignored: the job has reported it.
+    // The job has already reported any error.
     if (isDue && jobs.isIdle) this.make().catch(() => undefined);
     const again = this.#unverified;
     if (again !== undefined && clock.monotonicMs() >= again.atMs && jobs.isIdle) {
@@ -143,7 +145,7 @@ export class BackupCycle {
         this.#unverified = { backup, failures: failures + 1, atMs };
       });
     }
-    // Why: the target does not answer, and this is retried.
+    // Skip retention: the target is unreachable, and the verification will be retried.
     if (this.#unverified !== undefined) return;
     await this.#options.runner.run('retention', () => this.#prune()).catch(() => undefined);
   }

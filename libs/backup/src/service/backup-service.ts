@@ -1,8 +1,9 @@
 /**
- * Makes backups on schedule and when asked, verifies each and removes old ones, one job at a time. Beside them
- * it archives the log all the time, and copies both to a second target.
+ * Makes backups on schedule and on request, verifies each, and removes old ones, one job at a time.
+ * In parallel it archives the log continuously, and copies the backups and the log to a second
+ * target.
  *
- * The `wallMs` of its clock is log time.
+ * `clock.wallMs` returns log time (the cluster's clock).
  */
 import { crash, type LogIndex, type Timer, type Timers } from '@kvstore/std';
 import { BackupError, ifBackupError } from '../backup-error.ts';
@@ -43,7 +44,10 @@ export interface BackupServiceOptions
 }
 
 const TICK_MS = 250;
-/** After this time a listing answers with the ranges of the last survey. */
+/**
+ * How long `list` waits for a fresh scan of the restorable ranges. After that, the previous ranges
+ * are used.
+ */
 const SURVEY_MS = 1_500;
 /** Timeout for stopping the service. It leaves the rest of the process time to stop. */
 const STOP_MS = 3_000;
@@ -78,7 +82,7 @@ export class BackupService {
     this.#jobs = options.jobs;
     this.#runner = new JobRunner({
       ...options,
-      // Without any backup, the archive asks for one again.
+      // If there is no backup yet, the archive requests the retry, regardless of the schedule.
       nextTryAtMs: (earliestMs) => (this.#cycle.last ? this.#cycle.nextAtMs : earliestMs),
     });
     this.#progress = new ArchiveProgress({
@@ -121,7 +125,7 @@ export class BackupService {
       onFailure: (error, againInMs) => {
         this.#progress.failed(error);
         const isOfTarget = error instanceof BackupError;
-        // Why: no check runs before the backups are known.
+        // Record the outage here, because no health check runs until the backups have been listed.
         if (isOfTarget && this.#cycle.last === undefined) this.#health?.fail(error);
         if (isOfTarget && error.code === 'TARGET_INVALID') this.#cycle.wasAway = true;
         options.onNotice({ kind: 'archive-failed', error, againInMs });
@@ -155,7 +159,7 @@ export class BackupService {
         health: options.verify && new DestinationHealth(options),
         onNotice: (notice) => {
           options.onNotice(notice);
-          // The copier has met a bad object in the first destination.
+          // The copier found a damaged or missing object in the primary destination.
           if (notice.kind === 'copy-failed' && isFault(notice.error)) this.#recheck().catch(crash);
         },
       });
@@ -183,9 +187,9 @@ export class BackupService {
   }
 
   /**
-   * Resolves when everything that was committed is in the target, or after a short timeout if that
-   * takes long or the target does not answer: the rest is archived after the next start. A backup
-   * that is being made is aborted.
+   * Resolves when everything that was committed is in the target, or after a short timeout if the
+   * target is slow or unreachable. The rest is archived after the next start. A backup that is
+   * being made is aborted.
    */
   async stop(): Promise<void> {
     for (const timer of this.#timers) timer.cancel();
@@ -249,7 +253,7 @@ export class BackupService {
     return this.#histories.wasTakenOver === true;
   }
 
-  /** The backup has everything that was written before the call. Throws `BackupError`. */
+  /** Makes a backup that includes everything that was written before the call. Throws `BackupError`. */
   make(): Promise<BackupRecord> {
     return this.#cycle.make();
   }
@@ -278,7 +282,10 @@ export class BackupService {
     });
   }
 
-  /** Proves that each destination restores all that is committed now, and repairs it if not. `state` has the result. */
+  /**
+   * Verifies that everything committed so far can be restored from each destination, and repairs
+   * the destination if not. The result appears in `state`.
+   */
   async verifyAll(): Promise<void> {
     if (this.#repairer === undefined) return;
     this.#repairer.reset();

@@ -2,7 +2,8 @@
  * Keeps the archive of the log up to date. After every failure it resumes where the archive ends,
  * even if a backup was made meanwhile. Only entries that the cluster no longer has are skipped:
  * archiving then resumes from the next backup, requesting one if needed. The cluster retains
- * entries until they are archived. Each round continues the history that `Histories` has chosen.
+ * entries until they are archived, because this class keeps a hold on the log. Each round continues
+ * the history that `Histories` has chosen.
  */
 import { backoffMs, type LogIndex, logIndex, type Timer, type Timers } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
@@ -31,8 +32,8 @@ interface Monitor {
 
 const CHECK_MS = 5_000;
 /**
- * Delay before holding the log without a position. Members running a released version log a false
- * gap for such a hold.
+ * Delay before holding the log while the archive's position is still unknown. Such a hold makes
+ * members on earlier releases log a spurious gap.
  */
 const SLOW_START_MS = 20_000;
 
@@ -54,7 +55,7 @@ export class ContinuousArchive {
     this.#hold = new LogHold(options.pulls, options.timers);
   }
 
-  /** Resolves after `stop`, when everything that was read is in the target. Rejects for bugs only. */
+  /** Resolves after `stop`, when everything that was read is in the target. Rejects only on a bug. */
   async run(): Promise<void> {
     if (this.#isStopped) return;
     this.#slowStart = this.#options.timers.after(SLOW_START_MS, () => this.#hold.keep());
@@ -137,7 +138,7 @@ export class ContinuousArchive {
       const { index } = tail.position;
       await history.claim.check();
       this.#failures = 0;
-      // A service in its own process outlives a cluster that is rolled back.
+      // Detect a rollback of the cluster: a service in its own process keeps running through one.
       if ((marked()?.commitIndex ?? index) >= index) return;
       histories.forget(history);
       tail.stop();

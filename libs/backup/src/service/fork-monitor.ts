@@ -1,4 +1,7 @@
-/** Reports each history that a copy of the cluster has begun, once. */
+/**
+ * Reports forks: backup histories that a copy of the cluster has started in the same target. Each
+ * fork is reported once.
+ */
 import { ifBackupError } from '../backup-error.ts';
 import type { BackupNotice } from './backup-notice.ts';
 import type { Histories } from './histories.ts';
@@ -28,7 +31,7 @@ export class ForkMonitor {
     const { histories, ownId, onNotice } = this.#options;
     if (ownId() === undefined || this.#isScanning) return;
     this.#isScanning = true;
-    // Why ignored: the archive reports a target that fails.
+    // Errors are ignored, because the archive already reports a failing target.
     const forks = await histories.readForks().catch(ifBackupError);
     this.#isScanning = false;
     for (const { id, parent } of forks ?? []) {

@@ -1,5 +1,6 @@
 /**
- * Chooses the history that this service writes to, and holds the claim on it.
+ * Chooses the history (a series of backups and their archived log) that this service writes to, and
+ * holds the writer's claim on it.
  *
  * A data directory that is copied or rolled back keeps the cluster's id, and its log diverges. So
  * one cluster can have several histories in a target, each in a folder of its own. The first has
@@ -59,7 +60,7 @@ interface Candidate {
 
 const noteSchema = z.object({
   place: z.string(),
-  /** Absent in a note of version 0.3 or earlier. */
+  /** Absent in files written by version 0.3 or earlier. */
   clusterId: z.string().optional(),
   history: z.string().refine(isClusterId),
   token: z.string(),
@@ -77,7 +78,10 @@ export class Histories {
   /** Why the last claim of this run was lost. */
   #lost: BackupError | undefined;
   #forks: readonly Fork[] = [];
-  /** Another service has written since this data directory last did. Known after the first choice. */
+  /**
+   * Whether another service has written to the history since this data directory last did.
+   * Undefined until a history is first chosen.
+   */
   wasTakenOver: boolean | undefined;
 
   constructor(options: HistoriesOptions, listener: HistoryListener) {
@@ -106,7 +110,7 @@ export class Histories {
     return this.#choice;
   }
 
-  /** Like `current`, and chooses again if the claim is not in the target any more. */
+  /** Like `current`, but chooses again if the claim is not in the target any more. */
   async checked(): Promise<History> {
     const history = await this.current();
     try {
@@ -232,7 +236,10 @@ export class Histories {
     return new Repository(this.#options.target, id, this.#options.keys);
   }
 
-  /** Undefined unless the note is about this target and this cluster: a data directory can outlive both. */
+  /**
+   * Returns the saved claim, or undefined if it is for another target or cluster: a data directory
+   * can outlive both.
+   */
   async #readNote(): Promise<Note | undefined> {
     const { notePath, target, clusterId } = this.#options;
     const note = await (this.#note ??= readStateFile(notePath, noteSchema));

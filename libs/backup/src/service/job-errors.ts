@@ -26,8 +26,8 @@ export class JobErrors {
   }
 
   /**
-   * Also clears TARGET_UNREACHABLE for the other jobs, except for the archive, whose error only its
-   * own success clears.
+   * Clears the job's error, and any TARGET_UNREACHABLE error of other jobs. The archive's error is
+   * cleared only when the archive itself succeeds.
    */
   succeeded(work: Work): void {
     this.#errors.delete(work);

@@ -1,4 +1,7 @@
-/** Runs the jobs of the backup service, and counts and reports their failures. A backup that has failed is delayed. */
+/**
+ * Runs the jobs of the backup service, and counts and reports their failures. A failed backup is
+ * retried with backoff.
+ */
 import { backoffMs, type Clock } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
 import type { BackupNotice } from './backup-notice.ts';
@@ -9,7 +12,10 @@ import type { JobKind, Jobs } from './jobs.ts';
 interface JobRunnerOptions {
   readonly jobs: Jobs;
   readonly clock: Clock;
-  /** The log time at which a failed backup is tried again, given the earliest one. Undefined: never. */
+  /**
+   * Returns the log time at which to retry a failed backup, given the earliest allowed time.
+   * Undefined means no retry.
+   */
   readonly nextTryAtMs: (earliestMs: number) => number | undefined;
   readonly onNotice: (notice: BackupNotice) => void;
   readonly onFatal: (error: unknown) => void;
@@ -52,7 +58,7 @@ export class JobRunner {
     }
   }
 
-  /** Counts an error once, though a job and the archive may both end with it. */
+  /** Counts an error once, even if both a job and the archive fail with it. */
   count(error: Error): void {
     if (!this.#counted.has(error)) this.failed += 1;
     this.#counted.add(error);

@@ -19,7 +19,7 @@ export class Jobs {
     this.#clock = clock;
   }
 
-  /** Whether nothing runs or waits. */
+  /** Whether no job is running or queued. */
   get isIdle(): boolean {
     return this.#waiting === 0;
   }

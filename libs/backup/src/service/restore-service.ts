@@ -30,7 +30,7 @@ export interface RestoreServiceOptions {
   readonly keys: readonly BackupKey[];
   /** The cluster that is restored into. */
   readonly clusterId: string;
-  /** Id of the history that has the backups of the cluster that is restored into. */
+  /** Id of the history that holds this cluster's own backups. */
   readonly ownHistory: () => Promise<string>;
   /** Whether another service has run for the cluster since this one last did. */
   readonly wasTakenOver: () => Promise<boolean>;
@@ -56,7 +56,7 @@ export interface RestoreServiceOptions {
 const RESUME_MS_MAX = 24 * 3_600_000;
 /** How long the ticket of a restore is valid after the restore has ended. */
 const TICKET_MS = 10 * 60_000;
-/** How long a request waits for a refusal. */
+/** How long a request waits to see whether the restore is refused. */
 const REFUSAL_MS = 2_000;
 const REFUSAL_POLL_MS = 20;
 /** Timeout for stopping: the target may hang, and the rest of the process also needs time to stop. */
@@ -108,7 +108,7 @@ export class RestoreService {
     await withTimeout(this.#running, STOP_MS, this.#options.timers);
   }
 
-  /** The restore that runs, or the last one. */
+  /** The state of the running restore, or else of the last one. */
   get state(): RestoreState | undefined {
     const note = this.#progress?.note ?? this.#loaded;
     if (note === undefined) return undefined;
@@ -171,7 +171,7 @@ export class RestoreService {
       });
   }
 
-  /** Rejects for bugs only. */
+  /** Rejects only on a bug. */
   async #run(progress: RestoreProgress): Promise<void> {
     const { client, clock, logClock, timers, onNotice } = this.#options;
     const { signal } = this.#stopping;

@@ -1,9 +1,9 @@
 /**
  * Runs `backup verify`, and decides what the service reports about the health of its destinations.
  *
- * Invariant: a destination is reported as restorable only if its stored objects are proven, it
- * answers, it accepts log pieces, and the proof reaches what was committed when the last
- * verification was requested. Retention requires only the first condition, so that a full
+ * Invariant: a destination is reported as restorable only if its stored objects are verified, it
+ * responds, it accepts log pieces, and the verified log covers everything that was committed when
+ * the last verification was requested. Retention requires only the first condition, so that a full
  * destination can still be pruned.
  */
 import { backoffMs, type Clock, type Timers } from '@kvstore/std';
@@ -39,7 +39,7 @@ const POLL_MS = 250;
 const IDLE_POLLS_MAX = 180;
 /** Enough to outlast an election. */
 const COMMIT_TRIES = 5;
-/** Each attempt may read the whole backup. */
+/** The pauses are long, because each attempt may read the whole backup. */
 const RETRY = { pauseMsMin: 30_000, pauseMsMax: 3_600_000 };
 
 export class Verifier {
@@ -66,7 +66,7 @@ export class Verifier {
     return !this.isRunning && this.#options.clock.monotonicMs() >= this.#retryAtMs;
   }
 
-  /** Resolves after a verification that began after the call. Rejects for bugs only. */
+  /** Resolves after a verification that began after the call. Rejects only on a bug. */
   run(): Promise<void> {
     this.#isRequested = true;
     this.#running ??= this.#runRequested().finally(() => (this.#running = undefined));
@@ -77,7 +77,10 @@ export class Verifier {
     this.#isStopped = true;
   }
 
-  /** Records how a trial restore of the newest backup has ended. Damage is left to the health record. */
+  /**
+   * Records the result of a trial restore of the newest backup. Damaged objects are tracked by the
+   * health record instead.
+   */
   tried(error?: BackupError): void {
     if (error === undefined || isFault(error)) {
       this.#obstacle = undefined;
@@ -123,7 +126,8 @@ export class Verifier {
 
   async #verify(): Promise<void> {
     const { target, copy, copier, prove } = this.#options;
-    // Why: a run that does not get as far as a trial must not be repeated at once.
+    // Push back the next retry now, so that a run that fails before its trial restore is not
+    // repeated immediately.
     this.tried(this.#obstacle);
     const goal = await this.#commitIndex();
     await this.#untilArchived(goal ?? 0);
@@ -161,7 +165,7 @@ export class Verifier {
       const isSettled = error === undefined ? end >= goal : error !== errorBefore;
       if (isSettled || target.stall !== undefined) return;
       await this.#pause();
-      // The archive may be waiting for a backup to continue.
+      // A running backup counts as progress, because the archive may be waiting for it.
       const advances = archive.end() > end || jobs.running?.kind === 'backup';
       idlePolls = advances ? 0 : idlePolls + 1;
     }

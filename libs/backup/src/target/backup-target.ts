@@ -9,7 +9,7 @@ export interface StoredObject {
 export interface FolderFacts {
   /** Identifies the directory. Differs for another directory at the same path, and on another machine. */
   readonly identity: string;
-  /** The directory that was asked for exists, and is empty. */
+  /** True if the requested `child` directory exists and is empty. */
   readonly hasEmptyChild: boolean;
 }
 

@@ -6,7 +6,7 @@
  *      renamed, then the directories above it are synced.
  *   2. Nothing is read, written or removed outside of the folder: paths are checked, and links
  *      inside of it are not followed.
- *   3. The folder itself is never created. When a network drive is not mounted, the backups would
+ *   3. The folder itself is never created. If it were, backups for an unmounted network drive would
  *      fill the underlying disk. For the same reason `MountGuard` refuses a bare mount point.
  *   4. A file system that hangs blocks one thread of the process: all calls go through `FileCalls`.
  */
@@ -259,7 +259,7 @@ async function syncDirectory(path: string): Promise<void> {
   try {
     await directory.sync();
   } catch (error) {
-    // Some network file systems have no sync of directories.
+    // Some network file systems cannot sync directories.
     if (!['EINVAL', 'ENOTSUP'].includes(systemCodeOf(error) ?? '')) throw error;
   } finally {
     await directory.close();

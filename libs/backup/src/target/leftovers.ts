@@ -12,7 +12,10 @@ export class Leftovers {
   #suspects: ReadonlySet<string> = new Set();
   #lookedMs = -Infinity;
 
-  /** Whether a scan is due: once a day, or an hour after a scan that found suspects. */
+  /**
+   * Returns true, and records the time, if a scan is due: once a day, or an hour after a scan that
+   * found suspects.
+   */
   beginLook(): boolean {
     const pauseMs = this.#suspects.size === 0 ? ABANDONED_AFTER_MS : SECOND_LOOK_MS;
     if (performance.now() - this.#lookedMs < pauseMs) return false;

@@ -1,5 +1,5 @@
 /**
- * Notices a target that hangs, long before its calls time out. It aborts nothing.
+ * Detects a target that hangs, long before its calls time out. It aborts nothing.
  *
  * Only time within the target counts: not the time in which an upload waits for its source, or a download
  * for its reader.
@@ -14,7 +14,10 @@ interface Call {
 }
 
 const STALL_MS = 30_000;
-/** An upload gets more time for the bytes that the target may have buffered, at the rate of a slow line. */
+/**
+ * An upload gets more time for the bytes that the target may have buffered, at the rate of a slow
+ * connection.
+ */
 const BYTES_PER_MS_MIN = 128;
 const BUFFERED_BYTES_MAX = 32 * 1024 * 1024;
 

@@ -2,9 +2,9 @@
  * Distinguishes a folder of backups from the bare mount point that is left at its path after
  * `umount`. Backups there would fill the underlying disk, and be hidden by the next `mount`.
  *
- * A directory is refused if it has no backups, is not a mount point, and either has replaced the
- * one in use, or a file system was mounted at its path when it was last used. A state file keeps
- * the latter across restarts.
+ * A directory that has no backups and nothing mounted on it is refused in two cases: it has
+ * replaced the directory in use, or a file system was mounted at this path when it was last used. A
+ * state file remembers the mount across restarts.
  */
 import type { Stats } from 'node:fs';
 import { readdir, realpath, stat } from 'node:fs/promises';
@@ -33,8 +33,8 @@ export class MountGuard {
   }
 
   /**
-   * The folder is missing, so it is not a mount point: the next directory at its path was created
-   * on purpose.
+   * Call when the folder is missing. A mount point would still exist, so a directory that appears
+   * here later was created on purpose.
    */
   missed(): void {
     this.#inUse = undefined;

@@ -1,8 +1,9 @@
 /**
- * Paths of objects in a target. They are the same in a folder and in S3, so the alphabet is small.
+ * Validates object paths in a target. The same paths must work in a folder and in S3, so few
+ * characters are allowed.
  *
- * Invariant: no path leaves its target. No segment begins with a dot, so none is `.` or `..`.
- * A target keeps its own files under names that no path can have.
+ * Invariant: no path escapes its target. No segment begins with a dot, so none is `.` or `..`, and
+ * a target can use names with a leading dot for its internal files.
  */
 import { BackupError } from '../backup-error.ts';
 

@@ -1,4 +1,4 @@
-/** Opens the configured target. Whether it is usable shows on first use. */
+/** Opens the configured target. Access is not checked until first use. */
 import type { BackupTarget } from './backup-target.ts';
 import { FolderTarget } from './folder-target.ts';
 import type { MountGuardOptions } from './mount-guard.ts';

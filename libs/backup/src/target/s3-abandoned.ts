@@ -1,9 +1,9 @@
 /**
- * Removes what killed processes left of multipart uploads: their parts are in no listing, but take
- * space and cost money.
+ * Removes multipart uploads abandoned by killed processes. Their parts do not appear in object
+ * listings, but take space and cost money.
  *
- * Uploads are removed only when they are a day old, since other processes may be writing the
- * younger ones; and only below the folder that this process writes to, since a bucket may have
+ * Only uploads at least a day old are removed, because other processes may still be writing newer
+ * ones. Cleanup is limited to the folder that this process writes to, because the bucket may have
  * other users.
  */
 import { ABANDONED_AFTER_MS, Leftovers } from './leftovers.ts';

@@ -19,7 +19,7 @@ export interface S3Settings {
    * servers.
    */
   readonly region?: string;
-  /** URL of a server that is not Amazon's. Default: that of the environment or the AWS profile. */
+  /** URL of a non-AWS server. Defaults to the endpoint from the environment or the AWS profile. */
   readonly endpoint?: string;
   /** Default: the environment, the AWS profile, or the role of the pod or machine. */
   readonly credentials?: S3Credentials;
@@ -43,7 +43,7 @@ export interface S3Limits {
 
 export const S3_LIMITS: S3Limits = {
   connectMs: 10_000,
-  // Long enough for a slow line to send what the system has buffered.
+  // Long enough for a slow connection to drain the kernel's send buffer.
   quietMs: 60_000,
   answerMs: 5 * 60_000,
   attempts: 4,

@@ -32,7 +32,7 @@ export async function* download(
         ...(IfMatch && { IfMatch }),
       });
     } catch (error) {
-      // There is nothing from `at` on.
+      // Range Not Satisfiable: `at` is at or past the end of the object.
       if (s3Status(error) === 416) return;
       throw error;
     }

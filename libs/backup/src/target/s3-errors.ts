@@ -1,8 +1,8 @@
 /**
  * Maps errors of an S3 server, the AWS SDK and the network to `BackupError`.
  *
- * Servers name their errors by the codes of S3. A few have codes of their own for a full disk or a
- * quota. Unknown errors are classified by their HTTP status.
+ * Servers generally use the standard S3 error codes. A few have codes of their own for a full disk
+ * or a quota. Unknown errors are classified by their HTTP status.
  */
 import { systemCodeOf } from '@kvstore/std';
 import { BackupError, type BackupErrorCode } from '../backup-error.ts';

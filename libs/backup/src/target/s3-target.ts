@@ -2,10 +2,10 @@
  * Backups in a bucket of S3, or of a server that speaks its protocol.
  *
  * Invariants
- *   1. An object is whole or absent: S3 shows it when its last part was accepted. An upload that
- *      fails is aborted; one whose process was killed is removed a day later.
+ *   1. An object is complete or absent: it appears only once its last part is accepted. An upload
+ *      that fails is aborted; one whose process was killed is removed a day later.
  *   2. At most four parts of an object are in memory.
- *   3. Every request has a time limit and a number of attempts.
+ *   3. Every request has a timeout and a limited number of attempts.
  */
 import { Readable } from 'node:stream';
 import { BackupError } from '../backup-error.ts';
@@ -50,7 +50,7 @@ class S3Target implements BackupTarget {
   readonly name: string;
   readonly #access: S3Access;
   readonly #bucket: string;
-  /** Empty, or with a slash at its end. */
+  /** Empty, or ends with a slash. */
   readonly #prefix: string;
   readonly #attempts: number;
   readonly #abandoned: AbandonedUploads;
@@ -130,7 +130,7 @@ class S3Target implements BackupTarget {
       if (page.IsTruncated === undefined) throw notS3Error(this.name);
       for (const { Key = '', Size = 0 } of page.Contents ?? []) {
         const path = Key.slice(this.#prefix.length);
-        // Others may keep objects there too, and consoles make empty ones for folders.
+        // Skip unrelated objects, such as the empty folder markers that web consoles create.
         if (!isObjectPath(path)) continue;
         if (path <= last) throw this.#listsBadly('its listing is not sorted');
         last = path;
