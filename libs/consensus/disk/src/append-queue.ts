@@ -1,6 +1,6 @@
 /**
- * Appends that are not durable yet, in the order of their calls. `overlay` says how the log will
- * end once all of them are written.
+ * A queue of the appends that are not durable yet, in call order. `overlay` returns the tail that
+ * the log will have once they are all written.
  *
  * The queue has no bound of its own: the Raft core bounds what is uncommitted and in flight.
  */

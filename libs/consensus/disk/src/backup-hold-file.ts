@@ -1,6 +1,7 @@
 /**
- * Stores whether a backup service holds the log in the name of an empty file, so a change is a
- * rename. The directories of 0.2.0 and earlier have no such file.
+ * Persists whether a backup service has a hold on the log, which retains entries for archiving. The
+ * flag is the name of an empty file, so changing it is a rename. Directories written by 0.2.0 and
+ * earlier have no such file.
  */
 import type { BackupHoldStore } from '@kvstore/sequencer';
 import type { Disk } from '@kvstore/std';

@@ -1,7 +1,7 @@
 /**
  * Handles damage that is found while a log is opened. `onDamage` decides once whether the log may
- * continue without what is lost. It is asked before anything is written, so that its decision is
- * durable first. The same applies to `onTornTail`, which handles a tail that may or may not be
+ * continue without the lost entries. It is asked before anything is written, so that its decision
+ * is durable first. The same applies to `onTornTail`, which handles a tail that may or may not be
  * damage.
  */
 import { LogError } from '@kvstore/sequencer';
@@ -15,8 +15,8 @@ export interface DamageHandlers {
    */
   readonly onDamage?: (error: LogError) => Promise<void>;
   /**
-   * Called before a torn tail is truncated, with the highest index that it can hold. The tail may be
-   * an acknowledged group that was damaged before anything recorded it as durable.
+   * Called before a torn tail is truncated, with the highest index that it can hold. The tail may
+   * be an acknowledged write that was damaged before anything recorded it as durable.
    */
   readonly onTornTail?: (lastIndex: LogIndex) => Promise<void>;
 }
@@ -34,7 +34,7 @@ export class Damage {
     return this.#error;
   }
 
-  /** Resolves if the log may continue without what is lost. Otherwise rejects with `error`. */
+  /** Resolves if the log may continue without the lost entries. Otherwise rejects with `error`. */
   async accept(error: unknown): Promise<void> {
     const isDamage = error instanceof LogError && error.code === 'LOG_CORRUPT';
     const { onDamage } = this.#handlers;

@@ -1,11 +1,12 @@
 /**
- * The sequence of a record that is known to be durable, in a file of its own (`slot-file.ts`). If
- * no later record proves that the end of the log was durable, this mark does. It distinguishes damage from
- * a torn write (`DESIGN.md`, "Crash points").
+ * The durable mark is the sequence number of a log record that is known to be durable. It is stored
+ * in a file of its own with two slots (`slot-file.ts`). If no later record proves that the end of
+ * the log was durable, this mark does. It distinguishes damage from a torn write (`DESIGN.md`,
+ * "Crash points").
  *
  * Invariants
  *   1. The mark may lag behind the log. It is never ahead of it.
- *   2. Saves alternate between the two slots, so a torn save leaves the mark before it.
+ *   2. Saves alternate between the two slots, so a torn save leaves the previous mark intact.
  *   3. Opening writes the newest slot again, with the same bytes, before the other one may be
  *      overwritten: what was read may have been only in the page cache.
  */
@@ -43,7 +44,7 @@ export class DurableMark {
     this.#sequence = sequence;
   }
 
-  /** Sets both slots back, after the log was truncated below its durable end. */
+  /** Lowers the mark in both slots, after the log was truncated below its durable end. */
   async reset(sequence: number): Promise<void> {
     await this.save(sequence);
     await this.save(sequence);

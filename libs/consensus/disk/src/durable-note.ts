@@ -1,10 +1,10 @@
 /**
- * The sequence of the last durable record, in a file that is not synced. It is newer than the
- * durable mark.
+ * The durable note is the sequence number of the last durable log record, in a file that is not
+ * synced. It is more up to date than its synced counterpart, the durable mark (`durable-mark.ts`).
  *
- * A killed process leaves the note in the page cache, so damage to the last groups is recognised,
- * except for those of the last 20 ms. After a power cut the note may be missing, old or torn; then
- * the mark decides.
+ * A killed process leaves the note in the page cache, so damage to the last groups (records synced
+ * together) is detected, except for groups from the last 20 ms. After a power cut the note may be
+ * missing, old or torn; recovery then relies on the mark.
  *
  * A note is written after the sync of its record, so it is never ahead of the log. It is written at
  * most every 20 ms, because a note costs half as much as writing and syncing a group.
@@ -73,8 +73,8 @@ export class DurableNote {
   }
 
   /**
-   * Sets the note back, after the log was truncated below its durable end. Called before any
-   * `write`; durable when it resolves.
+   * Lowers the note, after the log was truncated below its durable end. Called before any `write`;
+   * durable when it resolves.
    */
   async reset(sequence: number): Promise<void> {
     await this.#file?.write(0, encodeNote(sequence));

@@ -68,7 +68,7 @@ export class EntryIndex {
     return this.#configurations;
   }
 
-  /** How often a part of the log was cut off. A read that finds this changed starts again. */
+  /** The number of truncations so far. A read restarts if this changes while it runs. */
   get cuts(): number {
     return this.#cuts;
   }
@@ -113,7 +113,7 @@ export class EntryIndex {
   }
 
   /**
-   * Cuts the beginning of the log off. `base` becomes its base; `first` is the segment that begins
+   * Drops the start of the log. `base` becomes the new base, and `first` is the segment that begins
    * right after it.
    */
   cut(base: LogPosition, first: LogSegment): void {

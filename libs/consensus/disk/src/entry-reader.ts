@@ -1,6 +1,6 @@
 /**
- * Reads entries back from segment files. Each record is checked again, so a bit that has rotted
- * since the log was opened is an error and never a wrong entry.
+ * Reads entries back from segment files. Each record is checked again, so corruption since the log
+ * was opened causes an error, never a wrong entry.
  */
 import type { Disk, LogIndex } from '@kvstore/std';
 import type { Entry } from '@kvstore/raft';
@@ -15,8 +15,8 @@ const CHUNK_BYTES_MAX = 1 << 20;
 
 /**
  * Reads entries `from` to `to`, in order: at least one, then as many as `maxBytes` of further
- * bodies allow. If the index is cut meanwhile (`EntryIndex.cuts`), the result must not be used. The
- * bodies belong to the caller.
+ * bodies allow. If the index is truncated meanwhile (`EntryIndex.cuts`), the result must not be
+ * used. The bodies belong to the caller.
  */
 export async function readEntries(
   disk: Disk,

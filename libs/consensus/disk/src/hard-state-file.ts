@@ -1,22 +1,22 @@
 /**
- * Term and vote of one replica on disk: two checksummed copies in one file (`slot-file.ts`).
+ * Stores a replica's term and vote as two checksummed copies (slots) in one file (`slot-file.ts`).
  *
- * A replica that forgets its vote can vote twice in a term. One that forgets its term can accept an
- * old leader. So a damaged newest copy must never lead back to a state older than one that the
- * replica has acted upon. A checksum cannot distinguish a torn write from later damage, but the order of
- * the writes can.
+ * A replica that forgets its vote can vote twice in a term, and a replica that forgets its term can
+ * accept an old leader. So recovery from a damaged copy must never return a state older than the
+ * last completed save. A checksum cannot distinguish a torn write from later damage, but the order
+ * of the writes can.
  *
  * Invariants
  *   1. A save writes slot 0, syncs it, writes slot 1, syncs it, and only then resolves. So every
- *      state that the replica acted upon is whole in both slots.
- *   2. If one slot is bad, the other one holds the newest released state or a later one. A bad slot
- *      0 is either a torn save, which was never released, or damage after a complete save: slot 1
- *      has the released state in both cases. If slot 1 is bad, slot 0 is never older.
- *   3. Opening writes the state that it found into both slots before it resolves: the state may
- *      have been only in the page cache of a killed process. The slot that it was read from is
- *      first, with the same bytes. If these are on the disk already, the write cannot tear them. If
- *      not, the other slot is whole and has the released state.
- *   4. Terms do not go back, and a vote does not change within its term.
+ *      state that the replica acted upon was written intact to both slots.
+ *   2. If one slot is bad, the other holds the last completed save or a later state. A bad slot 0
+ *      is either a torn save, which never completed, or damage after a completed save. In both
+ *      cases slot 1 has the last completed save. If slot 1 is bad, slot 0 is never older.
+ *   3. Opening rewrites the recovered state to both slots before it resolves, because that state
+ *      may have been only in the page cache. The slot that was read is rewritten first, with
+ *      identical bytes. If those bytes are already on disk, the write cannot tear them. If not, the
+ *      other slot is intact and has the last completed save.
+ *   4. The term never decreases, and a vote does not change within its term.
  */
 import {
   assert,

@@ -1,7 +1,7 @@
 /**
- * disk: the durable log of a group, its term and vote, and the starts of its disk. They implement
- * ports of the sequencer over the `Disk` port, and `NodeDisk` implements `Disk` over node:fs. This
- * lib knows nothing of elections, commands or storage.
+ * disk: the durable state of a Raft replica: its log, its term and vote, and a record of its
+ * process starts. These implement ports of the sequencer over the `Disk` port, and `NodeDisk`
+ * implements `Disk` over node:fs. This lib knows nothing of elections, commands or storage.
  */
 export { openBackupHold } from './backup-hold-file.ts';
 export { openHardState } from './hard-state-file.ts';

@@ -1,17 +1,17 @@
 /**
- * The base of the log, and the sequence with which its first segment begins: two checksummed copies
- * in one file (`slot-file.ts`). The file is created with the log, so that cutting the log needs no
- * space.
+ * Stores the log's base (the position up to which it has been compacted, or cut) and the sequence
+ * number of its first record, as two checksummed copies in one file (`slot-file.ts`). The file is
+ * created with the log, so that cutting the log needs no space.
  *
  * Invariants
  *   1. A save writes slot 0, syncs it, writes slot 1, syncs it, and only then resolves. Entries
  *      below the new base are deleted after that. So one damaged copy never leads back to a base
  *      whose entries are gone.
  *   2. Opening writes what it found into both slots before it resolves, first into the one that it
- *      was read from: it may have been only in the page cache.
+ *      was read from: the data may have been only in the page cache.
  *
  * Payload: u64 first sequence · the base (`encodeLogBase`). Empty for a log that was never cut.
- * If the chain of the base is encrypted, a seal follows (`log-cipher.ts`).
+ * If the base's chain hash is encrypted, a seal follows (`log-cipher.ts`).
  */
 import type { DataKey } from '@kvstore/encryption';
 import { assert, ByteReader, ByteWriter, LOG_START } from '@kvstore/std';

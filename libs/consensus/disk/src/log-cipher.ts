@@ -1,6 +1,7 @@
 /**
- * Encryption of one file of the log. It covers the bodies of entries and every chain, because a
- * chain is an unkeyed hash that would confirm a guessed body. The plain chain fields are then zero.
+ * Encryption of one file of the log. Both the entry bodies and the chains (running hashes of the
+ * log) are encrypted, because an unkeyed hash would let an attacker confirm a guessed body. The
+ * plain chain fields are then zero.
  *
  *   seal of a file:  u16+wrapped data key · salt (16) · encrypted chain of the file (8) · tag (16)
  *   body of a record: nonce (12) · encrypted body and chain · tag (16)
@@ -48,7 +49,7 @@ export type OpenedKeys = ReadonlyMap<string, DataKey>;
 
 export class LogCipher {
   readonly seal: Seal;
-  /** The chain before the segment, or that of the base. */
+  /** The chain hash before the segment's first record, or at the log's base. */
   readonly chain: Chain;
   readonly #cipher: FileCipher;
   readonly #nonce = new Uint8Array(NONCE_BYTES);
@@ -68,7 +69,7 @@ export class LogCipher {
     return new LogCipher(cipher, { key, salt, encryptedChain }, fileChain);
   }
 
-  /** Throws LOG_FOREIGN: the checksum of `seal` was right, so a failure is not damage. */
+  /** Throws LOG_FOREIGN if decryption fails: `seal` has passed its checksum, so the cause is not damage. */
   static open(keys: OpenedKeys, seal: Seal, path: string): LogCipher {
     const id = keyIdText(seal.key.id);
     const key = keys.get(id);

@@ -10,9 +10,10 @@
  *   32  acknowledged    8   highest index that the replica had acknowledged when it was written
  *   40  index           8
  *   48  term            8
- *   56  chain           8   after this entry
+ *   56  chain           8   running hash of the log after this entry
  *
- * In an encrypted segment the chain is zero, and the body is that of `log-cipher.ts`.
+ * In an encrypted segment the chain is zero, and the body has the format described in
+ * `log-cipher.ts`.
  *
  * The seed ties a record to its segment: a stale block, or one of another file, fails its checksum.
  * The seed depends on the whole log before the segment, so a client cannot write a body that passes

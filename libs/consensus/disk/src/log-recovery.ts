@@ -1,24 +1,26 @@
 /**
  * Reads all segments and records when a log is opened, in the order in which they were written.
  *
- * A record is accepted only if its checksums, sequence, index, term and chain continue what was
- * read before. The first one that is not accepted is either a torn write, which is cut off, or
- * damage (LOG_CORRUPT). It is damage if it had been durable. That is certain if one of these is true:
- *   - A later segment exists. A segment is begun only when everything before it is durable.
- *   - A later record header in the file has `synced` at or above it. Records of its own group prove
- *     nothing, because blocks of one write reach the disk in any order.
- *   - The durable mark, the durable note, or the acknowledged index of the newest record is at or
- *     above it.
- * Otherwise it may be either, and the caller is told how far the tail can reach before it is cut.
+ * A record is accepted only if its checksums match, and its sequence, index, term and chain
+ * continue the log. The first rejected record is either a torn write, which is truncated, or damage
+ * (LOG_CORRUPT). It is damage if the record had been durable, which any of these proves:
+ *   - A later segment exists. A segment is started only when everything before it is durable.
+ *   - A later record header in the file has `synced` at or above the record. Records from the same
+ *     write prove nothing, because the blocks of one write reach the disk in any order.
+ *   - A saved durable sequence (`durable-mark.ts`, `durable-note.ts`), or the newest record's
+ *     acknowledged index, is at or above the record.
  *
- * Segments before the first one that the base names are left over from a cut that a crash
- * interrupted. They are removed first.
+ * Without such proof it may be either. Before the tail is truncated, the caller is then told the
+ * highest index that it might contain.
+ *
+ * Segments that precede the log's base are left over from a compaction that a crash interrupted.
+ * They are removed first.
  *
  * Damage makes the open fail, unless the caller accepts the loss (`damage.ts`). Then everything
  * after the last good record is truncated.
  *
- * Recovered data is written again and synced before it is reported. It may have been only in the
- * page cache of a killed process, and after a failed sync the kernel may take such pages for clean.
+ * Recovered data is rewritten and synced before it is reported. It may have been only in the page
+ * cache, and after a failed sync the kernel may treat such pages as clean.
  */
 import { logIndex, nextChain } from '@kvstore/std';
 import type { Disk, DiskFile, LogIndex, LogPosition } from '@kvstore/std';

@@ -17,8 +17,8 @@ export interface LogSegment {
   /** Size of the file, header included. */
   readonly bytes: number;
   /**
-   * The lowest index among its records. If it is not above that of `previous`, the segment replaces
-   * entries of earlier segments.
+   * The lowest index among its records. If this is at or below `previous.index`, the segment
+   * replaces entries of earlier segments.
    */
   lowestIndex: number;
 }

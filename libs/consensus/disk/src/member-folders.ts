@@ -4,8 +4,8 @@
  *   standalone/{identity.json, consensus/g0, storage/g0}
  *   node-1/consensus/{identity.json, g0}, node-1/storage/{identity.json, g0}
  *
- * Invariant: there is one copy at every moment, which either the standalone node or the member
- * serves. One rename moves it. The earlier steps do not affect the standalone node, so an
+ * Invariant: there is always exactly one copy of the data, which either the standalone node or the
+ * member serves. One rename moves it. The earlier steps do not affect the standalone node, so an
  * interrupted move can be repeated.
  */
 import { readFileSync, renameSync, rmSync } from 'node:fs';

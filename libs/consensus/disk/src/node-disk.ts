@@ -13,7 +13,7 @@
  *   3. A call that failed for lack of memory or file descriptors is retried for a second and a
  *      half at most. `sync` is not retried, because of invariant 2. Nor is `close`, which has
  *      closed the file in any case.
- *   4. No path leaves the root.
+ *   4. No path escapes the root.
  */
 import * as nodeFileSystem from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -150,7 +150,7 @@ const DURABLE = nodeFileSystem.constants.O_RDWR | nodeFileSystem.constants.O_DSY
 
 class NodeFile implements DiskFile {
   readonly path: string;
-  /** The path in error messages, because readers of the log may not know the root. */
+  /** The absolute path, for error messages, whose readers may not know the root. */
   readonly #absolute: string;
   readonly #descriptor: number;
   /** A second descriptor of the same file, for durable writes. Undefined if the system has none. */
@@ -300,7 +300,7 @@ class NodeFile implements DiskFile {
 
 type Callback<Result> = (error: Error | null, result?: Result) => void;
 
-/** Pauses before a call is retried that failed for lack of memory or file descriptors. */
+/** Delays between retries of a call that failed for lack of memory or file descriptors. */
 const PAUSES_MS = [1, 4, 16, 64, 256, 1024];
 
 function call<Result = void>(

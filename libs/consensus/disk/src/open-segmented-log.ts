@@ -1,6 +1,6 @@
 /**
- * Opens a `SegmentedLog`: first its keys, then the small files beside the segments, then recovery,
- * then the repair of damage.
+ * Opens a `SegmentedLog`: unwraps its keys, opens the metadata files next to the segments, recovers
+ * the records, and repairs any damage.
  */
 import { assert } from '@kvstore/std';
 import { LogError } from '@kvstore/sequencer';
@@ -35,8 +35,8 @@ export async function openSegmentedLog(options: SegmentedLogOptions): Promise<Se
   const open: { close(): Promise<void> }[] = [];
   let fail: (error: unknown) => void = () => undefined;
   try {
-    // Open the mark first: if the mark exists and the segments do not, the log was lost and is not
-    // new.
+    // Open the durable mark (the last sequence known to be durable) first: if the mark exists and
+    // the segments do not, the log was lost and is not new.
     const mark = await openMark(options, names, damage);
     open.push(mark);
     const base = await openBase(options, names, keys, damage);

@@ -21,8 +21,8 @@ export class RecordWindow {
   }
 
   /**
-   * The record at `offset`, if the present chunk holds it. If undefined, call `load`. Never
-   * 'incomplete'.
+   * Returns the record at `offset` if the current chunk holds all of it. Otherwise returns
+   * undefined, and the caller must use `load`. Never returns 'incomplete'.
    */
   peek(offset: number): DecodedRecord | undefined {
     if (offset < this.#start || offset > this.#start + this.#bytes.length) return undefined;
@@ -44,8 +44,8 @@ export class RecordWindow {
 
   /**
    * Searches the file from `offset` on, which must be a possible beginning of a record. Calls
-   * `visit` for every whole record header until it returns true. Returns the end of the last byte
-   * that is not zero, as far as it has searched.
+   * `visit` for every whole record header until it returns true. Returns the offset after the last
+   * non-zero byte seen.
    */
   async search(
     offset: number,

@@ -1,6 +1,6 @@
 /**
- * The files of a log: its segments, oldest first, and its base. Segments before the base are
- * deleted only after the base is durable.
+ * The files of a log: its segments, oldest first, and its base (the position up to which the log
+ * has been compacted, or cut). Segments before the base are deleted only after the base is durable.
  */
 import type { DataKey, Keyring, SealedUsage, WrappedKey } from '@kvstore/encryption';
 import { assert } from '@kvstore/std';

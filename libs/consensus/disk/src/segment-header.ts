@@ -6,8 +6,8 @@
  *   in version 2, which is encrypted, a seal (`log-cipher.ts`) · zeros · CRC-32C (4) over all before it
  *
  * This checksum is also the segment's fingerprint, the seed for the checksums of its records. The
- * file is named after its first sequence. That equals the index of its first entry until a suffix
- * is truncated or a base is installed.
+ * file is named after its first sequence. That sequence equals the index of its first entry until a
+ * suffix is truncated or a base is installed.
  */
 import {
   ByteReader,

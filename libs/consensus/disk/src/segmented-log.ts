@@ -1,5 +1,6 @@
 /**
- * The durable log of one group on append-only segment files: the `LogStore` of production.
+ * The production `LogStore`: a durable Raft log on append-only segment files. Records are written
+ * and synced in batches, called groups.
  *
  * Invariants
  *   1. No record is overwritten. Records that replace a conflicting suffix are written after it. Of
@@ -159,9 +160,9 @@ export class SegmentedLog implements LogStore {
   }
 
   /**
-   * An entry counts as its body and 72 bytes, or 108 with a keyring. Entries that fit here will certainly be written. The
-   * room is the rest of this segment and the next one, less the most that an entry can leave unused
-   * between them.
+   * The bytes that can be appended without running out of disk space. An entry takes its body plus
+   * 72 bytes, or plus 108 with a keyring. The room is the rest of this segment plus the next
+   * segment, minus the most that can stay unused at the boundary between them.
    */
   get roomBytes(): number {
     const rest = this.#active === undefined ? 0 : this.#active.segment.bytes - this.#active.offset;
@@ -364,7 +365,7 @@ export class SegmentedLog implements LogStore {
     }
   }
 
-  // --- the beginning of the log -----------------------------------------------------------------
+  // --- compaction -------------------------------------------------------------------------------
 
   /** An error fails the whole log, because what is on the disk is then uncertain. */
   #rebase(work: () => Promise<void>): Promise<void> {

@@ -1,12 +1,12 @@
 /**
- * A small durable value in two checksummed copies. Each has a slot of one file, 4 KiB by default,
- * and is written in place. So a write needs no space and changes no metadata.
+ * A small durable value in two checksummed copies. Each copy has its own slot in the file, 4 KiB by
+ * default, and is written in place. So a write needs no space and changes no metadata.
  *
  * Slot: magic (8) · label (1 + n) · generation (8) · payload (2 + n) · extension (2 + n) · zeros ·
  * CRC-32C (4) over all before it. Versions before 0.2.0 skip the extension and write an empty one.
  *
- * The file is written under another name and renamed when it is complete, so both slots were intact
- * once. The caller decides which slot is written when, and what it means if neither is intact.
+ * The file is written under another name and renamed when it is complete, so both slots start out
+ * intact. The caller decides which slot is written when, and what it means if neither is intact.
  */
 import {
   assert,
@@ -81,8 +81,8 @@ export class SlotFile {
   }
 
   /**
-   * Writes slot `first`, then the other one. One of them is whole at any time, and both when it
-   * resolves.
+   * Writes slot `first`, then the other one. At least one slot is intact at all times, and both are
+   * once the call resolves.
    */
   async writeBoth(
     generation: number,
@@ -100,8 +100,9 @@ export class SlotFile {
 }
 
 /**
- * Opens the file and calls `use` with its newest whole copy. If anything fails, the file is closed.
- * A payload for which `decode` throws `DecodeError` counts as damaged. Rejects with LOG_FOREIGN.
+ * Opens the file and calls `use` with its newest intact copy. If anything fails, the file is
+ * closed. A payload for which `decode` throws `DecodeError` counts as damaged. Rejects with
+ * LOG_FOREIGN.
  */
 export async function openSlotFile<Value, Opened>(
   disk: Disk,

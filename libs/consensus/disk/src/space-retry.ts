@@ -3,8 +3,9 @@
  * `retryNow` is called. It waits for space without limit, and for resources for a minute. Other
  * errors are passed on.
  *
- * An operation must write again what it syncs. After a sync that failed for lack of space, the
- * kernel may have dropped earlier writes, and another sync alone would succeed all the same.
+ * A retried operation must repeat its writes, not just the sync. After a sync that failed for lack
+ * of space, the kernel may have dropped earlier writes, and another sync alone would still report
+ * success.
  */
 import { DiskError } from '@kvstore/std';
 import type { Timer, Timers } from '@kvstore/std';

@@ -4,7 +4,7 @@
  * would only make a hole.)
  *
  * The file is called `spare.tmp` until it is complete, then `spare`. So a `spare` that is found at
- * a start can be used at once.
+ * startup can be used at once.
  */
 import { assert, DiskError } from '@kvstore/std';
 import type { Disk, DiskFile } from '@kvstore/std';

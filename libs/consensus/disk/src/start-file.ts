@@ -1,13 +1,14 @@
 /**
- * The starts of this disk and of the other members (`disk-starts.ts` in the sequencer): two
- * checksummed copies in one file.
+ * Records the process starts of this member and of the others, so that a rolled-back disk can be
+ * detected (`disk-starts.ts` in the sequencer). Each start is identified by a mark: a counter and a
+ * random token. The file holds two checksummed copies.
  *
- * If the newest copy is damaged, the previous copy is used. This start may then be announced under
- * an older mark. The other members then treat this disk as an older copy, which costs a repair and
- * loses nothing.
+ * If the newest copy is damaged, the previous copy is used, so this start may be announced under an
+ * older mark. The other members then treat this disk as rolled back, which costs a repair but loses
+ * no data.
  *
- * If no copy is whole, or the file does not exist (as in directories of the first version), no
- * start is known.
+ * If neither copy is intact, or the file does not exist (as in directories of the first version),
+ * no start is known.
  */
 import type { StartStore } from '@kvstore/sequencer';
 import {
@@ -30,7 +31,7 @@ export interface StartFileOptions {
   readonly directory: string;
   /** Cluster, group and node; at most 255 bytes. */
   readonly label: string;
-  /** Number of this start. Its mark is at least as high. */
+  /** The number of this start, which is a lower bound for the counter in its mark. */
   readonly incarnation: number;
   /** Returns at most 32 characters that differ for every start. */
   readonly newToken: () => string;

@@ -4,8 +4,8 @@
  * the pre-vote.
  *
  * Invariants
- *   1. Its vote for itself counts once it is durable, and only then are the others asked.
- *   2. Only voters of the configuration in effect count, by its quorum.
+ *   1. The candidate's own vote counts once it is durable, and only then are the others asked.
+ *   2. Votes are counted against the quorum of the configuration in effect.
  */
 import { term, type NodeId } from '@kvstore/std';
 import type { VoteResult } from './quorum/majority.ts';
@@ -56,7 +56,7 @@ export class Candidate {
 
 /**
  * Sends pre-vote requests, but only if the term is durable: voters with a torn tail rely on the
- * sender never returning to an earlier one.
+ * sender never returning to an earlier term.
  */
 export function requestPreVotes(state: ReplicaState, voters: Iterable<NodeId>): void {
   if (!state.hardState.isTermDurable) return;

@@ -1,10 +1,10 @@
 /**
  * The election timer, in ticks (thesis 3.4, 4.2.3, 6.4).
  *
- * One counter runs since the timer was reset, by a leader, a granted vote or a change of role. It
- * decides when to campaign. The other runs since the last message from a leader, or since startup,
- * because such a message may have arrived just before. While it is below one minimum election
- * timeout, this replica does not help to replace that leader.
+ * `#elapsed` counts ticks since the last leader message, granted vote or change of role. It decides
+ * when to campaign. `#sinceLeader` counts ticks since the last message from a leader, or since
+ * startup, because such a message may have arrived just before. While it is below one minimum
+ * election timeout, this replica does not help to replace that leader.
  */
 import type { Random } from '@kvstore/std';
 

@@ -1,9 +1,9 @@
 /**
- * The follower's role (thesis 3.5, 6.2, chapter 5): processes the leader's entries, heartbeats and bases, and
- * acknowledges them.
+ * The follower's role (thesis 3.5, 6.2, chapter 5): processes the leader's entries, heartbeats and
+ * log bases (sent when the needed entries were compacted away), and acknowledges them.
  *
- * Invariant: an acceptance names exactly what the request covered, as far as that and the term are durable here.
- * It never names the end of the log.
+ * Invariant: an acceptance acknowledges only what the request covered, and only once those entries
+ * and the term are durable here. It never simply reports the end of the log.
  */
 import { assert, assertNever, logIndex, term, type LogIndex, type NodeId } from '@kvstore/std';
 import { appendEntries } from './log/append-entries.ts';
@@ -75,7 +75,8 @@ export class Follower {
   }
 
   onHeartbeatRequest(request: HeartbeatRequest): void {
-    // A leader names only what this replica acknowledged to it. If less is here, the log has lost entries.
+    // The leader never sends a commit index above what this replica has acknowledged. If the log is
+    // shorter, it has lost entries.
     this.#state.log.commitTo(request.commitIndex);
     answerHeartbeat(this.#state, request.from, request.round);
   }

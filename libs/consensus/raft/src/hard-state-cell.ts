@@ -3,8 +3,9 @@
  *
  * Invariants
  *   1. The term never goes down. A vote is cast once per term and never taken back.
- *   2. current ≥ handed out ≥ durable
- * Code that tells other replicas the term or the vote checks here first whether the message may leave.
+ *   2. current ≥ handed to the driver ≥ durable
+ *
+ * Before sending a message that depends on the term or vote, callers check here that it is durable.
  */
 import { assert, type NodeId, type Term } from '@kvstore/std';
 import type { HardState } from './ready.ts';

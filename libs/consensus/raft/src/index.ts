@@ -29,7 +29,7 @@
  *       and call `loaded`. If the log no longer reaches back to that position, do nothing.
  *    h. Connect to new members of `configuration`.
  *    Many calls may share one `ready()`: the proposals of one turn become one append per follower.
- *    Readers that go by `lease` are told of a change of it before any of this: a message may name a new commit
+ *    Before any of this, publish changes of `lease` to its readers: a message may name a new commit
  *    index, or ask another replica to lead.
  * 4. On every replica, report with `storageDurable` what the storages of the members hold. Whichever replica
  *    leads needs this for the cut point (`status().cutPoint`), for changes of voters, and for promotions
@@ -48,7 +48,7 @@
  * 9. Let an `InvariantError` end the process. It means that replicas diverged or that there is a bug. A `LostEntriesError`
  *    means that the disk was replaced by an older copy: see 6.
  *
- * ## What may surprise
+ * ## Surprising behavior
  *
  * - A committed entry may not be durable here yet: the majority consists of other replicas.
  * - After a restart `commitIndex` is that of the base until a leader reports more. `committed` lists only
@@ -66,8 +66,9 @@
  * - Pre-vote and check-quorum are always on (9.6, 6.2). A replica that comes back disturbs no leader, and a
  *   leader without a majority stops claiming to lead. Vote requests are ignored for one minimum election
  *   timeout after hearing a leader *and after the start*, when the replica may have forgotten one.
- * - A follower that refuses an append names the highest entry that may still agree, by term, and the leader
- *   skips its own terms too. That takes one probe per term instead of one per entry (4.2.3 sketches half of it).
+ * - A follower that refuses an append names the highest entry that may still agree, by term, and
+ *   the leader skips its own terms too. That takes one probe per term, not one per entry (4.2.3
+ *   sketches half of it).
  * - Requests of an older term are answered, also pre-votes and heartbeats, so that their sender learns the
  *   term. Otherwise a replica with a higher term could be shut out forever.
  * - Entries carry a hash chain: log matching is checked, not only proven.
@@ -77,8 +78,9 @@
  *   storage have caught up.
  * - The base of a cut log is a position and a configuration. Chapter 5 ships the state as well; here state
  *   goes from storage to storage.
- * - A replica may lose the end of its log (not in the thesis): see `repairTerm`. Its later term makes a leader
- *   step down that still counts on the lost entries, and it helps to elect no candidate with an older log.
+ * - A replica may lose the end of its log (not in the thesis): see `repairTerm`. Its higher term
+ *   deposes any leader that still relies on the lost entries, and it does not vote for a candidate
+ *   with an older log.
  * - A torn tail counts as possibly acknowledged (`torn-tail.ts`). A replica that may not campaign
  *   still sends pre-vote requests while there is no leader, to report where its log ends.
  * - Priorities move leadership by transfer (3.10) and do not influence elections.

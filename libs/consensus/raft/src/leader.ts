@@ -1,13 +1,14 @@
 /**
- * The leader's role (thesis figure 3.1, "volatile state on leaders"): progress of the followers, the commit
- * rule, heartbeats, check-quorum, reads, membership, transfers. It is created on election and dropped on
- * stepping down, so nothing of one term leaks into another.
+ * The leader's role (thesis figure 3.1, "volatile state on leaders"): progress of the followers,
+ * the commit rule, heartbeats, check-quorum, reads, membership, transfers. A `Leader` is created on
+ * election and dropped on stepping down, so no state from one term leaks into another.
  *
  * Invariants
  *   1. Only an entry of this term is committed by counting replicas (thesis 3.6.2, figure 3.7).
  *   2. The leader counts itself only for what is durable on its own disk (thesis 10.2.1), and only while it is
  *      a voter.
- *   3. It steps down when a configuration in which it does not vote is committed (thesis 4.2.2).
+ *   3. The leader steps down when a configuration in which it does not vote is committed (thesis
+ *      4.2.2).
  */
 import {
   assert,

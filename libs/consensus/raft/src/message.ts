@@ -32,7 +32,10 @@ export interface VoteRequest extends Addressed {
   readonly kind: 'vote-request';
   readonly lastIndex: LogIndex;
   readonly lastTerm: Term;
-  /** The leader itself wants this election, so voters do not protect it (thesis 3.10, 4.2.3). */
+  /**
+   * The leader itself requested this election, so voters must not ignore it as disruptive (thesis
+   * 3.10, 4.2.3).
+   */
   readonly forced: boolean;
 }
 

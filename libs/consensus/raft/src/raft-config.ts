@@ -60,9 +60,10 @@ export interface RaftConfig {
 export interface RestoredState {
   readonly hardState: HardState;
   /**
-   * The term that this replica entered when it found the end of its log damaged and cut it off. Entries that it
-   * acknowledged in earlier terms may be gone. Until its own log has an entry of this term or a later one, it does not
-   * campaign, and votes only for a candidate whose log has one. 0: nothing was lost.
+   * The term that this replica entered when it truncated a damaged end of its log. Entries that it
+   * acknowledged in earlier terms may be gone. Until its own log has an entry of this term or a
+   * later one, it does not campaign, and votes only for a candidate whose log has one. 0: nothing
+   * was lost.
    */
   readonly repairTerm: Term;
   /**

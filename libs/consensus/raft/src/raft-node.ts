@@ -95,8 +95,9 @@ export class RaftNode {
   }
 
   /**
-   * Gives leadership up, for a leader that is useless: heartbeats get through, but entries do not. This replica
-   * then waits longer than the others before it campaigns. No effect when it does not lead.
+   * Gives up leadership. Used when a leader cannot make progress: heartbeats get through, but
+   * entries do not. This replica then waits longer than the others before it campaigns. No effect
+   * when it does not lead.
    */
   stepDown(): void {
     this.#roles.stepDown();
@@ -293,8 +294,8 @@ export class RaftNode {
   }
 
   /**
-   * The rest of the state that decides what this replica does next, besides its log and `status`.
-   * For diagnosis, and for models that have to distinguish states.
+   * Returns the internal state that the log and `status` do not show. Used for diagnosis, and by
+   * model checkers to tell states apart.
    */
   inspect(): readonly unknown[] {
     return [this.#state.timer.inspect(), this.#roles.inspect()];

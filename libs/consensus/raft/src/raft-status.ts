@@ -56,9 +56,8 @@ export interface MemberStatus {
   /** See `RaftNode.setReluctant`. */
   readonly isReluctant: boolean;
   /**
-   * For how long a voter has kept up with this leader, as priorities count it: from `yieldTicks` on
-   * it may be given the leadership. Undefined when it does not keep up, and for learners and the
-   * leader.
+   * How many ticks the voter has kept up with this leader. After `yieldTicks`, leadership may move
+   * to it by priority. Undefined for a lagging voter, for learners and for the leader.
    */
   readonly keptUpTicks: number | undefined;
 }
@@ -92,8 +91,9 @@ export interface RaftStatus {
   /** The configuration in effect on this replica. It is committed once its index is. */
   readonly configuration: ConfigurationAt;
   /**
-   * Up to here a quorum of the storages reported by `storageDurable` holds everything durably.
-   * Never above the commit index. A leader publishes its cut point in its marks.
+   * Logs may be compacted up to this index, because a quorum of storages has reported it with
+   * `storageDurable`. Never above the commit index. A leader publishes its cut point in its commit
+   * announcements ("marks").
    */
   readonly cutPoint: LogIndex;
   /**

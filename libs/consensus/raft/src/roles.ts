@@ -1,7 +1,7 @@
 /**
- * The role of a replica, and every change of it: terms, elections, and which messages are accepted (thesis
- * 3.3, 3.4, 4.2.3, 9.6). What a role does is in `follower.ts`, `candidate.ts` and `leader.ts`; responses to
- * candidates are in `voter.ts`.
+ * The replica's current role, and all role transitions: terms, elections, and which messages are
+ * accepted (thesis 3.3, 3.4, 4.2.3, 9.6). What a role does is in `follower.ts`, `candidate.ts` and
+ * `leader.ts`; responses to candidates are in `voter.ts`.
  *
  * Invariants
  *   1. The term never goes down. A later term is entered when a leader, a response or an accepted vote request
@@ -9,8 +9,8 @@
  *   2. A leader steps down only for a later term, without a majority, when its driver says so, or when it
  *      is no longer a voter. It never follows another leader in its own term.
  *   3. A voter that may still have a leader ignores candidates, unless that leader wants the election.
- *   4. A replica does not campaign while its log is under repair, or may lack what it acknowledged of
- *      a torn tail.
+ *   4. A replica does not campaign while its log is under repair, or may be missing acknowledged
+ *      entries from a torn tail (see `torn-tail.ts`).
  */
 import { assert, assertNever, term as asTerm, type NodeId, type Term } from '@kvstore/std';
 import { Candidate, requestPreVotes } from './candidate.ts';
@@ -125,7 +125,10 @@ export class Roles {
     if (node === config.id) timer.isReluctant = isReluctant;
   }
 
-  /** Like a transfer to itself: voters do not protect this leader against its own candidacy. */
+  /**
+   * Starts a forced election, as if transferring leadership to itself, so that voters do not ignore
+   * the vote requests.
+   */
   standAgain(): boolean {
     const leads = this.#role.kind === 'leader' && this.#role.transferringTo === undefined;
     if (!leads || !this.#mayLead) return false;

@@ -4,10 +4,11 @@
  * (Alagappan et al., FAST'18). So it takes part in elections as if it still had them (`DESIGN.md`,
  * "A torn tail").
  *
- * Invariant: a log is accepted only if it holds every entry that was committed with this replica's
- * acknowledgement. Either of these proves that:
- *   1. It reaches at least as far as the torn tail may have.
- *   2. It reaches at least as far as the log of every other voter, as each reported it in a later term.
+ * Invariant: a candidate's log is accepted only if it holds every entry that was committed with
+ * this replica's acknowledgement. Either of these proves that:
+ *   1. The log reaches at least as far as the torn tail may have.
+ *   2. The log reaches at least as far as that of every other voter, as each reported it in a later
+ *      term.
  */
 import type { LogIndex, NodeId, Term } from '@kvstore/std';
 

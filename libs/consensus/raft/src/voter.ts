@@ -1,6 +1,6 @@
 /**
- * Responses to candidates (thesis 3.4, 3.6.1, 9.6). They do not depend on this replica's role or configuration:
- * a candidate may know a newer one.
+ * Responds to vote and pre-vote requests (thesis 3.4, 3.6.1, 9.6). The responses do not depend on
+ * this replica's role or configuration: a candidate may know a newer configuration.
  *
  * Invariant: a grant is sent only when the vote is durable, and never after the term has moved on.
  */
@@ -10,7 +10,7 @@ import { addressTo, otherVotersOf, type ReplicaState } from './replica-state.ts'
 
 export class Voter {
   readonly #state: ReplicaState;
-  /** A granted vote whose response waits for the hard state; void once the term has moved on. */
+  /** A granted vote whose response is held until the vote is durable. Ignored once the term has changed. */
   #owedGrant: { readonly to: NodeId; readonly term: Term } | undefined;
 
   constructor(state: ReplicaState) {

@@ -1,6 +1,6 @@
 /**
- * sequencer: one node's part in the ordering of one group's log. `Sequencer` drives the Raft core
- * over the `Bus`, the `LogStore` and the `HardStateStore`; it owns those two ports.
+ * sequencer: runs one node's replica of a group's Raft log. `Sequencer` drives the Raft core over
+ * the `Bus`, the `LogStore` and the `HardStateStore`; the last two are ports defined here.
  */
 export type { ArchiveSource, ArchiveState } from './log/archive-source.ts';
 export type { BackupHoldStore } from './log/backup-needs.ts';

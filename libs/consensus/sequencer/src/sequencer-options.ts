@@ -25,7 +25,10 @@ export interface SequencerOptions {
   readonly lanes: Lanes;
   readonly log: LogStore;
   readonly hardStates: HardStateStore;
-  /** Without this store, a restart ends the hold of a backup service on the log. */
+  /**
+   * Persists whether a backup service needs the log retained (a "hold"). Without it, a restart ends
+   * the hold.
+   */
   readonly backupHold?: BackupHoldStore;
   /** The findings of test writes to the disk of the log. */
   readonly probe?: { readonly fault: DiskFault | undefined };
@@ -35,7 +38,7 @@ export interface SequencerOptions {
   readonly config?: Partial<SequencerConfig>;
   /** Where this node, while it leads, publishes its lease for gateways in the same process. */
   readonly leaseBoard?: LeaseBoard;
-  /** Set if the process also has a storage. Otherwise the data lane leads to all storages. */
+  /** Set if the process also has a storage. Otherwise all storages are reached through `lanes.data`. */
   readonly storageLanes?: StorageLanes;
   /**
    * Called when the disk fails or an invariant is violated. Nothing more is acknowledged, and the
@@ -73,8 +76,8 @@ export interface SequencerConfig {
   readonly logReserveBytes: number;
   /**
    * Bytes of log files that are kept for lagging followers, storages and archives. Readers that lag
-   * further are overtaken: a follower is sent the base of the log, a storage takes a snapshot, and
-   * an archive begins a new epoch.
+   * further are overtaken: a follower is sent the base of the log, a storage fetches a snapshot,
+   * and an archive begins a new epoch.
    */
   readonly logLagBytesMax: number;
   /**

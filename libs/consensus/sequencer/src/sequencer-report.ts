@@ -17,15 +17,21 @@ export interface SequencerCounters {
   logCuts: number;
   /** Followers, storages and archives that still needed entries which were cut off. */
   readersOvertaken: number;
-  /** Bases that replaced the whole log, because this replica was behind its leader's base. */
+  /**
+   * Times that this replica fell behind the start (base) of the leader's log, and had to replace
+   * its whole log.
+   */
   basesInstalled: number;
-  /** Starts with a log that was damaged or an older copy. */
+  /** Number of startups that found the log damaged or rolled back to an older copy. */
   logRepairs: number;
   /** Times that the clocks of a majority were found more than a minute off. */
   clockJumps: number;
 }
 
-/** Notices of a leader when wall clocks differ by more than a minute. */
+/**
+ * Notices that a leader emits when wall clocks are off by more than a minute. Log time is the clock
+ * that timestamps entries.
+ */
 export type ClockNotice =
   /**
    * A majority's clocks are ahead of log time. Log time catches up at once, or slowly if that

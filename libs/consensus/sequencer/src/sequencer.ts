@@ -2,8 +2,9 @@
  * The sequencer drives the Raft core of one group on one node.
  *
  * It proposes the batches of gateways (`proposer.ts`) and executes the core's effects in their
- * order. Committed entries are published on the live lane, and their proposers are answered. Marks
- * announce what is committed, and storages pull what they missed. All frames go through `wire.ts`.
+ * order. Committed entries are broadcast to the storages (the "live lane"), and their proposers are
+ * answered. The leader announces its commit index in periodic "marks". Storages pull the entries
+ * that they missed, and report their state in "beacons". All frames go through `wire.ts`.
  *
  * Invariants
  *   1. Nothing is published, answered or served above this replica's commit index. That index is
@@ -549,7 +550,7 @@ export class Sequencer {
     control.probe();
   }
 
-  /** Whether this node leads and has nothing to do during the next rest period except send heartbeats. */
+  /** Whether this node leads and has nothing to do during the next `REST_MS` except send heartbeats. */
   get #isCalm(): boolean {
     return (
       this.#raft.isQuiescent &&
@@ -847,7 +848,7 @@ export class Sequencer {
     this.#options.lanes.data.probe();
   }
 
-  /** Wakes resting followers too: a gateway that asks a follower may have had no answer from the leader. */
+  /** Wakes idle followers too: a gateway that asks a follower may have had no answer from the leader. */
   #requestReads(answers: readonly ReadAnswer[]): void {
     this.#ticker.wake();
     for (const answer of answers) {

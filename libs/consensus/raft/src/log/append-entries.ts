@@ -2,11 +2,11 @@
  * A follower's side of AppendEntries (thesis 3.5, figure 3.1): makes the log continue the leader's, or says where the
  * two may still agree. The request is well formed and of the current term.
  *
- * Entries at or below the base of this log are committed, so they equal the leader's although they are no longer here.
- * Entries that the log already holds stay. Only a real conflict truncates: a delayed request may end before entries
- * that were acknowledged after it.
- * Equal index and term with different chains, or a conflict at a committed entry, mean that replicas have diverged.
- * That is an assertion, not a response.
+ * Entries at or below the base of this log are committed, so they equal the leader's although they
+ * are no longer here. Entries that the log already holds stay. Only a real conflict truncates: a
+ * delayed request may end before entries that were acknowledged after it. Equal index and term with
+ * different chains, or a conflict at a committed entry, mean that replicas have diverged.
+ * Divergence fails an assertion instead of producing a response.
  */
 import { assert, logIndex, nextChain, type LogIndex, type LogPosition } from '@kvstore/std';
 import { positionOf, type Entry } from '../entry.ts';

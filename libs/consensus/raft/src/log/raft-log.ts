@@ -11,7 +11,9 @@
  *   3. Nothing at or below the commit index is ever truncated.
  *   4. The chain of an entry continues that of the entry before it; callers of `append` have checked that.
  *   5. After `trim`, settled entries in memory take at most `tailBytesMax`.
- *   6. The configurations are that of the base and those of the entries. Each disappears with its entry.
+ *   6. `configurations` has the base's configuration, plus one per configuration entry still in the
+ *      log.
+ *
  * After a restart no entry is in memory, and the commit index is that of the base until a leader reports more.
  */
 import {
@@ -145,8 +147,8 @@ export class RaftLog {
 
   /**
    * True while entries that this replica acknowledged may be missing. They are back once the log
-   * has an entry of the repair term or a later one: it comes from a leader that was elected without
-   * this replica and has all that is committed.
+   * has an entry of the repair term or a later one: such an entry comes from a leader that was
+   * elected without this replica and has every committed entry.
    */
   get isUnderRepair(): boolean {
     return this.#last.term < this.#repairTerm;

@@ -1,6 +1,7 @@
 /**
- * Computes the next configuration from the present one (thesis 4.3). Pure. Whenever the set of voters changes, even by
- * one, the result is joint, and is left as soon as it is committed. Other changes need no second majority.
+ * Computes the next configuration from the current one (thesis 4.3). Pure. Whenever the set of
+ * voters changes, even by one, the result is joint, and the leader moves on to the final
+ * configuration once the joint one is committed. Other changes need no second majority.
  */
 import type { NodeId } from '@kvstore/std';
 import {

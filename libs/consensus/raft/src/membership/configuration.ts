@@ -17,7 +17,10 @@ export interface Priority {
   readonly priority: number;
 }
 
-/** The disk that the id of an admitted member stands for; opaque to the core. Founders have none here. */
+/**
+ * Binds the id of an admitted member to one disk. `disk` is opaque to the core. Founding members
+ * have no such record.
+ */
 export interface MemberDisk {
   readonly node: NodeId;
   readonly disk: string;
@@ -45,7 +48,7 @@ export interface ConfigurationAt {
 
 /**
  * The state before the first entry of a log: the position of the last entry that was cut off, the
- * configuration there, and a note of the driver, which is opaque to the core.
+ * configuration there, and a note from the driver, which is opaque to the core.
  */
 export interface LogBase {
   readonly position: LogPosition;

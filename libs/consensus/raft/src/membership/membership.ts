@@ -1,17 +1,18 @@
 /**
- * The members of the group, as far as this replica's log tells, and what their storages hold, as far as the driver has
- * reported. It changes only with the log and by `storageDurable`.
+ * Tracks the group's members according to this replica's log, and the durable index of each
+ * member's storage as reported through `storageDurable`.
  *
- * The cut point is the highest index up to which logs may be compacted. The change point is what a quorum of storages has to
- * hold after a change of voters.
+ * The cut point is the highest index up to which logs may be compacted. The change point is the
+ * index that a quorum of storages must have reached after a change of voters.
  *
  * Invariants
  *   1. The newest configuration of the log is in effect, committed or not (thesis 4.1).
  *   2. Messages of a member do not count once its removal is committed here.
  *   3. The cut point never goes down while this replica leads, and is never below the base of its log. Above the base, a
  *      majority of storages durably holds everything up to it, for the voters of every configuration in effect.
- *   4. Voters change only if a majority of their storages holds every cut point that any leader has published. Those are
- *      this leader's, and those of earlier leaders, which lie within the log with which this one was elected.
+ *   4. Voters change only if a majority of their storages holds every cut point that any leader has
+ *      published. The cut points of earlier leaders are at most this leader's last index at its
+ *      election.
  */
 import { logIndex, type LogIndex, type NodeId } from '@kvstore/std';
 import { JointQuorum } from '../quorum/joint.ts';
@@ -99,8 +100,8 @@ export class Membership {
   }
 
   /**
-   * The highest index up to which any log may be compacted. It is at least the base: after a
-   * restart that is all that is left of earlier cut points.
+   * The highest index up to which any log may be compacted. Never below the base, which is the only
+   * record of earlier cut points after a restart.
    */
   cutPoint({ base, commitIndex }: Cuttable): LogIndex {
     const held = Math.min(commitIndex, this.#heldBy(this.quorum));

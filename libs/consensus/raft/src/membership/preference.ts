@@ -5,8 +5,9 @@
  * Hysteresis: the preferred voter must have kept up at every tick for `yieldTicks`, and as long again before the next
  * attempt. A new leader starts to measure again, so leadership cannot bounce.
  *
- * A reluctant leader does not wait that long: it hands over to any voter that keeps up and is not
- * reluctant. If all voters are reluctant, it keeps leading.
+ * A reluctant leader (one that should lead only as a last resort, as with a full disk) does not
+ * wait that long: it hands over to any voter that keeps up and is not reluctant. If all voters are
+ * reluctant, it keeps leading.
  */
 import { logIndex, type NodeId } from '@kvstore/std';
 import type { ReplicaState } from '../replica-state.ts';
@@ -75,7 +76,7 @@ export class Preference {
     return node === this.#relief?.to ? -1 : priorityOf(this.#state.membership.configuration, node);
   }
 
-  /** Whether a voter that should lead instead keeps up, but not for long enough yet. */
+  /** Whether a higher-priority voter is keeping up, but has not yet done so for `yieldTicks`. */
   get isWaiting(): boolean {
     const { config, membership } = this.#state;
     const { configuration } = membership;

@@ -2,9 +2,10 @@
  * Decides when a learner is ready to vote, once per tick of the leader. Joining learners are promoted by the leader
  * then; other learners only on request.
  *
- * The log of a learner has caught up when a round was short (thesis 4.2.1): within one election timeout it acknowledged
- * everything that the leader had at the start of the round. Its storage has caught up when it durably holds the change
- * point. Otherwise a majority of storages could come to lack entries that the logs no longer hold.
+ * The log of a learner has caught up when a round was short (thesis 4.2.1): within one election
+ * timeout it acknowledged everything that the leader had at the start of the round. Its storage has
+ * caught up when it durably holds the change point (see `membership.ts`). Otherwise a majority of
+ * storages could end up missing entries that the logs no longer hold.
  */
 import type { LogIndex, NodeId } from '@kvstore/std';
 import type { ReplicaState } from '../replica-state.ts';

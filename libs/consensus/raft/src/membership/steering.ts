@@ -1,11 +1,13 @@
 /**
- * Membership changes of a leader (thesis chapter 4).
+ * Carries out membership changes on the leader (thesis chapter 4).
  *
  * Invariants
  *   1. Nothing changes before this leader has committed an entry of its own term.
- *   2. One change at a time: the next waits until the newest configuration is committed and simple.
+ *   2. One change at a time: the next waits until the newest configuration is committed and not
+ *      joint.
  *   3. The leader leaves a joint configuration as soon as it is committed, even if an earlier leader proposed it.
- *   4. Voters change only if a quorum of storages then holds the change point; otherwise the change is refused.
+ *   4. Voters change only if a quorum of storages then holds the change point (see
+ *      `membership.ts`); otherwise the change is refused.
  */
 import { logIndex, type Term } from '@kvstore/std';
 import { EntryKind } from '../entry.ts';
@@ -57,13 +59,16 @@ export class Steering {
     }
   }
 
-  /** Whether the configuration will change by itself: it is joint, or has learners that are to vote. */
+  /** Whether the configuration will change by itself: it is joint, or has learners awaiting promotion. */
   get isInProgress(): boolean {
     const { configuration } = this.#state.membership;
     return isJoint(configuration) || configuration.joining.length > 0;
   }
 
-  /** Whether an entry of this leader's term is committed. Before that it does not know what is committed. */
+  /**
+   * Whether an entry of this leader's term is committed. Until then, the leader's commit index may
+   * be out of date.
+   */
   get hasCommitted(): boolean {
     const { log } = this.#state;
     return log.termAt(log.commitIndex) === this.#term;

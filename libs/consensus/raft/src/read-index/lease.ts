@@ -2,13 +2,15 @@
  * The leader's lease (thesis 6.4.1). While it is valid, no majority can have helped to elect another leader, so this
  * leader's commit index is the newest there is.
  *
- * A follower that answered heartbeats sent at time t ignores vote requests for one minimum election timeout after t.
- * The lease lasts 0.9 × (that timeout − one tick), so that clocks may differ by a tenth.
+ * A follower that answered heartbeats sent at time t ignores vote requests for one minimum election
+ * timeout after t. The lease lasts 0.9 × (that timeout − one tick), which tolerates a 10%
+ * difference in clock rates.
  *
  * Invariants
- *   1. It is measured on the leader's monotonic clock, from the time of sending or an earlier one.
- *   2. It is given up before the leader asks another replica to take over. It stays so for the rest
- *      of this leadership, because that message may still be in flight.
+ *   1. The lease is measured on the leader's monotonic clock, starting no later than when the
+ *      heartbeats were sent.
+ *   2. The lease is given up before the leader asks another replica to take over. It is not renewed
+ *      for the rest of this leadership, because that message may still be in flight.
  */
 import type { LogIndex } from '@kvstore/std';
 
@@ -21,7 +23,7 @@ interface SentRound {
   readonly atMs: number;
 }
 
-/** The start and expiry of a lease, on the clock of `RaftNode.tick`. */
+/** The start and duration of a lease, on the clock of `RaftNode.tick`. */
 export interface LeaseTime {
   /** A time at or before the sending of the heartbeats that a majority has answered. */
   readonly sentAtMs: number;

@@ -1,5 +1,5 @@
 /**
- * Linearizable reads of one leadership (ReadIndex: thesis 6.4).
+ * Linearizable reads during one leader's term (ReadIndex: thesis 6.4).
  *
  * Reads wait until a round starts. The round notes the commit index and confirms by heartbeats that a majority still
  * follows this leader. Then it answers its reads with that index. Heartbeats are numbered: a follower that answers
@@ -7,8 +7,8 @@
  *
  * Invariants
  *   1. A round answers only reads that arrived before it started.
- *   2. Only answers to heartbeats that left after its start confirm it. Each round of heartbeats has a number of its
- *      own (etcd#20418).
+ *   2. A round is confirmed only by responses to heartbeats sent after it started. Each round of
+ *      heartbeats has a number of its own (etcd#20418).
  *   3. One read round is in progress at a time. Every later round of heartbeats can confirm it too.
  *   4. A read round starts only after the leader has committed an entry of its own term (etcd#7331). The caller ensures
  *      this, because only it sees the log.

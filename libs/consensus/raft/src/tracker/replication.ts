@@ -1,6 +1,7 @@
 /**
- * Sends a leader's log to its followers (thesis 3.5, 10.2.1): appends as long as there is room, and the base to a
- * follower that is behind it. Entries that are no longer in memory are loaded through the driver.
+ * Sends a leader's log to its followers (thesis 3.5, 10.2.1): appends are sent up to the in-flight
+ * limits, and a follower that needs compacted entries gets the log's base instead. Entries that are
+ * no longer in memory are loaded through the driver.
  *
  * Appends are built when a `Ready` is taken, not when an entry is proposed. So everything proposed in one turn of the
  * driver travels together, with the newest commit index.

@@ -1,6 +1,7 @@
 /**
- * The progress of every replica that a leader sends its log to: the voters of both halves, and learners. It follows the
- * configuration in effect. The progress of a replica that leaves the configuration is dropped.
+ * The progress of every replica that a leader sends its log to: voters (including the outgoing
+ * voters of a joint configuration) and learners. The set follows the configuration in effect. The
+ * progress of a replica that leaves the configuration is dropped.
  */
 import type { LogIndex, NodeId } from '@kvstore/std';
 import { replicasOf, type Configuration } from '../membership/configuration.ts';

@@ -1,4 +1,7 @@
-/** The wall clocks that gateways and the backup service report. They are compared with a majority's, and never move log time. */
+/**
+ * Tracks the wall clocks that gateways and the backup service report. These clocks are only
+ * compared with the time of the voters' majority. They never affect log timestamps.
+ */
 import type { ProcessClock } from '@kvstore/contract';
 
 /** A process reports every ten seconds, so one that is silent for this long has exited. */

@@ -1,8 +1,9 @@
 /**
- * Makes log time follow wall clocks that jumped ahead, because machines slept, were paused or
- * moved, or had their clocks set. Log time steps only when a leader is elected
- * (`cluster-clock.ts`). So this leader campaigns for the next term before it accepts more writes.
- * TTLs written afterwards start at the present, and the opening entry extends all sessions.
+ * Makes log time (the timestamps of entries) follow wall clocks that jumped ahead, because machines
+ * slept, were paused or moved, or had their clocks set. Log time steps only when a leader is
+ * elected (`cluster-clock.ts`). So this leader campaigns for the next term before it accepts more
+ * writes. TTLs written afterwards start from the new time, and the opening entry extends all
+ * sessions.
  *
  * Invariants
  *   1. After this leader's own clock has jumped ahead, no write is accepted until a majority has
@@ -55,15 +56,15 @@ export class ClockMonitor {
   #offsetMs = 0;
   /**
    * The offset of the local wall clock from log time that has already been checked with the other
-   * voters. Negative if the clock was set back, because its next jump may still be one that all
-   * clocks make.
+   * voters. Goes negative if the clock is set back, so that its next forward jump is still checked:
+   * all clocks may have jumped with it.
    */
   #knownAheadMs = 0;
   #elections = ELECTIONS_MAX;
   #electionsAtMs = 0;
   /**
-   * Notices since log time last followed a jump. Each is reported once while it holds, and at most
-   * every ten minutes.
+   * When each kind of notice was reported. Cleared when log time follows a jump. A condition is
+   * reported once while it lasts, and at most every ten minutes.
    */
   readonly #reported = new Map<ClockNotice['kind'], number>();
   readonly #skew: ClockSkewMonitor;

@@ -1,11 +1,12 @@
 /**
- * Log time: the stamps that a leader writes into entries.
+ * Log time: the timestamps ("stamps") that a leader writes into entries.
  *
  * The reference is the latest time that the wall clocks of a majority of the voters have reached,
  * so one wrong clock has no effect. With one voter it is that voter's wall clock.
  *
  * Invariants
- *   1. Stamps never go back, also across leaders: a new leader starts at or above the last stamp in its log.
+ *   1. Stamps never decrease, even across leaders: a new leader starts at or above the last stamp
+ *      in its log.
  *   2. While one leader leads, log time runs on its monotonic clock and is slewed by at most 10 %
  *      towards the reference. So a wall clock that jumps has no sudden effect.
  *   3. Between two reads of the clock, log time moves by at most 33 s, however long the process stalled.

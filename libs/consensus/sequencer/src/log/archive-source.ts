@@ -4,7 +4,10 @@ import type { LogIndex, Term } from '@kvstore/std';
 
 export interface ArchiveState {
   readonly term: Term;
-  /** The newest epoch whose entry is committed, or 0 if none has begun. */
+  /**
+   * The archive's current epoch, or 0 if none has begun. Each epoch has its own stream, and begins
+   * with a committed log entry.
+   */
   readonly epoch: number;
   readonly commitIndex: LogIndex;
   /** The first entry that the log still holds. */

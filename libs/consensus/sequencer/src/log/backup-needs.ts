@@ -5,9 +5,9 @@
  * store whether there is a service.
  *
  * Invariants
- *   1. A restart does not end a hold. Only its existence is stored, so the whole log is needed until a
- *      service reports its position.
- *   2. No timer ends an absence. It ends with a report, or with `release`.
+ *   1. A service's hold on the log survives a restart. Its position is not stored, so the whole log
+ *      is needed until a service reports its position.
+ *   2. The absent state never times out. Only a report or `release` ends it.
  */
 import { logIndex, type LogIndex } from '@kvstore/std';
 

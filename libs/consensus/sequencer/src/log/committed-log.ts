@@ -1,7 +1,7 @@
 /**
- * The committed part of the log, for storages that pull and for the archiver. It comes from memory
- * or from this disk, and never goes above what is committed and durable here. After a restart it is
- * empty until a leader announces the commit index.
+ * Reads committed entries for storages that pull them, and for the archiver. Entries come from
+ * memory or disk, and must be both committed and durable here. After a restart, nothing is returned
+ * until a leader announces the commit index.
  */
 import { Limits, type PullReply } from '@kvstore/contract';
 import type { Entry, RaftNode } from '@kvstore/raft';

@@ -1,10 +1,10 @@
 /**
  * A replica with a full disk should not lead while another one can: it would refuse writes that the
  * others have room for. The core is notified, and the other members learn of it from heartbeat
- * responses. The same holds for a fault that the probe of the disk finds.
+ * responses. Faults found by the disk probe are handled the same way.
  *
  * The disk counts as full for another `yieldTicks` after space is freed. Otherwise leadership would
- * flap between nearly full disks, where each cut of the log frees a little space.
+ * flap between nearly full disks, where each log compaction frees a little space.
  */
 import type { RaftNode } from '@kvstore/raft';
 import type { NodeId } from '@kvstore/std';

@@ -5,13 +5,16 @@
  *   1. Nothing is cut off above the cut point that a leader has published, nor above what is committed or durable here.
  *   2. The log retains the entries that a lagging follower, a storage, the receiver of a snapshot,
  *      the archiver or a backup service still needs, up to `logLagBytesMax`. Beyond that the reader
- *      is overtaken, which is reported.
+ *      is overtaken (loses entries that it needs), which is reported.
  *   3. The core is cut first, then the base is made durable, then files are deleted. Every replica
  *      decides for itself, with what it knows. The leader knows its followers and the archiver,
- *      whose position it publishes in its marks. All replicas know the storages from their beacons.
- *   4. The reserve is given up only for entries up to the index of `cutWithoutReserve`.
- *   5. While a backup service is absent, the reserve is as large as its hold could be, unless the log nears
- *      `logBytesMax`, and it is not given up. That lasts until the service is certainly overtaken.
+ *      whose position it publishes in its marks (commit announcements). All replicas learn the
+ *      storages' positions from their beacons (status messages).
+ *   4. The newest `logReserveBytes` (the "reserve") are kept, except for entries up to the index
+ *      passed to `cutWithoutReserve`.
+ *   5. While a backup service is absent (see `backup-needs.ts`), `cutWithoutReserve` has no effect,
+ *      and the reserve grows to `logLagBytesMax` unless the log nears `logBytesMax`. That lasts
+ *      until the service is certainly overtaken.
  */
 import { decodeEntryHeader } from '@kvstore/contract';
 import type { RaftNode } from '@kvstore/raft';
@@ -154,7 +157,7 @@ export class LogCutter {
 
   #sizes(nowMs: number): SequencerConfig {
     const { config, log } = this.#options;
-    // Writes are not refused for a service that may not exist.
+    // Do not fill the log, and so block writes, for a backup service that may not exist.
     const isNearlyFull = log.sizeBytes >= config.logBytesMax * NEARLY_FULL;
     if (!this.#backups.isAbsent(nowMs) || isNearlyFull) return config;
     return { ...config, logReserveBytes: Math.max(config.logReserveBytes, config.logLagBytesMax) };

@@ -1,9 +1,11 @@
 /**
- * Room in the log for proposals. A full disk leads to a refusal, never to an entry that was promised and cannot be written.
+ * Decides whether the log has space for new proposals. On a full disk they are refused up front, so
+ * an accepted entry can always be written.
  *
- * The log knows how many bytes certainly fit. Some of them are reserved, so that opening and clock entries always fit.
- * While the next log segment is still being created, a bounded queue waits for it instead of being refused. A log at
- * `logBytesMax` takes no proposals until it is cut.
+ * The log knows how many bytes certainly fit. Some of them are reserved, so that the entries that
+ * open a term or advance the clock always fit. While the next log segment is still being created, a
+ * bounded queue waits for it instead of being refused. A log at `logBytesMax` refuses proposals
+ * until it is compacted.
  */
 import { RefusalReason } from '@kvstore/contract';
 import type { Clock } from '@kvstore/std';

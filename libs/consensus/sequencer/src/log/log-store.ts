@@ -13,7 +13,7 @@ export interface RecoveredLog {
   readonly spans: readonly TermSpan[];
   /** The configuration entries, in order. */
   readonly configurations: readonly Entry[];
-  /** The torn tail that was cut at open, if any: reported, never silent. */
+  /** The torn tail that was truncated while opening, if any. The caller must log it. */
   readonly cut:
     { readonly file: string; readonly offset: number; readonly bytes: number } | undefined;
   /** Describes the damage, if entries that had been durable were cut off. */
@@ -31,11 +31,11 @@ export interface LogStore {
   /** Called for each write that had to be durable, with the seconds that the disk took. For metrics; not every store calls it. */
   onSynced?: (seconds: number) => void;
   /**
-   * Appends contiguous entries. If the first index is not above the log's last, the log is cut
-   * there first. Resolves when the entries are durable; until then their bytes belong to the store.
-   * Calls are executed in order, several per fsync. `acknowledged` is the highest index that this
-   * replica has acknowledged or counted so far; it is stored with the records. Rejects with
-   * `LogError` FSYNC_FAILED, after which the process must stop.
+   * Appends contiguous entries. If the first index is not above the log's last, the log is
+   * truncated there first. Resolves when the entries are durable; until then their bytes belong to
+   * the store. Calls are executed in order, several per fsync. `acknowledged` is the highest index
+   * that this replica has acknowledged or counted so far; it is stored with the records. Rejects
+   * with `LogError` FSYNC_FAILED, after which the process must stop.
    */
   append(entries: readonly Entry[], acknowledged: LogIndex): Promise<void>;
   /**
@@ -54,10 +54,10 @@ export interface LogStore {
    */
   cutPlace(limit: LogIndex, keptBytes: number): LogIndex | undefined;
   /**
-   * Cuts the log at its beginning. Makes `base`, at an index from `cutPlace`, durable, then deletes
-   * the files that hold nothing above it. Resolves when both are done. A crash leaves the old base
-   * or the new one. No effect when the base is not above the present one. Appends and reads may run
-   * concurrently. Rejects as `append` does.
+   * Compacts the log by removing its oldest entries. Makes `base`, at an index from `cutPlace`,
+   * durable, then deletes the files that hold nothing above it. Resolves when both are done. A
+   * crash leaves the old base or the new one. No effect when the base is not above the current
+   * base. Appends and reads may run concurrently. Rejects as `append` does.
    */
   cut(base: LogBase): Promise<void>;
   /**

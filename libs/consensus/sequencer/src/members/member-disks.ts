@@ -28,8 +28,9 @@ export class MemberDisks {
   }
 
   /**
-   * Whether this leader has no majority without a log whose directory is gone. Such a log persists
-   * nothing, but still acknowledges entries, so that a leader can be elected and the data exported.
+   * Whether this leader's majority depends on a member whose data directory is gone. Such a member
+   * persists nothing. It still acknowledges entries, so that a leader can be elected and the data
+   * exported.
    */
   get needsLostDirectory(): boolean {
     if (this.#faults.size === 0) return false;

@@ -6,9 +6,10 @@
  * under way, the request waits for it.
  *
  * Invariants
- *   1. A request is answered from a configuration only after this node was confirmed as leader by a round that began
- *      after the request came.
- *   2. A change is answered with success only when the configuration in force is committed, simple and as requested.
+ *   1. A request is answered from a configuration only after this node was confirmed as leader by a
+ *      heartbeat round that began after the request arrived.
+ *   2. A change is answered with success only when the configuration in force is committed, not
+ *      joint, and as requested.
  *   3. After a change was proposed the answer is never a refusal: it is success or "unsettled".
  *   4. A member is added only with the disk id that its node reports, only if that disk was never
  *      used, and only after that node has checked the master key.
@@ -159,7 +160,7 @@ export class MemberRequests {
     }
   }
 
-  /** Waits for the next event. Meanwhile marks ask storages to flush. */
+  /** Waits for the next event. Meanwhile the leader's marks (commit announcements) ask storages to flush. */
   async #storagesHeard(): Promise<void> {
     this.#awaitingStorages += 1;
     await this.#woken();

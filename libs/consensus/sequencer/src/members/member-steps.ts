@@ -1,6 +1,6 @@
 /**
- * Decides the next step for a request about members, or its refusal. Policy only: what the leader knows goes in, a step or
- * a failure comes out.
+ * Decides the next step of a membership request, or refuses it. Pure functions of the leader's
+ * status.
  *
  * Invariant: no step leads to a configuration whose majority does not answer.
  */

@@ -1,6 +1,6 @@
 /**
- * The members of the group, for the parts of a sequencer: the configuration in force, which is the newest in the log, and
- * the newest one that is known to be committed. Both come from the core.
+ * The sequencer's view of the group's members. Tracks two configurations from the Raft core: the
+ * one in force (the newest in the log), and the newest one known to be committed.
  */
 import {
   isJoint,

@@ -11,7 +11,7 @@ import type { NodeId } from '@kvstore/std';
 import type { Members } from '../members/members.ts';
 import type { MemberChange, SequencerNotice } from '../sequencer-report.ts';
 
-/** Longer than an election takes, even in a resting cluster. */
+/** Longer than an election takes, even in an idle cluster with slow heartbeats. */
 export const GRACE_MS = 3_000;
 /** A member counts as silent after this long without a message. */
 const SILENT_MS = 2_000;
@@ -102,7 +102,7 @@ export class ClusterMonitor {
     onNotice?.({ kind: 'majority-lost', silent });
   }
 
-  /** There is a leader, so there is a majority. */
+  /** Reports that the majority is back, which the existence of a leader proves. */
   #found(leader: NodeId, nowMs: number): void {
     if (this.#lost === undefined) return;
     const { silent, sinceMs, reportedAtMs } = this.#lost;

@@ -34,7 +34,7 @@ export class LeaderMonitor {
 
   /**
    * Whether the data lane, which carries entries, is disconnected. Always false for a single voter,
-   * which needs none.
+   * which needs no connection.
    */
   get isCutOff(): boolean {
     return this.#hasOtherVoters && this.#options.lanes.data.status !== 'connected';

@@ -1,10 +1,10 @@
 /**
- * Reports the logs and storages that answer the leader but make no progress. It needs nothing new
- * from a member, so it also covers members on earlier versions.
+ * Reports the logs and storages that answer the leader but make no progress. It uses only data that
+ * members already send, so it also covers members on earlier versions.
  *
  * Invariants
  *   1. A log or storage is stuck only if it has lacked committed entries at every check and has not
- *      advanced. A slow one is not.
+ *      advanced. Slow progress does not count.
  *   2. The monitor counts checks, at most one a second, instead of elapsed time. So a stall of this
  *      process does not count.
  *   3. Each standstill is reported once, and so is the progress that ends it.
@@ -30,7 +30,7 @@ interface Standstill {
   readonly looks: number;
 }
 
-/** The minimum interval between checks: a little less than the tick of a resting leader. */
+/** The minimum interval between checks: a little less than the tick interval of an idle leader. */
 const LOOK_MS = 950;
 /**
  * Checks without progress before a part counts as stuck. A storage gets more, because it may pause

@@ -24,7 +24,7 @@ export interface SilentPart {
   readonly part: MemberPart;
 }
 
-/** A longer gap between ticks means that this process stalled. A resting leader ticks once a second. */
+/** A longer gap between ticks means that this process stalled. An idle leader ticks once a second. */
 const TICK_MS_MAX = 2_000;
 const TIMEOUTS_MS: Readonly<Record<MemberPart, number>> = {
   consensus: GRACE_MS,

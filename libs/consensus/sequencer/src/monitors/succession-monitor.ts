@@ -1,6 +1,6 @@
 /**
- * Reports the effect of priorities on a leader: when leadership moves to another member, or why it
- * does not. Each state is reported once, after it has held for a moment. Reports about a member
+ * Runs on the leader, and reports when leadership will move to a member of higher priority, or why
+ * it will not. Each state is reported once, after it has held for a moment. Reports about a member
  * that keeps falling behind back off.
  */
 import { type Configuration, priorityOf, type RaftStatus } from '@kvstore/raft';

@@ -1,6 +1,7 @@
 /**
- * The header that the leader writes into each entry: log time, and the epoch of the archived log.
- * Neither decreases along the log. A new leader continues from the last entry.
+ * The header that the leader writes into each entry: a timestamp (log time), and the epoch, which
+ * numbers the stream that the log is archived to. Neither decreases along the log. A new leader
+ * continues from the last entry.
  */
 import { decodeEntryHeader, type EntryHeader } from '@kvstore/contract';
 import type { Entry } from '@kvstore/raft';

@@ -65,7 +65,10 @@ export class Proposals {
     this.#pending.set(index, proposals);
   }
 
-  /** Answers the proposers of the entry at `index`. Returns the routes of its batches, for the live lane. */
+  /**
+   * Answers the proposers of the entry at `index`. Returns the routes of its batches, which tell
+   * the storages where to send the outcomes.
+   */
   committed(index: LogIndex): readonly OutcomeRoute[] {
     const proposals = this.#pending.get(index);
     if (proposals === undefined) return [];

@@ -1,7 +1,8 @@
 /**
- * Proposes what a leader puts into the log: the batches of gateways, clock entries, and entries
- * that begin an epoch of the archived log. Batches of one event-loop turn are grouped into one or a
- * few entries, according to the cut rules. Commands stay opaque.
+ * Proposes what a leader puts into the log: the batches of gateways, clock entries (empty entries
+ * that advance log time, so that keys expire), and entries that begin an epoch of the archived log.
+ * Batches of one event-loop turn are grouped into one or a few entries, within the limits of
+ * `cutEntry`. Commands stay opaque.
  *
  * Invariants
  *   1. An entry is proposed only when the log certainly has room for it. So a full disk leads to a refusal, never to an
@@ -99,7 +100,10 @@ export class Proposer {
     timers.endOfTurn(() => this.#propose());
   }
 
-  /** Answers the proposers of the entry at `index`. Returns the routes of its batches, for the live lane. */
+  /**
+   * Answers the proposers of the entry at `index`. Returns the routes of its batches, which tell
+   * the storages where to send the outcomes.
+   */
   committed(index: LogIndex): readonly OutcomeRoute[] {
     this.#of.commitTimer.committed(index);
     return this.#proposals.committed(index);
@@ -142,7 +146,10 @@ export class Proposer {
     this.#lastClockEntryAtMs = nowMs;
   }
 
-  /** Called when the leader receives a beacon, so that expirations need not wait for the next tick. */
+  /**
+   * Called when the leader receives a storage's status message (beacon), so that expirations need
+   * not wait for the next tick.
+   */
   heardStorage(): void {
     const { clock, clusterClock, storages } = this.#of;
     const nowMs = clock.monotonicMs();

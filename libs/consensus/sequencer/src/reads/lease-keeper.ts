@@ -1,6 +1,6 @@
 /**
- * Maintains this process's `LeaseBoard`, which lets a local gateway read without asking the
- * consensus.
+ * Publishes the leader's lease and commit index on this process's `LeaseBoard`, which lets a local
+ * gateway serve reads without asking the consensus service.
  *
  * Invariant: `publish` is called before any effect of the core leaves the process. So a commit
  * index is on the board before any storage, gateway or member can learn of it, and a lease that the
@@ -18,7 +18,7 @@ export class LeaseKeeper {
   readonly #board: LeaseBoard;
   readonly #raft: Pick<RaftNode, 'lease'>;
   readonly #ticksMax: number;
-  /** The most recent ticks. A lease from an earlier one has expired. */
+  /** The most recent ticks. A lease from an older tick has expired. */
   readonly #ticks: Tick[] = [];
   #given: HeldLease | undefined;
 

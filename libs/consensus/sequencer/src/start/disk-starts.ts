@@ -1,10 +1,11 @@
 /**
  * Detects a disk that was rolled back: a member's directory that was restored from an older copy.
- * Like an empty disk (`founding.ts`) it has forgotten the promises made since, but it does not look
- * empty.
+ * Like an empty disk (`founding.ts`) it has forgotten the votes and acknowledgements given since,
+ * but it does not look empty.
  *
- * Before a disk takes part after a start, it announces the start to the others, which store it
- * durably. A disk that does not know a start which another member remembers is an older copy.
+ * Each start of a member has an id, called its mark. Before taking part in Raft, the member
+ * announces the mark to the others, which store it durably. If another member remembers a mark that
+ * this disk does not know, the disk is an older copy.
  *
  * Invariants
  *   1. A start in which the disk took part in Raft was announced to at least half of the other
@@ -42,8 +43,8 @@ export interface StartStore {
 }
 
 /**
- * Answers a member that is about to take part. If its disk has forgotten a start, returns that
- * start. Otherwise records the announced start.
+ * Handles another member's start announcement. If its disk has forgotten a start, returns that
+ * start's mark. Otherwise records the announced start.
  */
 export async function answerStart(
   starts: StartStore,
@@ -59,7 +60,7 @@ export async function answerStart(
 
 function isForgotten(known: StartMark, { mark, after }: OwnStart): boolean {
   if (isSame(known, mark)) return false;
-  // Under an earlier version, the disk took part without a mark, in starts before this one.
+  // There is no previous mark if the disk last ran an earlier version, which did not use marks.
   if (after === undefined) return known.at >= mark.at;
   return !isSame(known, after) && known.at >= after.at;
 }

@@ -1,6 +1,6 @@
 /**
- * Detects frames from an earlier start of a process. Messages that it sent before it exited must
- * not count again, nor those of a process running on a copy of its disk.
+ * Detects frames from an earlier incarnation of a process. They must be ignored, whether they were
+ * sent before a restart or by a process that runs on an old copy of the disk.
  */
 import type { Sender } from '@kvstore/contract';
 

@@ -1,5 +1,6 @@
 /**
- * Decides whether a disk may found a cluster or vote in one. Pure: answers in, decision out.
+ * Decides whether a disk may found (bootstrap) a cluster or vote in one. A pure function of the
+ * other nodes' answers.
  *
  * An empty disk may have replaced one that took part in the cluster. The votes and acknowledgements of that disk are then
  * forgotten (RethinkDB 2.2.3). So an empty disk votes only when it is certain that no other disk ever acknowledged
@@ -12,7 +13,7 @@
  *   - This very disk was admitted under its id by an entry that a member knows to be committed. An id is added once and
  *     never again after its removal, so no other disk ever used it.
  *
- * Any other disk waits, for answers that are missing or to be added as a member.
+ * Any other disk waits until the missing answers arrive, or until it is added as a member.
  *
  * A disk that has taken part rejoins without asking, because every decision that it accepts needs a
  * majority of its own cluster. There is one exception (`decideReturn`). If its cluster was founded

@@ -62,8 +62,8 @@ const PAUSE_MS = 100;
 const REPORT_AFTER_MS = 3_000;
 
 /**
- * Renews the mark of a running replica and announces it. Members that miss it learn of the next
- * one.
+ * Renews the start mark (see `disk-starts.ts`) of a running replica and announces it. Members that
+ * miss it learn of the next one.
  */
 export async function renewStart(
   options: Pick<
@@ -97,7 +97,8 @@ export async function takePart(options: TakePartOptions): Promise<void> {
   const { bus, subjects, frames, clusterId, timers, starts } = options;
   const start = new MemberStart(options);
   const clusterTag = clusterTagOf(clusterId);
-  // Why: all members that this disk knows may have been replaced meanwhile.
+  // Learn the current members from the leader's commit announcements, because all members that this
+  // disk knows may have been replaced.
   const marks = bus.subscribe(subjects.mark, ({ payload }) => {
     const mark = frames.receive(payload, FrameKind.mark, decodeMark)?.body;
     if (mark?.clusterTag === clusterTag) start.meet(mark.members);

@@ -1,16 +1,17 @@
 /**
  * Delivers a leader's committed entries to the storages of other nodes (ADRs 27 and 34).
  *
- * A follower has each entry from Raft already, so it gets only a commit notice, and feeds its storage from its own log
- * (`storage-feed.ts`). While some follower cannot do that, the entries themselves are published on _live_.
+ * A follower has each entry from Raft already, so it gets only a commit notice, and feeds its
+ * storage from its own log (`storage-feed.ts`). While some follower cannot do that, the entries
+ * themselves are published on the `live` subject.
  *
  * Entries are batched for a few milliseconds: every message wakes two threads at a follower, which
  * takes longer than applying one entry. The pause is short while a storage has readers (`Readers`
  * of `replica`), and longer otherwise.
  *
  * Invariants
- *   1. An entry is delayed only while no gateway waits for it. A gateway waits if it gets its
- *      outcome from that follower, or has requested a read index.
+ *   1. An entry is delayed only while no gateway waits for it. A gateway waits if it gets its write
+ *      outcomes from that follower (its "home"), or has requested a read index.
  *   2. A notice goes only to a follower that has said that it feeds its storage, and that was sent the entries.
  */
 import type { CommitNotice, LogEntry, OutcomeRoute } from '@kvstore/contract';
@@ -49,7 +50,7 @@ export class LiveLane {
   /** Buffered entries. They are consecutive and were committed during one leadership. */
   #held: Held[] = [];
   #heldBytes = 0;
-  /** How many of the held entries a follower was notified of ahead of the others. */
+  /** For each follower that was notified early, how many of the buffered entries it already knows about. */
   readonly #notified = new Map<NodeId, number>();
   #sentAtMs = Number.NEGATIVE_INFINITY;
   #readUntilMs = Number.NEGATIVE_INFINITY;
@@ -74,7 +75,7 @@ export class LiveLane {
     }
   }
 
-  /** Each response of a follower says whether it feeds its storage. */
+  /** Records whether `follower` feeds its storage, as reported in each of its responses. */
   heard(follower: NodeId, feedsStorage: boolean): void {
     if (feedsStorage) this.#feeders.add(follower);
     else this.#feeders.delete(follower);

@@ -1,6 +1,7 @@
 /**
- * Decides with which heartbeats a leader sends a mark (ADR 10): with every one while the commit index moves and three times
- * after that, then with every third. Policy only: the caller reports what it has published.
+ * Decides how often a leader sends a mark, which announces its commit index (ADR 10). While the
+ * index advances, and for three heartbeats after that, a mark accompanies every heartbeat. Then
+ * only every third heartbeat has one. Policy only: the caller reports what it has published.
  */
 import { type LogIndex, logIndex } from '@kvstore/std';
 

@@ -1,6 +1,7 @@
 /**
- * A follower's side of a commit notice: passes the entries that it names from the local log to the
- * storage of this process. They need not be durable here, because a majority has them on disk.
+ * Handles the leader's commit notices on a follower, by passing the committed entries from the
+ * local log to this process's storage. The entries need not be durable here, because a majority has
+ * them on disk.
  *
  * Invariant: an entry is passed only when the core has committed it. A notice that does not match this log has no effect,
  * like a lost one: the storage pulls what it misses.

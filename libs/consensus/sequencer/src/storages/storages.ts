@@ -1,8 +1,9 @@
 /**
- * Tracks the last beacon of each member's storage. The beacons tell the leader when the next clock
- * entry is due, and whether storages lag so far that proposals must wait. This class also keeps the
- * wall clock of each node, which both its processes send, and computes the time of a majority. The
- * durable indexes of the storages go to the core, which knows the quorums.
+ * Tracks the last beacon (periodic status message) of each member's storage. The beacons tell the
+ * leader when the next clock entry (an empty entry that triggers expirations) is due, and whether
+ * storages lag so far that proposals must wait. This class also keeps the wall clock of each node,
+ * which both its processes send, and computes the time of a majority. The durable indexes of the
+ * storages go to the core, which knows the quorums.
  */
 import { type Beacon, STORAGE_SILENT_MS } from '@kvstore/contract';
 import { logIndex, type LogIndex, type LogTimeMs, type NodeId } from '@kvstore/std';
@@ -90,7 +91,7 @@ export class Storages {
 
   /**
    * For each member's storage, the first entry that it still has to read; undefined if it has sent
-   * no beacon. Storages that do not serve are left out: they take a snapshot, and `holds` lists
+   * no beacon. Storages that do not serve are left out: they fetch a snapshot, and `holds` lists
    * them.
    */
   *needs(): Generator<readonly [NodeId, LogIndex | undefined]> {

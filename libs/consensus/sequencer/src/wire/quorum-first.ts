@@ -7,10 +7,12 @@
  * For Raft this is a network that delays messages and loses heartbeats, so safety does not depend on it.
  *
  * Invariants
- *   1. Appends reach the wire in order and completely. One that follows a pause is not delayed.
- *   2. A message waits for at most `HOLD_MS_MAX`. A heartbeat, or an entry that is not committed, waits for at most
- *      `HOLD_RESPONSES` usual response times. That is the most that a follower which stops answering costs: then another
- *      one answers first, and takes its place.
+ *   1. Appends reach the wire in order and completely. The first append after an idle period is not
+ *      delayed.
+ *   2. A message waits for at most `HOLD_MS_MAX`. A heartbeat, or an entry that is not committed,
+ *      waits for at most `HOLD_RESPONSES` times the average response time. This bounds the delay
+ *      when a fast follower stops answering, because another follower then answers first and takes
+ *      its place.
  *   3. No message is delayed if it is for a learner, or while the configuration is joint.
  */
 import type { Configuration, Message } from '@kvstore/raft';
@@ -75,7 +77,7 @@ export class QuorumFirst {
     }
   }
 
-  /** Called with each message that arrives in the present term. */
+  /** Called with each message that arrives in the current term. */
   heard(message: Message): void {
     const nowMs = this.#options.clock.monotonicMs();
     if (message.kind === 'append-response' && message.result.kind === 'accepted') {

@@ -3,9 +3,9 @@
  * u8+from · u8+to · u64 term · fields. Entries use the common entry encoding.
  *
  * The tag distinguishes clusters that have the same name and secret but were founded separately.
- * The wall clocks that come with its votes tell a new leader the time before its first stamp. A
- * message of another format is refused, because missing fields cannot be guessed. Decoding throws
- * `DecodeError`. A well-formed message with wrong content is refused by the core.
+ * Votes carry wall clocks, so a new leader knows the majority's time before it timestamps its first
+ * entry. A message of another format is refused, because missing fields cannot be guessed. Decoding
+ * throws `DecodeError`. A well-formed message with wrong content is refused by the core.
  */
 import { decodeEntry, encodeEntry } from '@kvstore/contract';
 import {
@@ -27,7 +27,7 @@ import { REST_MS } from '../ticker.ts';
 
 /**
  * Format 2 added numbered heartbeats, forced votes, and base and timeout messages. Format 3 added
- * resting leaders.
+ * `restMs`, for idle ("resting") leaders.
  */
 const FORMAT = 3;
 

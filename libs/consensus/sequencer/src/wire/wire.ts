@@ -1,5 +1,8 @@
 /**
- * The frames of one replica on the bus: opens and decodes incoming ones, and seals outgoing ones under its term.
+ * Connects a replica to the bus: verifies and decodes incoming frames, and signs outgoing frames,
+ * which carry its term. Besides Raft messages, these include marks (the leader's commit
+ * announcements) and beacons (status messages of storages). Each lane, `data` or `control`, is a
+ * separate connection.
  *
  * Invariant: a message from a separately founded cluster, or a Raft message from an earlier start
  * of its sender, is dropped and counted.
@@ -66,7 +69,7 @@ export interface WireListener {
 export interface Heard extends Omit<Envelope, 'clusterTag'> {
   /** The state of the sender's disk. Undefined for messages that do not say. */
   readonly disk: DiskState | undefined;
-  /** Whether the sender takes commit notices. Undefined for messages that do not say. */
+  /** Whether the sender accepts commit notices. Undefined for messages that do not say. */
   readonly feedsStorage: boolean | undefined;
 }
 
