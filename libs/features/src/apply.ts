@@ -1,8 +1,9 @@
 /**
  * The features of the state machine. Every replica must have the same list.
  *
- * Invariant: the order never changes, because it decides what is stored. Quotas count before indexes
- * build, and a region's role refuses a write before its schemas do.
+ * Invariant: the order never changes, because it decides what is stored. Quota counting runs before
+ * index building, and a write is checked against the region's role before it is checked against
+ * schemas.
  */
 import { type ApplyFeature, DefinitionKinds } from '@kvstore/state-machine';
 import { analytics } from './analytics/apply/feature.ts';

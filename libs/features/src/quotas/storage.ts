@@ -5,7 +5,7 @@ import type { StorageFeature } from '../storage-feature.ts';
 import { QuotaTable } from './apply/quota-table.ts';
 import { type Quota, usedPercent } from './apply/quota.ts';
 
-/** A status has only the fullest quotas, so that it stays small. */
+/** The status lists only the fullest quotas, so that it stays small. */
 const REPORTED_MAX = 20;
 
 export const quotaReports: StorageFeature = {

@@ -10,7 +10,8 @@ export const sinkReports: StorageFeature = { observe: observeSinks };
 /** Storages report these metrics because they know every sink, even one that no gateway delivers. */
 function observeSinks(metrics: MetricRegistry, replica: Replica, labels: Labels): void {
   const sinks = () => (replica.isReadable ? replica.table(SinkTable).all : []);
-  // Log time stands still without writes, and a clock that is behind would hide the lag.
+  // Use the later of the two: log time stops without writes, and a wall clock that is behind would
+  // hide the lag.
   const nowMs = () => Math.max(Date.now(), replica.logTime);
   const isPrimary = () => replica.table(MirrorTable).state.role === 'primary';
   const observe = (name: string, help: string, read: (sink: SinkLag) => number | boolean): void =>

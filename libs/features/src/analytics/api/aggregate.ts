@@ -50,7 +50,7 @@ export const aggregate: Handler<'Aggregate'> = async (request, context) => {
   return { ...totals.reply(), revision: at.revision, next_cursor };
 };
 
-/** Cursor layout: point · u16+key to resume at */
+/** Cursor layout: read point · u16+key to resume at */
 function readPosition(bytes: Uint8Array) {
   const reader = new ByteReader(bytes);
   const position = { at: readPoint(reader), resumeAt: reader.bytes16() };

@@ -2,8 +2,9 @@
  * Estimates which keys this gateway has read and written most in the last minute.
  *
  * An access that is not sampled costs a decrement. Each window of ten seconds begins by sampling
- * every access, so the figures of a quiet store are exact. Then the stride doubles up to 64. Gaps
- * are random, so that no pattern of requests hides a key, and a sample is weighted by the stride.
+ * every access, so the figures of a quiet store are exact. As samples accumulate, the stride (the
+ * mean gap between samples) doubles, up to 64. Gaps are random, so that no pattern of requests
+ * hides a key, and a sample is weighted by the stride.
  *
  * Invariant: a window holds at most `KEYS_MAX` keys. When it is full, it drops the colder half.
  */
@@ -108,7 +109,7 @@ export class KeySampler implements KeyMonitor {
     this.#gap = 1 + Math.floor(this.#random() * (2 * this.#stride - 1));
   }
 
-  /** Returns the present window. */
+  /** Starts a new window if one is due, and returns the current window. */
   #rotate(nowMs: number): Window {
     const last = this.#windows.at(-1);
     if (last !== undefined && nowMs < last.startMs + WINDOW_MS) return last;

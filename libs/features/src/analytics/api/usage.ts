@@ -1,6 +1,7 @@
 /**
- * `Usage`: the largest folders and keys below a prefix. Groups arrive in the order of their keys, so
- * each is complete before the next one begins, and memory depends only on the limit.
+ * `Usage`: the largest folders and keys below a prefix. A group is one folder or one key. Groups
+ * arrive in the order of their keys, so each is complete before the next one begins, and memory
+ * depends only on the limit.
  *
  * Invariant: a group is counted whole, in one page. A cursor carries the group that is still open.
  */
@@ -97,7 +98,7 @@ function queryOf(request: UsageRequest): UsageQuery {
   };
 }
 
-/** Cursor layout: point · u16+key to resume at · the open group: u16+name · u64 keys · u64 bytes */
+/** Cursor layout: read point · u16+key to resume at · the open group: u16+name · u64 keys · u64 bytes */
 function encodePosition({ at, resumeAt, openGroup }: Position): Uint8Array {
   const writer = writePoint(new ByteWriter(), at).bytes16(resumeAt);
   return writer.bytes16(openGroup.name).u64(openGroup.keys).u64(openGroup.bytes).finish();

@@ -21,7 +21,7 @@ const NONE = new Uint8Array(0);
 /** Room for one more group and the position, each with a key of the largest size. */
 const RESERVE_BYTES = 4 * 1024;
 
-/** Appends the result. */
+/** Appends the result to `writer`. */
 export function runUsage(
   store: OrderedStore,
   query: UsageQuery,

@@ -27,7 +27,10 @@ export function serveAuth(registry: EtcdRegistry): void {
   });
 }
 
-/** Chooses what the token holds. That is the password only while older gateways understand nothing else. */
+/**
+ * Chooses the credential that the token carries. Falls back to the password only while older
+ * gateways understand nothing else.
+ */
 async function proofOf(
   login: AuthenticateRequest,
   { client }: OperationContext,

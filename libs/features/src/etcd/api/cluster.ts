@@ -1,6 +1,7 @@
 /**
- * Status, MemberList, Alarm and Defragment. Only disarming an alarm needs a permission. Every gateway takes every request,
- * so each one presents itself as the only member and its leader, with the client URLs of all gateways.
+ * etcd's Status, MemberList, Alarm and Defragment. Only disarming an alarm needs a permission. Any
+ * gateway can serve any request, so each one presents itself as the only member and its leader,
+ * with the client URLs of all gateways.
  */
 import type { TLSSocket } from 'node:tls';
 import { type Failure, GrpcStatus, isFailure } from '@kvstore/contract';
@@ -37,7 +38,7 @@ export function serveCluster(
       const denied = await disarmRefusal(keyspace, context);
       if (denied !== undefined) return denied;
       await alarm.disarm();
-      // This response lists the alarms that were turned off.
+      // The response to DEACTIVATE lists only the alarms that were turned off.
       if (await alarm.isOn(context.timeoutMs)) return { header };
     }
     return { header, alarms: [{ memberID: keyspace.memberId, alarm: AlarmType.NOSPACE }] };

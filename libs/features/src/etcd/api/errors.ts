@@ -13,7 +13,7 @@ export interface EtcdStatus {
 /** The gRPC status of each of etcd's error texts. */
 const statuses = new Map<string, number>();
 
-/** Declares an error of etcd. Call it only at module level, because it registers the text for good. */
+/** Declares an etcd error. Call it only at module level, because the text is registered permanently. */
 export function etcdError(code: ErrorCode, text: string, status?: number): Failure {
   statuses.set(text, status ?? errorRow(code).grpc);
   return failure(code, text);
@@ -83,7 +83,10 @@ const ACCESS_STATUS_NAMES = new Map([
   [EtcdErrors.noUser.detail, 'InvalidArgument'],
 ]);
 
-/** The error for a client of etcd. A failure that etcd does not have keeps its own message. */
+/**
+ * Converts a failure to the status for an etcd client. A failure with no etcd equivalent keeps its
+ * own message.
+ */
 export function etcdStatusOf(why: Failure): EtcdStatus {
   const reason = why.extra?.['reason'];
   const equivalent = REASONS.get(reason) ?? EQUIVALENTS[why.code] ?? why;

@@ -1,7 +1,9 @@
 /**
- * Kubernetes refuses revision 0, and Patroni watches from the present revision, whose change a new or
- * restored store does not have. So before the first call, such a store gets a put and a delete in
- * another namespace. No call is served before the cluster has the feature level of this API.
+ * Ensures that the store's history has a change before the etcd port serves its first call.
+ *
+ * Kubernetes rejects revision 0. Patroni watches from the current revision, and a new or restored
+ * store has no event for that revision. Such a store therefore gets a put and a delete in another
+ * namespace. Calls also wait until the cluster reaches this API's feature level.
  */
 import { type KvClient, levelRequirement, LINEARIZABLE } from '@kvstore/cluster-client';
 import {
@@ -16,7 +18,7 @@ import { KvApi } from '@kvstore/service';
 import type { EtcdKeyspace } from './keyspace.ts';
 import { plainPut } from './kv/kv-service.ts';
 
-/** The feature level that has every command and query of the port. */
+/** The lowest feature level that supports every command and query that the etcd port uses. */
 export const ETCD_LEVEL = 17;
 
 const PRINCIPAL = 'etcd-port';
@@ -33,14 +35,20 @@ export class FirstRevision {
     this.#keyspace = keyspace;
   }
 
-  /** Set while old or missing processes keep the cluster below `ETCD_LEVEL`. */
+  /**
+   * The reason why the port is not ready, while old or missing processes keep the cluster below
+   * `ETCD_LEVEL`.
+   */
   get notReady(): string | undefined {
     const { featureLevel, upgradePending } = this.#client;
     if (featureLevel >= ETCD_LEVEL || upgradePending.length === 0) return undefined;
     return `etcd's API needs ${levelRequirement(upgradePending)}`;
   }
 
-  /** Throws `FailureException`. Then the next call tries again. */
+  /**
+   * Ensures that the first revision exists. Throws `FailureException`, in which case the next call
+   * retries.
+   */
   reach(): Promise<void> {
     return (this.#reaching ??= this.#reach().finally(() => (this.#reaching = undefined)));
   }
@@ -48,7 +56,7 @@ export class FirstRevision {
   async #reach(): Promise<void> {
     const { timeoutMsDefault: timeoutMs } = Limits;
     const { namespace } = this.#keyspace;
-    // This query waits for the level, or names the processes that lack it.
+    // This query waits for the feature level, or fails and names the processes that are below it.
     orThrow(await this.#client.query({ kind: 'compaction', namespace }, LINEARIZABLE, timeoutMs));
     // The read must be linearizable, because a storage that replays its log looks like a new store.
     const { result } = orThrow(

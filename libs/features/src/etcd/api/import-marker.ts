@@ -1,4 +1,7 @@
-/** The key that `kvstore import --from-etcd` keeps in the namespace of the etcd port until it has finished. */
+/**
+ * The marker key of an unfinished import. `kvstore import --from-etcd` keeps it in the etcd port's
+ * namespace until the import completes.
+ */
 import type { KvClient } from '@kvstore/cluster-client';
 
 export const MARKER_KEY = 'kvstore-import';

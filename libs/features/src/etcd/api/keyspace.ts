@@ -1,4 +1,4 @@
-/** The namespace that the etcd port serves, and what this gateway knows of the cluster behind it. */
+/** The namespace that the etcd port serves, and what this gateway knows about the cluster behind it. */
 import { createHash } from 'node:crypto';
 import type { QueryOptions } from '@kvstore/cluster-client';
 import type { GatewayIdentity } from '@kvstore/service';

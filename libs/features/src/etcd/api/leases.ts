@@ -1,4 +1,4 @@
-/** etcd's service Lease, on the wide leases of the state machine. */
+/** etcd's Lease service, built on the state machine's wide leases (leases with 64-bit ids). */
 import { LINEARIZABLE } from '@kvstore/cluster-client';
 import { isFailure, orThrow } from '@kvstore/contract';
 import { footprint, type OperationContext, QueryRun } from '@kvstore/service';
@@ -18,7 +18,10 @@ import type { EtcdRegistry, EtcdStream } from './registry.ts';
 /** Shorter TTLs are raised to this minimum, as in etcd. */
 const TTL_SECONDS_MIN = 2;
 export const TTL_SECONDS_MAX = 9_000_000_000;
-/** The limit for one stream. A client renews all its leases on one stream, and each renewal is a write. */
+/**
+ * Maximum concurrent renewals per stream. A client renews all its leases on one stream, and each
+ * renewal is a write.
+ */
 const KEEP_ALIVES_AT_ONCE = 256;
 /** The memory of a listed lease, with its encoding. */
 const LEASE_BYTES = 128;
@@ -94,7 +97,7 @@ async function timeToLive(
   }
 }
 
-/** Responses have the order of the requests. */
+/** Responses are sent in request order. */
 function serveKeepAlive(registry: EtcdRegistry): void {
   const { keyspace } = registry;
   const renew = registry.step<LeaseId, LeaseResponse>('LeaseRenew', async ({ ID }, context) => {

@@ -1,6 +1,6 @@
 /**
- * The messages of etcd's API v3 that we serve, by their field numbers. Fields have the names that
- * they have in its JSON. Messages of the same shape share a declaration.
+ * The etcd v3 API messages that we serve, declared by field number. Field names match etcd's JSON.
+ * Messages of the same shape share a declaration.
  */
 import {
   bool,

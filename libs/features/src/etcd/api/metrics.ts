@@ -1,4 +1,4 @@
-/** The etcd metrics that common alerts read, as far as a gateway knows their values. */
+/** The etcd metrics that common alerts read, limited to the values that a gateway knows. */
 import { isFailure } from '@kvstore/contract';
 import type { GatewayThread, ThreadChannel } from '@kvstore/lifecycle';
 import { type MetricFamily, MetricRegistry, type MetricSource } from '@kvstore/metrics';
@@ -19,7 +19,7 @@ export class EtcdMetrics implements MetricSource {
     this.#threads = thread?.channel('etcd metrics', () => this.#measure());
   }
 
-  /** The main thread answers every scrape, so that the count of leaders never falls. */
+  /** The main thread answers every scrape, so that the leader-change counter never decreases. */
   families(): Promise<readonly MetricFamily[]> {
     return this.#threads?.ask(0, undefined) ?? this.#measure();
   }

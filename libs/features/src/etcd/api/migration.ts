@@ -1,4 +1,4 @@
-/** The methods that `kvstore import --from-etcd` needs beyond etcd's API. All can be repeated. */
+/** The methods that `kvstore import --from-etcd` needs beyond etcd's API. All are safe to retry. */
 import { levelRequirement, LINEARIZABLE } from '@kvstore/cluster-client';
 import { type Failure, failure, isUnusedStore, orThrow } from '@kvstore/contract';
 import { needsOfWrite, type OperationContext, rejection } from '@kvstore/service';
@@ -81,7 +81,7 @@ function needsJump(etcdRevision: number, present: Revision): boolean {
   return etcdRevision > 0 && present <= etcdRevision + REVISIONS_AHEAD / 2;
 }
 
-/** The code is not QUOTA_EXCEEDED, which would raise the alarm NOSPACE. */
+/** The code is not QUOTA_EXCEEDED, which would raise the NOSPACE alarm. */
 function quotaRefusal(
   { namespace, limits }: Quota,
   needed: Pick<Quota, 'keys' | 'bytes'>,
@@ -98,8 +98,10 @@ function quotaRefusal(
 }
 
 /**
- * The jump keeps the lineage, so mirrors find a gap in the history and copy the keys again by themselves.
- * Only a jump into another generation stops them: a standby's own revisions must stay above its primary's.
+ * Builds the command that raises the revision. A jump within one generation (a block of
+ * `REVISIONS_APART` revisions) keeps the lineage, so mirrors see a gap in the history and recopy
+ * the keys automatically. A jump into another generation stops the mirrors, because a standby's own
+ * revisions must stay above its primary's.
  */
 function jumpTo(revision: Revision, present: Revision) {
   const isSameGeneration =
@@ -109,7 +111,10 @@ function jumpTo(revision: Revision, present: Revision) {
     : ({ kind: 'skip-ahead', revision, idBase: 0 } as const);
 }
 
-/** Whether the store has history, or a sink. A standby holds history by a sink, too. */
+/**
+ * Whether the store has history or a sink. This also detects standbys, which retain history through
+ * a sink.
+ */
 async function isInUse(
   revision: number,
   { client, timeoutMs }: OperationContext,

@@ -1,4 +1,7 @@
-/** The keys of a response that is too large to hold. They are read while it is sent. */
+/**
+ * The rows of a response that is too large to hold in memory. The rows are read while the response
+ * is being sent.
+ */
 import type { KeyValue, ResponseOp, TxnResponse } from './messages.ts';
 
 export interface PagedRows {
@@ -16,7 +19,7 @@ export interface LargeRow {
 }
 
 export interface MaybePaged {
-  /** Replaces the message's only field of `KeyValue`. */
+  /** Replaces the message's only `KeyValue` field. */
   readonly paged?: PagedRows | undefined;
 }
 

@@ -1,10 +1,10 @@
 /**
- * Clients of etcd know no regions. They leave an endpoint only if it is unhealthy or fails, so a
- * region that lacks the present keys must both report itself unhealthy and fail requests.
- * Serializable reads are still served.
+ * Keeps etcd clients away from a region whose data is not current. These clients are unaware of
+ * regions, and switch endpoints only if one is unhealthy or fails. So such a region must both
+ * report itself unhealthy and fail requests. Serializable reads are still served.
  *
- * That includes a standby with a complete copy: it lags, and has no keys with a lease, so every lock would look free.
- * Its watches get the changes that it copies, and stay open.
+ * This also applies to a standby with a complete copy: a standby lags and has no leased keys, so
+ * every lock would look free. Watches on a standby stay open and receive the replicated changes.
  */
 import { type KvClient, LINEARIZABLE } from '@kvstore/cluster-client';
 import { failure, type Failure, orThrow } from '@kvstore/contract';
@@ -15,7 +15,7 @@ const STANDBY = 'this store is a standby, which serves only serializable reads';
 
 /** The etcd port's view of its region. The role was read less than a second ago. */
 interface RegionFence {
-  /** With a witness, the port's own writes use this client. */
+  /** If a failover witness is configured, the port's own writes use this client. */
   readonly client: KvClient | undefined;
   /** Returns the failure with which streams are refused, if any. */
   readonly refusal: () => Failure | undefined;

@@ -17,8 +17,8 @@ export type EtcdHandler<Request, Response> = (
 ) => Promise<Response | Failure>;
 
 /**
- * A stream also ends when its caller is revoked, when the gateway stops, and, if the client has asked for
- * that, when there is no leader.
+ * A stream also ends when its caller is revoked, when the gateway stops, or when the client
+ * requires a leader and there is none.
  */
 export interface EtcdStream<Response> {
   /** The context of the call that opened the stream. */
@@ -36,7 +36,7 @@ export interface EtcdStream<Response> {
   failureOf(error: unknown): Failure;
 }
 
-/** The methods are called one after another: the next call waits for the promise of the last. */
+/** The methods are called one after another: the next call waits for the previous call's promise. */
 export interface StreamReceiver<Request> {
   message(request: Request): Promise<void> | void;
   /** Called when the client has finished sending, but still receives. */
@@ -74,8 +74,8 @@ export interface EtcdRegistry {
     open: (stream: EtcdStream<ResponseOf<Name>>) => StreamReceiver<RequestOf<Name>>,
   ): void;
   /**
-   * Makes a message of a stream a call of its own, with limits, metrics and an audit record under
-   * `name`. The returned function never rejects.
+   * Wraps a handler so that each stream message runs as a separate call, with limits, metrics and
+   * an audit record under `name`. The returned function never rejects.
    */
   step<Request extends object, Response extends object>(
     name: string,

@@ -1,6 +1,6 @@
 /**
- * How etcd's messages are declared: by field number and kind. The type of a message follows from
- * its declaration, and the codecs for protobuf and JSON read the same one.
+ * Declares etcd's messages by field number and kind. A message's TypeScript type is inferred from
+ * its declaration, which also drives the protobuf and JSON codecs.
  */
 
 export type FieldKind = 'int' | 'id' | 'bool' | 'bytes' | 'text' | 'enum' | 'message';
@@ -20,7 +20,7 @@ export interface Field<Value = unknown> {
 /** `Message` exists for the compiler only. */
 export interface Schema<Message = unknown> {
   readonly fields: Readonly<Record<string, Field>>;
-  /** At most one of its fields is set. */
+  /** Whether at most one field may be set. */
   readonly isOneOf: boolean;
   readonly message?: Message;
 }

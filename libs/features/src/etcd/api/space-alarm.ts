@@ -1,7 +1,7 @@
 /**
- * etcd's alarm NOSPACE, derived from the quota of the namespace. A quota of bytes is rarely used up
- * exactly, so the alarm is also on after this gateway has had a write refused, until there is more
- * room than there was then.
+ * etcd's NOSPACE alarm, derived from the namespace's quota. A byte quota is rarely used up exactly,
+ * so the alarm also turns on when the quota rejects a write through this gateway. The alarm then
+ * stays on until there is more free space than at the time of the rejection.
  */
 import { Definitions, type KvClient } from '@kvstore/cluster-client';
 import { type Failure, isFailure, orThrow } from '@kvstore/contract';
@@ -60,7 +60,10 @@ export class SpaceAlarm {
     return (await this.#hasRefusal(quota)) || others.includes(true);
   }
 
-  /** First forgets a refusal if there is no quota, or it has more room than it had then. */
+  /**
+   * Whether a refusal is on record. The record is cleared if `quota` is undefined or has gained
+   * free space since the refusal.
+   */
   async #hasRefusal(quota: Quota | undefined): Promise<boolean> {
     await this.#noting;
     if (quota === undefined || hasMoreRoom(quota, this.#atRefusal ?? quota))

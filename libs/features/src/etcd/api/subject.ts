@@ -1,11 +1,11 @@
-/** The audit log's details of a request of etcd's API: keys, leases and revisions, never values. */
+/** Extracts the audit log details from an etcd request: keys, leases and revisions, never values. */
 import { Limits } from '@kvstore/contract';
 import { KEYS_MAX, type Subject, decodeKey } from '@kvstore/service';
 import { AlarmAction } from './messages.ts';
 
 type Message = Readonly<Record<string, unknown>>;
 
-/** `name` is that of a lock or an election. */
+/** `name` is the name of a lock or an election. */
 const KEY_FIELDS = ['key', 'name'];
 const NESTED_FIELDS = [
   'compare',
@@ -32,7 +32,7 @@ const RANGE_OPERATIONS = {
   request_range: 'read',
 };
 
-/** Where a response names its lease, which the store may have generated. */
+/** The response fields that can hold a lease id, which the store may have generated. */
 interface Leased {
   readonly ID?: bigint;
   readonly lease?: bigint;

@@ -1,8 +1,9 @@
 /**
- * The tokens of etcd's Authenticate. A token is its login and an expiry, encrypted with a key from the
- * cluster secret. So every gateway accepts it without shared state. Each use extends it at that gateway.
+ * The tokens of etcd's Authenticate. A token contains a login and an expiry, encrypted with a key
+ * from the cluster secret. So every gateway accepts it without shared state. Each use extends the
+ * token's lifetime at that gateway.
  *
- * A token holds the password only while older gateways need that.
+ * A token holds the password only while older gateways require it.
  *
  * Invariant: a token never allows more than its password did when it was last checked.
  *

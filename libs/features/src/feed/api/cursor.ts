@@ -1,6 +1,6 @@
 /**
- * A position in the feed, and its text for clients. The text names the cluster, because the same
- * revision means different changes in another cluster.
+ * A position in the change feed, and its text form for clients. The text names the cluster, because
+ * the same revision means different changes in another cluster.
  *
  *   <revision>                                after a revision, in whichever cluster is asked
  *   <cluster>:<revision>                      after a revision

@@ -4,7 +4,7 @@ import type { ChangesQuery } from '@kvstore/state-machine';
 import type { FeedRange, Refusal } from './feed.ts';
 import type { Sink } from './sink.ts';
 
-/** A query that needs the permissions for the range, and returns only the present revision. */
+/** A query that needs the permissions for the range, and returns only the current revision. */
 export function presentQuery({ namespace, prefix }: FeedRange): ChangesQuery {
   const keys = keysWithPrefix(Buffer.from(prefix));
   return { kind: 'changes', namespace, ...keys, at: undefined, bytesMax: 0 };

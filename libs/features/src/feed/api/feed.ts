@@ -6,8 +6,8 @@
  * range, and the cursor of an idle range moves on with the store.
  *
  * Invariants
- *   1. Successive pages have every change of the range once, in order. If history lacks one, the read
- *      fails with REVISION_COMPACTED.
+ *   1. Successive pages have every change of the range once, in order. If one is missing from
+ *      history, the read fails with REVISION_COMPACTED.
  *   2. A page is returned only if the access rules under which it was read allow the whole range.
  *   3. The feed of a demoted store ends at its demotion. Keys that expire later may live on in the other region.
  *      For the same reason it stops before an expiry above `expiryLimit`.
@@ -44,7 +44,7 @@ export type FeedEvent = Draft<ShownChange> & {
 export interface Page {
   readonly events: readonly FeedEvent[];
   readonly next: Cursor;
-  /** The next page is known to be there already. */
+  /** Whether the next page is known to be available already. */
   readonly hasMore?: boolean;
   /** The store is demoted, so no page follows while it stays demoted. */
   readonly isLast?: boolean;

@@ -1,4 +1,4 @@
-/** The steps that requests about the feed and about sinks share. They throw `FailureException`. */
+/** Helpers shared by the handlers of the change feed and of sinks. They throw `FailureException`. */
 import { Definitions, LINEARIZABLE } from '@kvstore/cluster-client';
 import { failure, FailureException, isFailure, orThrow } from '@kvstore/contract';
 import {
@@ -44,7 +44,7 @@ export class SinkRequest {
     return new Definitions(this.#context.client, this.#context.principal);
   }
 
-  /** The revision of the store, if the caller may read the range. */
+  /** Checks that the caller may read the range, and returns the store's current revision. */
   async present(range: FeedRange): Promise<Revision> {
     const query = presentQuery(range);
     return orThrow(await this.#context.client.query(query, LINEARIZABLE, this.leftMs)).revision;

@@ -1,4 +1,7 @@
-/** How handlers reach the delivery of sinks. It imports only types, so the delivery is not loaded while it is off. */
+/**
+ * Gives handlers access to the sink delivery worker. This file imports only types, so the delivery
+ * code is not loaded when it is disabled.
+ */
 import type { FeatureWorker, OperationContext, WorkerHost } from '@kvstore/service';
 
 interface Dispatcher {

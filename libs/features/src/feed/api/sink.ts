@@ -17,8 +17,8 @@ export interface Sink {
   readonly settings: SinkSettings;
   readonly owner: Owner;
   /**
-   * A suffix for event ids, renewed with each snapshot and replay. Why: a receiver may have got
-   * these changes before the `reset`, and would drop them as duplicates.
+   * A suffix for event ids, renewed with each snapshot and replay. Why: a receiver may have
+   * received these changes before the `reset`, and would drop them as duplicates.
    */
   readonly run?: string | undefined;
   /** The mode is `restored` because the store has lost writes and reused their revisions. */
@@ -27,11 +27,11 @@ export interface Sink {
   readonly problem?: Problem | undefined;
   /** When the sink was last resynced, as Unix time in milliseconds. */
   readonly resyncedAt?: number | undefined;
-  /** When a pull sink was last read, as Unix time in milliseconds. It is exact to a minute. */
+  /** When a pull sink was last read, as Unix time in milliseconds. Accurate to one minute. */
   readonly readAt?: number | undefined;
   /**
-   * The log time at which a standby last asked for changes, exact to ten seconds. Set only on the
-   * sink of a standby.
+   * The log time at which a standby last asked for changes, accurate to ten seconds. Set only on
+   * the sink of a standby.
    */
   readonly contactAt?: number | undefined;
 }
@@ -49,7 +49,7 @@ export interface SinkSettings extends FeedRange {
 /** The caller who added or last resumed the sink, in the form that the access rules need. */
 export interface Owner {
   readonly principal: string;
-  /** The claims that the owner's roles named at that time. */
+  /** The values of the identity claims that the owner's roles referred to at that time. */
   readonly claimValues?: Readonly<Record<string, readonly string[]>> | undefined;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Detects whether a standby still asks for changes. The cursor of its sink cannot tell, because it
- * stands still while nothing is written.
+ * Detects whether a standby still asks for changes. The cursor of the standby's sink does not show
+ * this, because it also stops moving when nothing is written.
  */
 import type { Sink } from './sink.ts';
 

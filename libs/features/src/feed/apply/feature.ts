@@ -1,4 +1,7 @@
-/** Sinks in the state machine: their cursors hold history, and they pause when it is dropped. */
+/**
+ * The sinks feature of the state machine: sink cursors keep history from being compacted, and all
+ * sinks pause if the history is dropped.
+ */
 import type { ApplyFeature } from '@kvstore/state-machine';
 import { sinkKind } from './sink-kind.ts';
 import { SinkTable } from './sink-table.ts';

@@ -1,7 +1,7 @@
 /**
- * The header of a sink, which the state machine and restores read. A sink is a stored definition
- * whose body begins with its cursor. The rest of the body belongs to the gateways. The cursor is
- * not a key, so storing it produces no change to deliver.
+ * The header of a stored sink: the part that the state machine and the restore code read. A sink is
+ * a stored definition whose body begins with its cursor. The rest of the body belongs to the
+ * gateways. The cursor is not a key, so storing it produces no change to deliver.
  *
  *   body  u8 mode · u64 cursor · the rest
  */
@@ -10,7 +10,7 @@ import { ByteWriter, type Revision } from '@kvstore/std';
 
 export const SINK_KIND = 'feed-sink';
 export const SINKS_LEVEL = 11;
-/** Another gateway takes over a sink after this much log time. */
+/** Another gateway takes over a sink after this much log time without a renewed claim. */
 export const SINK_CLAIM_MS = 5_000;
 /** A sink holds history while its lag is within both limits. These values must never change. */
 export const HOLD_MAX = { ageMs: 86_400_000, revisions: 10_000_000 } as const;
@@ -43,7 +43,7 @@ export function invalidSink({ namespace }: DefinitionId, body: Uint8Array): stri
   return hasHeader && readU32(body, 1) < 2 ** 21 ? undefined : 'a sink has a mode and a cursor';
 }
 
-/** A restored store must not write to the receivers of the original before an operator resumes the sink. */
+/** A restored store must not write to the original store's receivers before an operator resumes the sink. */
 export function restoredSink(body: Uint8Array): Uint8Array {
   return encodeSinkBody({ ...decodeSinkBody(body), mode: 'restored' });
 }

@@ -52,7 +52,7 @@ function settingsOf(body: Uint8Array): Readonly<Record<string, unknown>> {
 }
 
 function pauseWarnings(sinks: readonly DefinitionId[]): readonly string[] {
-  // The hold of a standby has no receiver.
+  // A sink that only retains history for a standby has no receiver.
   const names = sinks.map(({ name }) => name).filter((name) => !isHoldName(name));
   if (names.length === 0) return [];
   return [

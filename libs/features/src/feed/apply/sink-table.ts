@@ -1,8 +1,9 @@
 /**
  * The cursors of all sinks, read from their definitions.
  *
- * Invariant: a cursor holds history while it is within `HOLD_MAX`. The hold of a standby has no limit of
- * age: a primary that was down for days must still have the writes that were not copied.
+ * Invariant: a cursor keeps history from being compacted while its lag is within `HOLD_MAX`. A
+ * standby's sink has no age limit: a primary that was down for days must still have the writes that
+ * were not copied.
  */
 import { type Keyspace, MIRRORS_LEVEL } from '@kvstore/state-machine';
 import type { LogTimeMs, Revision } from '@kvstore/std';

@@ -42,7 +42,8 @@ export const add: Handler<'IndexAdd'> = async (request, context) => {
   const timeLeft = new TimeLeft(context.timeoutMs);
   const definitions = definitionsOf(context);
 
-  // Why: whether a unique index can be built reveals something about the values.
+  // Read access is required, because whether a unique index can be built reveals something about
+  // the values.
   const refusal = await refusalOfKeys(context, id.namespace, spec);
   if (refusal !== undefined) return refusal;
 

@@ -1,7 +1,7 @@
 /**
  * Cursors of index queries.
  *
- *   position: u64 revision (0: the present) · u64 log time (0: none) · u16+row to resume at
+ *   position: u64 revision (0: current) · u64 log time (0: none) · u16+row to resume at
  */
 import type { RequestOf } from '@kvstore/api';
 import {
@@ -33,7 +33,7 @@ export function positionOf(request: Request): Pick<IndexQuery, 'at' | 'resumeAt'
   });
 }
 
-/** The cursor of the request, changed to read the present. Throws `FailureException`. */
+/** The cursor of the request, changed to read the current revision. Throws `FailureException`. */
 export function presentIndexCursor(request: Request): string {
   return unpinCursor(request.cursor, listingOf(request));
 }

@@ -45,7 +45,8 @@ export const queryIndex: Handler<'IndexQuery'> = async (request, context) => {
   if (request.count_only) return countOf(run, query);
   const isUpgrading = client.featureLevel < INDEX_OPTIONS_LEVEL;
   if (query.prefix === undefined || !isUpgrading) return pageOf(run, query, request, context);
-  // Older storages cannot filter by prefix. The client's collections send one, and must work during an upgrade.
+  // Older storages cannot filter by prefix. The client's collections send a prefix, and must work
+  // during an upgrade.
   return pageOf(run, { ...query, prefix: undefined }, request, context);
 };
 
@@ -78,7 +79,7 @@ async function pageOf(
     parts.push(last.page);
     ({ at, resumeAt } = last.page);
     for (const { key, record } of last.page.entries) room.take(key, record);
-    // Even a full page searches on until its cursor is within the prefix.
+    // Even with a full page, keep searching until the cursor is within the prefix.
     needsMore = !room.isFull || last.resumesOutside;
   } while (needsMore && resumeAt !== undefined && !run.isLate);
   const wouldRevealKey =
@@ -95,8 +96,8 @@ export function pageFootprint({ page }: IndexResult): number {
 }
 
 /**
- * Sends one query to a storage, and reserves its page in `memory`. Throws `FailureException`, also if the
- * index was not ready at the revision.
+ * Sends one query to a storage, and reserves its page in `memory`. Throws `FailureException`,
+ * including when the index was not ready at the revision.
  */
 export async function askIndex(
   run: QueryRun,
@@ -161,7 +162,7 @@ function failureOf(query: IndexQuery, { status, readyAt, detail }: IndexResult):
   }
 }
 
-/** Throws `FailureException` for values that fit no index. */
+/** Throws `FailureException` for values that no index could accept. */
 export function checkValues({
   eq,
   from,

@@ -9,7 +9,7 @@ interface Source {
   readonly request: RequestOf<'IndexQuery'>;
   readonly query: IndexQuery;
   readonly spec: IndexSpec;
-  /** The answers of the storage, at least one. */
+  /** The storage's responses. There is at least one. */
   readonly parts: readonly RangeResult[];
 }
 
@@ -48,7 +48,7 @@ export class IndexPage {
       typeof range !== 'string' &&
       firstTermWithin(terms, { ...range, reverse: query.reverse });
     if (!stored || !term) throw new Error('an entry of an index page does not match its query');
-    // An ascending page includes its position, so it gets the successor of the row.
+    // An ascending cursor is inclusive, so append a zero byte to start just after this row.
     const position = Buffer.concat([term, stored.key, Buffer.alloc(query.reverse ? 0 : 1)]);
     return indexCursor(request, (parts[0] as RangeResult).at, position);
   }

@@ -1,3 +1,3 @@
-/** The parts of indexes that the gateway's edges use. */
+/** The exports of the indexes feature for the gateway's protocol layers. */
 export { presentIndexCursor } from './index-cursor.ts';
 export type { IndexPage } from './index-page.ts';

@@ -1,6 +1,7 @@
 /**
- * Turns a live query into the range of a watch. An index query without results finds the index, so a live query has the
- * permissions and the errors of that query.
+ * Resolves a live query to a watch range. The index is looked up by running an index query with
+ * limit 0, so a live query needs the same permissions and fails with the same errors as an index
+ * query.
  */
 import { LINEARIZABLE, type WatchedIndex } from '@kvstore/cluster-client';
 import { type LiveQueryResolver, QueryRun } from '@kvstore/service';

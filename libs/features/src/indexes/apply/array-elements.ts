@@ -1,13 +1,13 @@
 /**
- * The values that a field with `each:` takes from an array. Its path is a JSON pointer to the array. After
- * a segment `*`, it may continue with a pointer into each element.
+ * Extracts the values of an `each:` field from an array. The field's path is a JSON pointer to the
+ * array, optionally followed by a `*` segment and a pointer into each element.
  */
 import { JsonScanner } from '@kvstore/state-machine';
 
 /** Bounds the rows that one write adds to an index. It must never change. */
 const ELEMENTS_MAX = 256;
 
-/** The pointers before and after each segment `*`. */
+/** Splits a path into the pointers before and after each `*` segment. */
 export function splitAtWildcards(path: string): string[] {
   return path.split(/\/\*(?=\/|$)/);
 }

@@ -1,8 +1,9 @@
 /**
  * Simple case folding of Unicode 17.0: each letter becomes the lowercase form that all its cases share.
  *
- * Apply cannot use `toLowerCase`: its tables grow with each version of Node.js, so two replicas could
- * derive different terms from one value. This table is part of a feature level, and must never change.
+ * The state machine cannot use `toLowerCase`: its tables grow with each version of Node.js, so two
+ * replicas could derive different terms from one value. This table is part of a feature level, and
+ * must never change.
  */
 
 /**

@@ -1,4 +1,7 @@
-/** Indexes in the state machine: it builds them, keeps their rows in step with the keys, and searches them. */
+/**
+ * The indexes feature of the state machine: builds indexes, keeps their rows in sync with the keys,
+ * and answers index queries.
+ */
 import type { ApplyFeature } from '@kvstore/state-machine';
 import { indexKind } from './index-kind.ts';
 import { refusedByIndex } from './index-refusals.ts';

@@ -50,7 +50,10 @@ export function fieldText({ type, path, isArray, ignoresCase }: IndexField): str
   return type === 'string' ? `${options}${path}` : `${options}${type}:${path}`;
 }
 
-/** The feature level that a definition needs. Every level refuses a malformed one as invalid. */
+/**
+ * The feature level that a definition needs. A malformed definition gets the base level, since
+ * every level rejects it.
+ */
 export function levelOfIndex(body: Uint8Array): number {
   try {
     const { fields } = decodeIndexSpec(body);

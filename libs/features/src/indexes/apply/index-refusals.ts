@@ -1,8 +1,9 @@
 /**
- * Refuses the writes that an index cannot take: a value that it cannot read, or a second key with the
- * term of a unique index. It runs before the first write of a command, because nothing is rolled back.
+ * Rejects writes that would violate an index: a value that cannot be indexed, or a duplicate term
+ * (encoded field value) in a unique index. The check runs before a command's first write, because
+ * nothing is rolled back.
  *
- * A refusal names no other key and no term: the writer may not be allowed to read them.
+ * A rejection never names the other key or the term: the writer may not be allowed to read them.
  */
 import {
   type KeyChanges,
@@ -48,7 +49,7 @@ export function refusedByIndex(
         const detail = `${where}another key has the same value in the unique index ${index.name}`;
         return rejected(RejectCode.uniqueViolation, keyspace.revision, detail);
       }
-      // The holder of the term may be among the keys that have no row yet.
+      // A key that is not indexed yet may already have this term.
       if (added.length > 0 && isInheritedBuild(index)) {
         const detail = `${where}the unique index ${index.name} is still being built after the promotion of this region`;
         return rejected(RejectCode.indexBuilding, keyspace.revision, detail);
@@ -78,8 +79,8 @@ export function termText(term: Uint8Array): string {
 }
 
 /**
- * A key that has the term and is not among the writes. A holder that has expired is removed here, with
- * its own revision.
+ * Finds a key that has the term and is not among the writes. If such a key has expired, it is
+ * removed here, at a revision of its own.
  */
 export function holderOf(
   keyspace: Keyspace,
@@ -95,7 +96,10 @@ export function holderOf(
     .find((key) => keyspace.touch(index.namespace, key).live !== undefined);
 }
 
-/** Finds a key among the writes of a command in constant time: there may be 100,000, and as many terms. */
+/**
+ * Finds a key among the writes of a command in constant time: a command may have 100,000 writes and
+ * as many terms.
+ */
 class WrittenKeys {
   readonly #writes: KeyChanges;
   #keys: ReadonlySet<string | undefined> | undefined;

@@ -1,12 +1,13 @@
 /**
- * The rows of one index. They are versions of keys in the reserved namespace `~` + id, so they share
- * reads at a revision, compaction, snapshots and the comparison of replicas with all other keys. They do
- * not appear in the feed of changes, and are not counted as keys.
+ * The rows of one index. A row pairs a term (the encoded values of the indexed fields) with a key.
+ * Rows are stored as versioned keys in the reserved namespace `~` + id, so reads at a revision,
+ * compaction, snapshots and replica comparison work as for any other key. Rows do not appear in the
+ * change feed, and are not counted as keys.
  *
  *   row          term · key  →  u16 length of the term
  *   reverse row  FF · key    →  term, or for several: FF · u16 terms × u16+term
  *
- * Only a large value has a reverse row. The term of a small one is found faster by scanning it again.
+ * Only a large value has a reverse row. For a small value, rescanning the value is faster.
  */
 import {
   decodeRecord,
@@ -53,7 +54,7 @@ export function needsReverse(valueLength: number): boolean {
   return valueLength > SMALL_VALUE_BYTES_MAX;
 }
 
-/** The terms of `row` that `other` lacks. */
+/** The terms of `row` that are not in `other`. */
 export function termsOnlyIn(row: Row | undefined, other: Row | undefined): readonly Uint8Array[] {
   if (row === undefined || other === undefined) return row?.terms ?? [];
   let at = 0;
@@ -83,7 +84,7 @@ export class IndexRows {
     this.#work = work;
   }
 
-  /** Writes only what differs. */
+  /** Replaces a key's rows, writing only the differences. */
   replace(rows: string, key: Uint8Array, at: Revision, before?: Row, after?: Row): void {
     const removed = termsOnlyIn(before, after);
     const added = termsOnlyIn(after, before);
@@ -165,8 +166,8 @@ function decodeTerms(stored: Uint8Array): Uint8Array[] {
 }
 
 /**
- * The keys that have a term in the range at any readable revision, perhaps repeated. Undefined if the range has more than
- * `versionsMax` versions of rows.
+ * The keys that have a term in the range at any readable revision, possibly with duplicates.
+ * Undefined if the range has more than `versionsMax` versions of rows.
  */
 export function keysEverIn(
   store: OrderedStore,
@@ -200,7 +201,7 @@ export interface RowBounds {
   readonly reverse: boolean;
 }
 
-/** Visits the rows that were there at a revision, without the reverse ones. */
+/** Iterates over the rows that existed at a revision, excluding reverse rows. */
 export class RowWalk {
   readonly #walk: KeyWalk;
   readonly #keyAt: number;
@@ -213,7 +214,7 @@ export class RowWalk {
     this.#keyAt = namespacePrefix(rows).length;
   }
 
-  /** False at the end, or when the slice is spent. */
+  /** False at the end, or when the slice's work budget is used up. */
   next(): boolean {
     return this.#walk.next();
   }

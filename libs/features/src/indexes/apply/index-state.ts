@@ -38,11 +38,14 @@ export interface IndexState {
   isInherited?: boolean;
   /** Number of keys that have a row. */
   rows: number;
-  /** Number of maintained keys without a row. Undefined if the build began below `INDEX_OPTIONS_LEVEL`. */
+  /**
+   * Number of keys that the build has reached but that have no row. Undefined if the build began
+   * below `INDEX_OPTIONS_LEVEL`.
+   */
   leftOut: number | undefined;
   /** When ready: the first revision at which the index can be read. */
   readyAt: Revision;
-  /** While building: the first key that is not indexed yet. When failed: the key that caused it. */
+  /** While building: the first key that is not indexed yet. When failed: the key that caused the failure. */
   key: Uint8Array;
   /** When failed on a duplicate: the other key. */
   otherKey: Uint8Array;

@@ -1,5 +1,5 @@
 /**
- * Builds indexes, and removes the rows of dropped ones, in small steps. A step runs in an entry
+ * Builds indexes, and removes the rows of dropped ones, in small steps. A step runs in a log entry
  * without commands, and the leader adds such entries at its own pace while work is left. So no
  * process has to drive a build, and a build resumes after any crash.
  *
@@ -53,7 +53,10 @@ export function setIndex(
   if (index !== undefined) build(keyspace, index);
 }
 
-/** Takes the step of an entry without commands. Builds come first: users wait for them. */
+/**
+ * Runs one step, in a log entry without commands. Builds come before drops, because users wait for
+ * builds.
+ */
 export function stepIndexes(keyspace: Keyspace): void {
   const indexes = keyspace.table(IndexTable);
   if (!indexes.hasWork) return;
@@ -63,15 +66,15 @@ export function stepIndexes(keyspace: Keyspace): void {
 }
 
 /**
- * A standby gets only the indexes that are ready at its source. Its keys may violate an index for a
- * moment, during a resync or while they are older than the definition, and that must not fail its
- * build.
+ * Whether the index was copied from a source region, where it was already ready. A standby's keys
+ * may violate such an index temporarily, during a resync or while they are older than the
+ * definition. Such a violation must not fail the build.
  */
 function isCopy(keyspace: Keyspace, { state }: Index): boolean {
   return keyspace.features.isStandby() || state.isInherited === true;
 }
 
-/** A step that only gets to remove expired keys leaves the cursor where it is. */
+/** If the step uses up its work budget on removing expired keys, the cursor does not advance. */
 function build(keyspace: Keyspace, index: Index): void {
   keyspace.work.interruptible(() => buildPage(keyspace, index));
 }

@@ -1,13 +1,15 @@
 /**
- * The indexes of all namespaces, and the upkeep of their rows. `Keyspace` calls it for every key that it
- * writes or removes, so no writer can miss an index. It refuses nothing, because `index-refusals.ts` has checked the write.
+ * Holds the indexes of all namespaces and maintains their rows. `Keyspace` calls this table for
+ * every key that it writes or removes, so no writer can miss an index. The table rejects nothing,
+ * because `index-refusals.ts` has checked the write.
  *
  * Invariants
  *   1. An index maintains the keys with its prefix: all of them when ready, those below its cursor while
  *      building, none when failed. Such a key has a row for each term of its newest version, and no other.
- *   2. Rows are written at the revision of their key's change, or at that of a step (`index-steps.ts`).
+ *   2. Rows are written at the revision of their key's change, or of a build step
+ *      (`index-steps.ts`).
  *   3. An id is never used again. So the rows of a dropped index can be removed while a new one is built.
- *   4. Between two entries, the stored state equals the state in memory.
+ *   4. Between log entries, the stored state equals the state in memory.
  */
 import {
   decodeIndexSpec,
@@ -101,8 +103,8 @@ export class IndexTable {
   }
 
   /**
-   * Begins a build, and returns its index. `version` is that of the definition. An index with the same
-   * body stays as it is, unless it has failed.
+   * Begins a build, and returns its index. `version` is the definition's version. An index with the
+   * same body stays as it is, unless it has failed.
    */
   set(
     id: DefinitionId,
@@ -158,7 +160,7 @@ export class IndexTable {
     }
   }
 
-  /** Records that the rows before `next` are removed, or all rows if it is undefined. */
+  /** Records that the rows before `next` are removed, or all rows if `next` is undefined. */
   droppedUpTo(id: number, next: Uint8Array | undefined): void {
     if (next === undefined) {
       this.#dropped.delete(id);
@@ -190,7 +192,7 @@ export class IndexTable {
     return found;
   }
 
-  /** Updates the rows of a key that has got the value `to`, or was removed if that is undefined. */
+  /** Updates a key's rows after a write. `to` is the new value, or undefined if the key was removed. */
   changed(indexed: readonly IndexedKey[], key: Uint8Array, at: Revision, to?: Indexable): void {
     for (const each of indexed) {
       if (!each.isMaintained) continue;

@@ -1,4 +1,4 @@
-/** Predicts the work that the indexes of a key add to a change of it. */
+/** Predicts the extra work that indexes add to writing or removing a key. */
 import { type KeyAtHand, scanWork } from '@kvstore/state-machine';
 import { needsReverse, type Row, termsOnlyIn } from './index-rows.ts';
 import { indexedOf } from './indexed-key.ts';

@@ -1,6 +1,7 @@
 /**
- * A key that was looked up, in one of the indexes that cover it. Its terms are found when they are first
- * needed: they can take thousands of times the memory of the key, and a command may only read the key.
+ * One key's state in one index that covers it. The key's terms (encoded field values) are computed
+ * lazily, because they can take thousands of times the memory of the key, and a command that only
+ * reads the key does not need them.
  */
 import { decodeRecord, type KeyAtHand, scanWork, type WorkMeter } from '@kvstore/state-machine';
 import { assert } from '@kvstore/std';
@@ -55,7 +56,7 @@ export class IndexedKey {
     return this.#next.row;
   }
 
-  /** The row after the key has got this value, or was removed if that is undefined. */
+  /** The key's row after `content` is written. Undefined `content` means that the key is removed. */
   nextRow(content: Indexable | undefined): Row | undefined {
     const row = content && this.nextRowOrProblem(content);
     return typeof row === 'string' ? undefined : row;
@@ -76,7 +77,7 @@ export class IndexedKey {
   }
 }
 
-/** The indexes of a key, as `IndexTable.lookUp` has found them. */
+/** The indexes that cover a key, as found by `IndexTable.lookUp`. */
 export function indexedOf({ derived }: KeyAtHand): readonly IndexedKey[] {
   return (derived as readonly IndexedKey[] | undefined) ?? [];
 }

@@ -1,4 +1,7 @@
-/** Answers the reads of live queries, in the formats of `formats/live-query.ts` of the state machine. */
+/**
+ * Runs the storage queries behind live queries. The result formats are in the state machine's
+ * `formats/live-query.ts`.
+ */
 import {
   decodeRecord,
   type IndexBuild,
@@ -22,7 +25,10 @@ import type { Index } from './index-state.ts';
 import type { IndexTable } from './index-table.ts';
 import { readSteps } from './match-walk.ts';
 
-/** After this many changes, a look at the rows is cheaper than reading two values for each further change. */
+/**
+ * After this many changes, scanning the index rows is cheaper than reading two values for each
+ * further change.
+ */
 const DIRECT_CHANGES = 8;
 const CANDIDATE_ROWS_MAX = 512;
 

@@ -1,11 +1,11 @@
 /**
- * Visits the keys that a query of an index matches, at one point.
+ * Iterates over the keys that match an index query, at one read point.
  *
  * Invariants
  *   1. Only live keys with the prefix of the query are visited. The values of other keys are not read.
  *   2. A key with several rows within the bounds is visited at the first of them, in the direction
- *      of the query. That depends only on its value, so it appears once however the result is
- *      paged.
+ *      of the query. That row depends only on the value, so the key appears once however the result
+ *      is paged.
  */
 import {
   decodeRecord,
@@ -25,7 +25,7 @@ import { type RowBounds, RowWalk } from './index-rows.ts';
 import type { Index } from './index-state.ts';
 
 export interface Selection {
-  /** The bounds of the whole query, whichever page this is. */
+  /** The bounds of the whole query, not just this page. */
   readonly bounds: RowBounds;
   readonly resumeAt: Uint8Array | undefined;
   readonly prefix: Uint8Array;
@@ -62,7 +62,7 @@ export class MatchWalk {
     this.#seen = selection.mayRepeat ? new Set() : undefined;
   }
 
-  /** Undefined at the end, or when the slice is spent. */
+  /** Returns undefined at the end, or when the slice's work budget is used up. */
   next(): { readonly key: Uint8Array; readonly record: Uint8Array } | undefined {
     const { prefix, mayRepeat, at } = this.#selection;
     while (this.rows.next()) {

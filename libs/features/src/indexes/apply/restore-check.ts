@@ -1,4 +1,4 @@
-/** Checks that an index of the cluster would take every key that a restore writes. */
+/** Checks that an index of the cluster would accept every key that a restore writes. */
 import {
   decodeIndexSpec,
   type FoundDefinition,
@@ -11,7 +11,7 @@ import { termText } from './index-refusals.ts';
 import { decodeIndexState } from './index-state.ts';
 import { TermReader } from './terms.ts';
 
-/** One pass searches about this many terms for duplicates, which take some hundred MB. */
+/** Each pass checks about this many terms for duplicates, which takes a few hundred MB. */
 const TERMS_PER_PASS = 2_000_000;
 
 export async function checkIndexable(

@@ -1,6 +1,6 @@
 /**
- * The work of terms and rows (`work/prices.ts` of the state machine). Changing a price requires a
- * new feature level.
+ * The cost of index terms and rows, in the work units of the state machine's `work/prices.ts`.
+ * Changing a cost requires a new feature level.
  */
 import { pairWork } from '@kvstore/state-machine';
 

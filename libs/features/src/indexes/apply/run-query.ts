@@ -1,4 +1,4 @@
-/** Answers a query of an index, in the format that `formats/index-query.ts` of the state machine describes. */
+/** Runs an index query. The result format is described in the state machine's `formats/index-query.ts`. */
 import {
   type IndexQuery,
   type IndexResult,
@@ -79,7 +79,7 @@ function writeRefusal(
 
 function resumePosition(nextRow: Uint8Array | undefined, reverse: boolean): Uint8Array {
   if (nextRow === undefined) return NONE;
-  // A descending page excludes its position, so it gets the successor of the row.
+  // A descending cursor is exclusive, so append a zero byte to include this row.
   return reverse ? Uint8Array.of(...nextRow, 0) : nextRow;
 }
 
@@ -88,7 +88,10 @@ function excludesKeys({ prefix = NONE }: IndexQuery, spec: IndexSpec): boolean {
   return !sharesPrefix(spec.prefix, prefix, prefix.length);
 }
 
-/** Returns the row of the first match that the page has no room for, if the walk has reached one. */
+/**
+ * Writes one page of matches. Returns the row of the first match that did not fit, if the walk
+ * reached one.
+ */
 function writeMatches(
   walk: MatchWalk,
   query: IndexQuery,

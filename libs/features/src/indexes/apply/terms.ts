@@ -1,15 +1,16 @@
 /**
- * The term of a value: its indexed fields, encoded so that byte order is the order of the fields. No
- * field's encoding is the beginning of another one's, so the leading fields of a term are a prefix of it.
+ * The term of a value: its indexed fields, encoded so that byte order matches the order of the
+ * field values. Field encodings are prefix-free, so terms can be selected by their leading fields
+ * with a prefix scan.
  *
  *   string   each byte of UTF-8 + 2 · 01
  *   boolean  01 false · 02 true
  *   number   02 zero · 03 magnitude · 01 magnitude with all bits flipped
  *   magnitude of 0.d1d2… × 10^e, d1 and the last digit not 0:   u24 e + 808080 · digits · 01
  *
- * Numbers never become floating point: `1`, `1.0` and `10e-1` have one term, and 2^53 + 1 has its own.
- * A field with `nocase:` is folded first. With `each:`, a value has a term for each distinct element.
- * All of this is part of a feature level, and must never change.
+ * Numbers never become floating point: `1`, `1.0` and `10e-1` have one term, and 2^53 + 1 has its
+ * own. A field with `nocase:` is case-folded first. With `each:`, a value has a term for each
+ * distinct element. All of this is part of a feature level, and must never change.
  */
 import {
   type Chunks,
@@ -93,7 +94,7 @@ export class TermReader {
   }
 
   /**
-   * The distinct terms in ascending order, which the caller owns. There is none if a field is
+   * The distinct terms in ascending order, which the caller owns. The list is empty if a field is
    * missing or null. Returns the reason as a string if the value cannot be indexed.
    */
   termsOf(content: Indexable): Uint8Array[] | string {

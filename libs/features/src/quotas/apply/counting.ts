@@ -1,6 +1,7 @@
 /**
- * Counts the keys of a namespace that has just got a quota. Each entry counts a few, so that no command
- * waits long, and the leader adds clock entries until all are counted.
+ * Counts the existing keys of a namespace that was just given a quota. Each log entry counts a
+ * small batch, so that no command waits long. The leader appends clock entries (entries without
+ * commands) until all keys are counted.
  */
 import { type Keyspace, readVersion } from '@kvstore/state-machine';
 import { QuotaTable } from './quota-table.ts';
@@ -8,7 +9,7 @@ import type { QuotaLimits } from './quota.ts';
 
 /** How many keys one step counts. */
 const StepMax = { entryWithCommands: 100, otherwise: 1_000 } as const;
-/** A record counts as one extra key per this many bytes, because they are read along with the key. */
+/** A record counts as one extra key per this many bytes, because its bytes are read along with the key. */
 const BYTES_PER_KEY = 4_096;
 
 /** A new quota takes its first step at once, so in a small namespace it is enforced from the next command on. */
@@ -21,7 +22,7 @@ export function setQuota(keyspace: Keyspace, namespace: string, limits: QuotaLim
   count(keyspace, quotas, namespace, StepMax.otherwise);
 }
 
-/** Takes the step of an entry, if a namespace is being counted. */
+/** Runs this log entry's counting step, if a namespace is being counted. */
 export function countUsage(keyspace: Keyspace, quotas: QuotaTable, hasCommands: boolean): void {
   const namespace = quotas.nextToCount;
   if (namespace === undefined) return;

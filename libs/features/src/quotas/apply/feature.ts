@@ -1,4 +1,7 @@
-/** Quotas in the state machine: it tracks the usage of a namespace, and refuses growth beyond its limits. */
+/**
+ * The quotas feature of the state machine: tracks each namespace's usage, and rejects growth beyond
+ * its limits.
+ */
 import type { ApplyFeature } from '@kvstore/state-machine';
 import { countUsage } from './counting.ts';
 import { quotaKind } from './quota-kind.ts';

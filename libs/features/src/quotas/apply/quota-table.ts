@@ -3,10 +3,10 @@
  * quota are counted in steps (`counting.ts`).
  *
  * Invariants
- *   1. `keys` and `bytes` count exactly the keys below the cursor whose newest version is a value, also
- *      expired ones that are not removed yet. Without a cursor that is all of them.
+ *   1. `keys` and `bytes` count exactly the keys below the cursor whose newest version is a value,
+ *      including expired keys that are not removed yet. Without a cursor, all keys are counted.
  *   2. `uploadBytes` is the sum of `chargeOf` over the staged uploads of the namespace.
- *   3. Between two entries, the stored state equals the state in memory.
+ *   3. Between log entries, the stored state equals the state in memory.
  */
 import {
   type DefinitionTable,
@@ -37,7 +37,7 @@ export class QuotaTable {
   readonly #store: OrderedStore;
   readonly #entries = new Map<string, Entry>();
   readonly #counting = new Set<string>();
-  /** Namespaces whose usage has changed in this entry. */
+  /** Namespaces whose usage has changed in this log entry. */
   readonly #dirty = new Set<string>();
 
   /** Throws `DecodeError`. */
@@ -116,7 +116,7 @@ export class QuotaTable {
     const entry = this.#entries.get(namespace);
     if (entry === undefined) return;
     const { cursor } = entry;
-    // A later step counts the key as it is then.
+    // A later counting step will pick up this key.
     if (cursor && compareBytes(versionKey, newestVersionKey(namespace, cursor)) >= 0) return;
     this.#add(namespace, entry, keys, bytes);
   }
@@ -128,7 +128,7 @@ export class QuotaTable {
     this.#add(namespace, entry, 0, 0);
   }
 
-  /** Writes each changed usage once, at the end of an entry. */
+  /** Writes each changed usage once, at the end of a log entry. */
   flush(): void {
     if (this.#dirty.size === 0) return;
     for (const namespace of this.#dirty) {

@@ -24,7 +24,7 @@ export interface Quota {
   readonly bytes: number;
   /** The bytes that uploads in progress will add. */
   readonly uploadBytes: number;
-  /** The usage is not complete yet, and nothing is refused. */
+  /** True while existing keys are being counted. The quota is not enforced meanwhile. */
   readonly isCounting: boolean;
 }
 

@@ -1,4 +1,7 @@
-/** Refuses net growth beyond a limit. Only what grows is compared, so a namespace above its quota can always shrink. */
+/**
+ * Rejects a write whose net growth would exceed a quota. Only a resource that grows is checked, so
+ * a namespace above its quota can always shrink.
+ */
 import { type Growth, RejectCode, rejected, type Rejected } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
 import type { Quota } from './quota.ts';

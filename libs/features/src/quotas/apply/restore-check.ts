@@ -1,4 +1,7 @@
-/** Checks that the keys which a restore writes, and those that it leaves, fit the cluster's quota. */
+/**
+ * Checks that the restored keys, plus the existing keys that the restore keeps, fit the namespace's
+ * quota.
+ */
 import type {
   FoundDefinition,
   PreviewedKey,
@@ -34,7 +37,8 @@ export async function checkRoom(
 }
 
 async function stayingUsage(quota: Quota, restore: RestorePreview): Promise<Usage> {
-  // Why: a new quota does not know its usage yet, and may begin to refuse during the restore.
+  // Why: a new quota does not know its usage yet, and may start rejecting writes during the
+  // restore.
   if (quota.isCounting) {
     const staying = { keys: 0, bytes: 0 };
     for await (const key of restore.presentKeys(new Uint8Array(0))) {

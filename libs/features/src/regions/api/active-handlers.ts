@@ -45,7 +45,7 @@ export const read: Handler<'ActiveRead'> = async (request, context) => {
   if (!isHoldName(holdName(request.cluster))) refuseField('cluster is not the id of a cluster');
   const room = new PageRoom(context.memory, context.timeoutMs);
   const page = await readActivePage(context.gateway.client, { ...request, ...range }, room);
-  // The page may have waited, and the rules may have changed meanwhile.
+  // Check access again: the read may have waited, and the access rules may have changed meanwhile.
   orThrow(await context.client.refusalOfQuery(presentQuery(range)));
   return page;
 };

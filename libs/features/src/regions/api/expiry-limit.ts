@@ -1,14 +1,14 @@
 /**
- * The revision up to which a region may report expiries. A region that was replaced still expires
- * its keys, although they may have got a longer time to live at its successor. `undefined` means
- * that the limit is not known yet.
+ * The revision up to which a region may report key expiries. A former primary keeps expiring its
+ * keys, although the new primary may have extended their TTL. `undefined` means that the limit is
+ * not known yet.
  */
 import type { WatchExpiryLimit } from '@kvstore/service';
 import type { MirrorState } from '@kvstore/state-machine';
 import type { ExpiryLimit } from '../../feed/api/index.ts';
 import type { RegionParts } from './region-worker.ts';
 
-/** At a demoted store, sinks get the expiries that the other region has copied. */
+/** At a demoted store, sinks get only the expiries that the other region has copied. */
 export function expiryLimitOfSinks({ mirror, failover }: RegionParts): ExpiryLimit {
   return async (state) => {
     if (mirror === undefined) return Infinity;

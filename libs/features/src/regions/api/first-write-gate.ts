@@ -1,12 +1,12 @@
 /**
- * Wraps the cluster client in a region without a witness, so that a new store takes no write before
- * it has asked its peer.
+ * Wraps the cluster client in a region without a failover witness, so that a new store accepts no
+ * writes until it has checked with its peer region.
  */
 import type { KvClient } from '@kvstore/cluster-client';
 import type { Failure } from '@kvstore/contract';
 import { TimeLeft } from '@kvstore/service';
 
-/** Writes wait for `vet` until it has once resolved without a failure. */
+/** Each write waits for `vet`, until one such check has succeeded. */
 export function gateFirstWrites(
   client: KvClient,
   vet: (timeoutMs: number) => Promise<Failure | undefined>,

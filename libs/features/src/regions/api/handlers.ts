@@ -20,7 +20,10 @@ export const activeHandlers = {
   ActiveRead: async (...call) => (await active()).read(...call),
 } satisfies Pick<Handlers, Extract<keyof Handlers, `Active${string}`>>;
 
-/** Administrative operations are idempotent, so they may be retried in either region. */
+/**
+ * Wraps a handler to reject retries that the other region may already have applied. Administrative
+ * operations are exempt, because they are idempotent.
+ */
 export function checkingRetries<Name extends HandlerName>(
   name: Name,
   handler: Handler<Name>,

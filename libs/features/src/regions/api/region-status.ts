@@ -1,7 +1,7 @@
 /**
- * The region in the reply to `Status`. It is read for each request, so it agrees with a command
- * that has just succeeded. The status is needed most without a quorum, and then falls back to this
- * gateway's last poll.
+ * The region section of the `Status` reply. It is read afresh for each request, so it reflects a
+ * command that has just succeeded. Without a quorum, when status matters most, the reply falls back
+ * to this gateway's last poll.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ReplyOf } from '@kvstore/api';

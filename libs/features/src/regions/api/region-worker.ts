@@ -1,4 +1,7 @@
-/** How handlers reach the background work of regions. It imports only types, so that work is not loaded while it is off. */
+/**
+ * Gives handlers access to the background workers of regions. This file imports only types, so the
+ * workers' code is not loaded when regions are disabled.
+ */
 import type { FeatureWorker } from '@kvstore/service';
 import type { Instances } from '@kvstore/std';
 import type { Failover } from '../worker/failover/failover.ts';
@@ -6,7 +9,7 @@ import type { Follower } from '../worker/mirror/follower.ts';
 import type { MirrorLink } from '../worker/mirror/link.ts';
 
 export interface RegionParts {
-  /** Undefined if the gateway knows no other store. */
+  /** Undefined if no peer or source store is configured. */
   readonly mirror: OpenMirror | undefined;
   /** Undefined if the gateway has no witness. */
   readonly failover: Failover | undefined;
@@ -19,7 +22,7 @@ export interface OpenMirror {
 
 const NO_REGION: RegionParts = { mirror: undefined, failover: undefined };
 
-/** Takes the context of an operation, or the service. */
+/** Accepts an operation's context or the service. */
 export function regionOf({ featureState }: { readonly featureState: Instances }): RegionParts {
   return featureState.find(RegionWorker) ?? NO_REGION;
 }

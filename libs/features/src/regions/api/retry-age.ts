@@ -3,7 +3,7 @@
  * mirrored, so this store would apply it a second time.
  *
  * A client says how long ago it first sent such a write. A write first sent after the promotion
- * cannot be in the copy, so it is safe. That needs no common clock, and works behind a load
+ * cannot be in the copy, so it is safe. This check needs no shared clock, and works behind a load
  * balancer.
  */
 import { type Failure, failure, isFailure } from '@kvstore/contract';

@@ -1,6 +1,9 @@
-/** The definitions in which a region stores its local state. A standby neither copies nor refuses them. */
+/**
+ * The definitions in which a region stores its local state. A standby does not copy them from its
+ * source, and may write its own.
+ */
 
-/** What the store last learned of the other region. */
+/** The last known state of the other region. */
 export const REGION_PEER = 'region-peer';
 /** The state of the failover protocol. */
 export const FAILOVER_KIND = 'region-failover';

@@ -1,4 +1,7 @@
-/** A gateway's part in a mirror. This module is loaded only if it has `follow` or `mirror.peer`. */
+/**
+ * Sets up mirroring and failover in a gateway. This module is loaded only if `follow` or
+ * `mirror.peer` is configured.
+ */
 import type { ClusterClient, ClusterClientOptions } from '@kvstore/cluster-client';
 import { StartError } from '@kvstore/lifecycle';
 import { MetricRegistry } from '@kvstore/metrics';

@@ -1,4 +1,4 @@
-/** Names what a gateway sends in plain text to the other region and to the witness. */
+/** Lists a gateway's unencrypted traffic to the other region and to the witness. */
 import { plainOverHttp, type PlainTraffic } from '@kvstore/process';
 import type { FeatureConfig } from '../../options.ts';
 

@@ -1,7 +1,8 @@
 /**
- * Under a schema a patch is optimistic: the gateway reads the key and validates the result, and the
- * state machine refuses the patch if the key was written in between. So the patches of one key take
- * turns in a gateway, and conflict only with other gateways and other kinds of writes.
+ * Queues the patches of each key. Under a schema, a patch uses optimistic concurrency: the gateway
+ * reads the key and validates the result, and the state machine refuses the patch if the key was
+ * written in between. So the patches of one key take turns in a gateway, and conflict only with
+ * other gateways and other kinds of writes.
  *
  * Bounded: a patch waits no longer than its deadline, and a key has at most `WAITING_MAX` waiting
  * patches.
@@ -39,7 +40,7 @@ interface Queue {
 export class PatchTurns {
   readonly #queues = new Map<string, Queue>();
 
-  /** Repeats `attempt` while it conflicts. `endMs` is a time of `performance.now()`. */
+  /** Repeats `attempt` while it conflicts. `endMs` is the deadline on the `performance.now()` clock. */
   async run(key: string, endMs: number, attempt: () => Promise<WriteResult>): Promise<WriteResult> {
     const queue = this.#queues.get(key) ?? {
       last: Promise.resolve({}),
@@ -58,8 +59,8 @@ export class PatchTurns {
       return await takeTurn(queue, endMs, attempt);
     } finally {
       ended.resolve({});
-      // Keep the queue a little longer: the same principal's next patch arrives only now, and must
-      // count as a consecutive turn.
+      // Keep the queue a little longer: the same principal's next patch arrives only after this one
+      // ends, and must count as a consecutive turn.
       setImmediate(() => {
         if (--queue.waiting === 0) this.#queues.delete(key);
       });

@@ -1,4 +1,4 @@
-/** Sets, shows and deletes schemas. A gateway learns of a change by its next write in that namespace. */
+/** Sets, shows and deletes schemas. A gateway learns of a change on its next write in that namespace. */
 import type { Draft, Schema } from '@kvstore/api';
 import { Definitions } from '@kvstore/cluster-client';
 import { failure, FailureException, isFailure, orThrow, refuse } from '@kvstore/contract';
@@ -144,7 +144,10 @@ export async function storedVersions(
   return decodeVersions(orThrow(found));
 }
 
-/** Returns the schema as it is stored. Throws `FailureException`. */
+/**
+ * Checks that the schema compiles and is compatible with the previous one, and returns its stored
+ * form. Throws `FailureException`.
+ */
 export async function vetted(
   task: Omit<VetTask, 'kind'>,
   { featureState }: OperationContext,

@@ -1,6 +1,6 @@
 /**
- * Every write of a user passes here. Until the cluster refuses one because its namespace has schemas, writes go
- * straight through, and no other file of this folder is loaded.
+ * The schema check that every user write passes through. Writes go straight to the cluster until it
+ * rejects one because the namespace has schemas. Only then is the validation code loaded.
  */
 import type { KvClient, WriteResult } from '@kvstore/cluster-client';
 import type { WriteGate } from '@kvstore/service';

@@ -1,12 +1,13 @@
 /**
- * A schema as a stored definition. Its name is the prefix. Its body is a JSON list of its versions, the newest
- * first: the last ten, as far as they fit.
+ * The stored form of a schema. The definition's name is the key prefix. Its body is a JSON list of
+ * up to ten versions, newest first. `Dialect` in `task.ts` describes the dialects.
  *
- * If the newest version uses dialect 2, its first member says so, and the state machine looks there
- * (`levelOfSchema`). Older versions are only shown, and lose that member: 0.2.0 may get them as a
- * standby, and could not show them with it.
+ * If the newest version uses dialect 2, `dialect` is its first member, where the state machine
+ * looks for it (`levelOfSchema`). Older versions are only displayed, and are stored without that
+ * member: a standby running release 0.2.0 could not display them otherwise.
  *
- * Dialect 3 is stored as dialect 2 with the member `exact`. Version 0.3.0 ignores that, and compares rounded numbers.
+ * Dialect 3 is stored as dialect 2 plus the member `exact`. Release 0.3.0 ignores `exact`, and
+ * compares rounded numbers.
  */
 import {
   DEFINITION_BYTES_MAX,

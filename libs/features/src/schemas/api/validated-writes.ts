@@ -1,6 +1,7 @@
 /**
- * Writes in namespaces that have schemas. A gateway does not watch the schemas: it reads them when the cluster
- * refuses a write with an outdated digest, and then retries it.
+ * Validates and sends writes in namespaces that have schemas. Each write carries a digest of the
+ * schemas that it was validated against. A gateway does not watch the schemas: it reads them when
+ * the cluster refuses a write with an outdated digest, and then retries the write.
  *
  * A write that fails validation is sent too, but without a digest. The state machine then returns
  * the stored outcome for its idempotency key, or refuses it and reports the current digest. So a
@@ -114,7 +115,7 @@ export class ValidatedWrites {
     return result;
   }
 
-  /** The present schemas of a namespace, without an access check. */
+  /** The current schemas of a namespace, without an access check. */
   stored(namespace: string, timeoutMs: number): Promise<readonly FoundDefinition[] | Failure> {
     return new Definitions(this.#client, '').listIn(SCHEMA_KIND, namespace, timeoutMs);
   }

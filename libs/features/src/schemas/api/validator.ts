@@ -4,8 +4,8 @@
  * gets 1 s and delays only other slow work.
  *
  * Invariants
- *   1. A value holds up the first thread once, for 30 ms if the thread has a core. A flow with
- *      three such values in flight uses only the second thread until one is done.
+ *   1. A value holds up the first thread once, for 30 ms if a CPU core is available. A flow (one
+ *      sender) with three such values in flight uses only the second thread until one is done.
  *   2. Each queue is bounded, and work whose request has timed out is dropped.
  */
 import { once } from 'node:events';
@@ -19,7 +19,7 @@ export interface Job {
   /** Jobs that share this object share one copy of it in a batch. */
   readonly schema: SchemaSource;
   readonly value: Uint8Array;
-  /** The deadline of its request, by `performance.now()`. */
+  /** The request's deadline, on the `performance.now()` clock. */
   readonly endMs: number;
   /** Identifies the sender. */
   readonly flow: string;
@@ -113,7 +113,7 @@ interface Queued extends Job {
   readonly fail: (error: unknown) => void;
 }
 
-/** One thread, which starts with its first task, and the values that wait for it. */
+/** A validation thread and its queue of values. The thread starts with the first task. */
 class Lane {
   readonly #limitMs: number;
   readonly #admits: (job: Job) => boolean;

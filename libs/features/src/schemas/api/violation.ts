@@ -1,4 +1,4 @@
-/** Describes schema violations, including those of values that are refused without being read. */
+/** Describes schema violations, including values that are rejected without being parsed. */
 import { failure, type Failure, Limits } from '@kvstore/contract';
 import { decodeKey } from '@kvstore/service';
 import { shortName } from '../worker/json.ts';

@@ -5,7 +5,7 @@
  * Invariants
  *   1. Writes are sent in arrival order, except that a write with a slow validation is set aside,
  *      so that others can overtake it.
- *   2. Writes of the same key are always sent in that order.
+ *   2. Writes of the same key are always sent in arrival order.
  */
 import { decodeKey } from '@kvstore/service';
 import type { WriteRequest } from '@kvstore/state-machine';
@@ -29,7 +29,7 @@ export class WriteOrder {
   }
 
   /**
-   * Calls `send` when it is the turn of this write. If the validation returns `later`, subsequent
+   * Calls `send` when this write is next in order. If the validation returns `later`, subsequent
    * writes of the same keys wait for the promise that `send` returns.
    */
   async inTurn<Result>(

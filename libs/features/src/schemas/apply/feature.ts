@@ -1,4 +1,4 @@
-/** Schemas in the state machine: it refuses a write that was validated with outdated schemas. */
+/** The schemas feature of the state machine: rejects writes that were validated against outdated schemas. */
 import { type ApplyFeature } from '@kvstore/state-machine';
 import { SchemaDigests } from './schema-digests.ts';
 import { schemaKind } from './schema-kind.ts';

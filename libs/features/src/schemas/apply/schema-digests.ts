@@ -1,8 +1,8 @@
 /**
  * The state machine keeps one digest for each namespace that has schemas. Gateways validate values,
- * because regular expressions and libraries are not deterministic enough for apply. A write of keys
- * names the digest of the schemas that it was validated with, and is refused unless that digest is
- * current.
+ * because regular expressions and libraries are not deterministic enough for the state machine. A
+ * write of keys names the digest of the schemas that it was validated with, and is refused unless
+ * that digest is current.
  *
  * The check covers all writes of the namespace, not only those under a schema's prefix: after a
  * change they are all refused and retried, so they keep their order.
@@ -38,7 +38,7 @@ export function levelOfSchema(body: Uint8Array | undefined): number {
   return DIALECT_2.every((byte, at) => body?.[at] === byte) ? SCHEMA_DIALECT_LEVEL : SCHEMAS_LEVEL;
 }
 
-/** Returns the digest of all schemas of one namespace, in any order. */
+/** Returns the digest of all schemas of one namespace. Their order does not matter. */
 export function schemaDigest(schemas: readonly Digested[]): number {
   return combine(schemas.map(hashOf));
 }

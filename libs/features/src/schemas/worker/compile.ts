@@ -54,7 +54,10 @@ const OPTIONS: Options = {
   inlineRefs: false,
 };
 
-/** If another version has accepted the schema, and this one cannot compile it, no value matches. */
+/**
+ * Compiles a stored schema. If another release accepted the schema but this release cannot compile
+ * it, every value is rejected.
+ */
 export function compileStored({ schema, dialect }: SchemaSource): Compiled {
   try {
     const form = normalize(parseStored({ schema, dialect }), dialect);
@@ -135,7 +138,10 @@ function ajvWith(unevaluated: Unevaluated, isExact: boolean): Ajv2020 {
   return ajv;
 }
 
-/** The last error is the one that decides. Those before it belong to alternatives. */
+/**
+ * Returns ajv's last error, which is the decisive one. Earlier errors come from alternatives that
+ * were tried.
+ */
 function faultOf(validate: ValidateFunction, value: Json): Fault | undefined {
   // Our keywords look up the exact digits of a number through its parent, so a top-level number
   // needs one too.

@@ -1,6 +1,7 @@
 /**
- * Finds the lowest dialect of a new schema. Version 0.2.0 gives a stored schema to ajv as it is, in strict mode. If
- * that fails, it refuses every value. So such a schema must not reach its gateways, or its standbys.
+ * Finds the lowest `Dialect` that can represent a new schema. Release 0.2.0 passes a stored schema
+ * unchanged to ajv in strict mode, and rejects every value if compilation fails. So a schema that
+ * would fail there must not reach 0.2.0 gateways or standbys.
  */
 import type { AnySchema, Options } from 'ajv';
 import { fullFormats } from 'ajv-formats/dist/formats.js';

@@ -46,7 +46,7 @@ export function isObject(json: Json | undefined): json is JsonObject {
   return typeof json === 'object' && json !== null && !Array.isArray(json) && !isExactNumber(json);
 }
 
-/** The pointer to a member of what `pointer` points to (RFC 6901). */
+/** Appends a member name or array index to a JSON pointer (RFC 6901). */
 export function below(pointer: string, name: string | number): string {
   return `${pointer}/${String(name).replaceAll('~', '~0').replaceAll('/', '~1')}`;
 }

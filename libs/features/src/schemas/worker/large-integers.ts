@@ -1,6 +1,7 @@
 /**
- * Integers that a double would round. In schemas and values they are `ExactNumber`s. ajv knows only doubles, so it gets a
- * rounded twin of such a document, and our own keywords look up the original.
+ * Integers that a double would round. In schemas and values they are `ExactNumber`s. ajv knows only
+ * doubles, so it gets a rounded copy (twin) of such a document, and our own keywords look up the
+ * original.
  *
  * Invariant: a plain number stands for its shortest decimal, and no `ExactNumber` equals such a decimal.
  */
@@ -15,7 +16,10 @@ const INTEGER = /^(-?\d{16,})(?:\.0+)?$/;
 const roundedTwins = new WeakMap<object, unknown>();
 const exactTwins = new WeakMap<object, unknown>();
 
-/** `parsed` is the text as `parseJsonText` has read it, with finite numbers and a limited depth. */
+/**
+ * Restores the large integers that parsing rounded. `parsed` is the result of
+ * `parseJsonText(text)`, and must have finite numbers and a limited depth.
+ */
 export function withLargeIntegers<Value>(parsed: Value, text: string): Value {
   return LONG_INTEGER.test(text) ? (restored(parsed, parseExactJson(text)) as Value) : parsed;
 }
@@ -44,7 +48,7 @@ export function comparable(number: number | ExactNumber): number | bigint {
   return digits * 10n ** BigInt(exponent);
 }
 
-/** Whether the document has an integer from 2^53 on that JSON writes without an exponent. */
+/** Whether the document has an integer of at least 2^53 that JSON writes without an exponent. */
 export function hasLargeInteger(json: unknown): boolean {
   if (typeof json === 'number') return !Number.isSafeInteger(json) && INTEGER.test(String(json));
   if (typeof json !== 'object' || json === null) return false;

@@ -1,6 +1,7 @@
 /**
- * A validation thread: an entry point of its own, and the only code that loads the validator. Work is stopped at its
- * time limit by `node:vm`, also within a regular expression, so the thread keeps its compiled schemas.
+ * The entry point of a validation thread, and the only code that loads the validator. `node:vm`
+ * interrupts work at its time limit, even inside a regular expression, so the thread survives and
+ * keeps its compiled schemas.
  */
 // Node.js loads the global `performance` lazily, and a timeout during that load would break it
 // permanently.
@@ -12,7 +13,10 @@ import { readJson } from './json.ts';
 import type { SchemaSource, Task, Validated, ValidateTask, Vetted, VetTask } from './task.ts';
 import { vet } from './vet.ts';
 
-/** Values share one timer if they begin within this time. Why: a timer starts a thread. */
+/**
+ * Values whose validation starts within this time share one timeout, because each `node:vm` timeout
+ * starts a thread.
+ */
 const SLICE_MS = 5;
 const VET_MS = 4_000;
 /** The maximum attempts for a value that timed out while the thread was waiting for a CPU core. */

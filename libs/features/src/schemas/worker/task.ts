@@ -4,10 +4,12 @@ export const COMPATIBILITIES = ['backward', 'forward', 'full', 'none'] as const;
 export type Compatibility = (typeof COMPATIBILITIES)[number];
 
 /**
- * How a stored schema is interpreted. 1: version 0.2.0 can enforce it, and the siblings of a draft
- * 7 `$ref` apply, as they did there. 2: only later versions can enforce it, and those siblings are
- * ignored, as draft 7 requires. 3: like 2, and integers from 2^53 on are exact. The other dialects
- * may have stored them rounded.
+ * How a stored schema is interpreted.
+ *   1. Release 0.2.0 can enforce the schema. Siblings of a draft 7 `$ref` apply, as they did in
+ *      0.2.0.
+ *   2. Only later releases can enforce it. Those siblings are ignored, as draft 7 requires.
+ *   3. Like 2, but integers of 2^53 and above are exact. Dialects 1 and 2 may have stored them
+ *      rounded.
  */
 export type Dialect = 1 | 2 | 3;
 

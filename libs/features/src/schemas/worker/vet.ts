@@ -1,4 +1,7 @@
-/** Decides whether a schema may be used and may replace the previous one, and what its author should know. */
+/**
+ * Checks that a new schema is valid and compatible with the previous one, and collects warnings for
+ * its author.
+ */
 import { compare } from './compatibility/compatibility.ts';
 import { compile, messageOf } from './compile.ts';
 import { lowestDialect } from './dialect.ts';

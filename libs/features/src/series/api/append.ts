@@ -1,6 +1,7 @@
 /**
- * `SeriesAppend`: one transaction with a block for each hour. The blocks are ordinary keys, so roles,
- * quotas, idempotency keys and expiry apply as to any write. Their stamps say which append was later.
+ * `SeriesAppend`: writes samples in one transaction, with one block (an encoded batch of samples)
+ * per hour. Blocks are ordinary keys, so roles, quotas, idempotency keys and expiry apply as for
+ * any write. Each block is stamped, so that reads can tell which append came later.
  */
 import { randomUUID } from 'node:crypto';
 import { isFailure, Limits, refuse } from '@kvstore/contract';

@@ -1,10 +1,10 @@
 /**
  * The keys of a series: `NAME/@samples/PERIOD.DIGEST`.
  *
- * PERIOD is the shortest of a second, a minute and an hour that holds all samples of the block, as in
- * `2026-12-27T12:34`. A dot sorts before a colon, so keys sort by the start of their period. A read
- * that begins at some time needs only the blocks of that hour and that minute as a whole, and those
- * from that second on. So its cost does not depend on how many small appends came before.
+ * PERIOD is the shortest of a second, a minute and an hour that holds all samples of the block, as
+ * in `2026-12-27T12:34`. A dot sorts before a colon, so keys sort by the start of their period. A
+ * read from time T needs only the hour blocks for T's hour, the minute blocks for T's minute, and
+ * all blocks from T's second on. So its cost does not depend on how many small appends came before.
  *
  * DIGEST is a hash of the block. An append therefore needs no read, a retry is the same command,
  * and a read detects a value that was changed.

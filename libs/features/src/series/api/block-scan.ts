@@ -1,4 +1,4 @@
-/** Reads the blocks of a series from the store. All queries of one scan show one revision. */
+/** Reads the blocks of a series from the store. All queries of one scan read at the same revision. */
 import { bytesOf, type Scan, decodeKey } from '@kvstore/service';
 import {
   RangeItems,
@@ -100,7 +100,7 @@ function footprintOf({ items, count }: RangeResult): number {
   return 2 * items.length + count * BLOCK_BYTES;
 }
 
-/** Throws `FailureException` unless key and value belong together. */
+/** Decodes a block. Throws `FailureException` if the key does not match the value. */
 function blockOf(prefix: string, item: RangeItems): StoredBlock {
   const key = decodeKey(item.key);
   const record = item.record as NonNullable<RangeItems['record']>;

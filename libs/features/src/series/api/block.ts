@@ -6,12 +6,12 @@
  *   value:  digits 0–9: signed change of value × 10^digits.  255: the 8 bytes of a float, big-endian
  *
  * Numbers without a size are LEB128, signed ones after zigzag. So a regular measurement with a few
- * decimals takes two or three bytes. Every value is read back with the bits that it had.
+ * decimals takes two or three bytes. Every value is read back bit for bit.
  *
  * The salt is part of the digest, so it decides which blocks with equal samples share a key:
  *   below 2^48   the retention in seconds: the same append writes the same key
  *   from 2^48    a hash, which gives the block a key of its own
- *   from 2^49    the same, and its samples do not replace earlier ones with the same time
+ *   from 2^49    also a hash, and the block's samples do not replace earlier ones with the same time
  */
 import { hash } from 'node:crypto';
 import { ByteReader, ByteWriter, DecodeError } from '@kvstore/std';

@@ -15,7 +15,7 @@ export function bucketStart(time: number, stepMs: number): number {
 }
 
 export class Buckets {
-  /** The complete buckets, each with its start as time. */
+  /** The completed buckets. Each bucket's `time_ms` is its start. */
   readonly closed: Sample[] = [];
   /** The start time of the bucket being filled, or -1 before the first sample. */
   openAt = -1;

@@ -3,13 +3,13 @@
  * beyond it with a block of its remaining samples.
  *
  * Invariants
- *   1. Samples outside the range read the same at every revision: the rest of a block is written in the
- *      transaction that deletes the block, with its stamp and what is left of its retention.
- *   2. A block is changed only if it is unchanged since it was read, so concurrent deletions bring
- *      no sample back.
+ *   1. Samples outside the range read the same at every revision: a block's remainder is written in
+ *      the transaction that deletes the block, with its stamp and what is left of its retention.
+ *   2. A block is changed only if it is unchanged since it was read, so concurrent deletions never
+ *      resurrect a sample.
  *   3. The blocks of an hour are deleted in the order of their stamps, so a replaced sample does
- *      not reappear between two transactions. This holds as far as they fit `HELD_BYTES_MAX` and
- *      the node's memory.
+ *      not reappear between two transactions. This holds as long as the blocks fit `HELD_BYTES_MAX`
+ *      and the node's memory.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { SeriesDeleteRequest } from '@kvstore/api';

@@ -1,7 +1,7 @@
 /**
- * Merges blocks into one ascending sequence of samples. A sample replaces those with the same time and
- * an earlier stamp, unless its block keeps others: then it follows them. Blocks are decoded as they
- * are read, and dropped at their end.
+ * Merges blocks into one ascending sequence of samples. Among samples with the same time, the one
+ * from the later append (by stamp) replaces the others. If it was appended with `keep_others`, it
+ * is returned after them instead. Blocks are decoded lazily, and dropped once exhausted.
  */
 import { failure, FailureException } from '@kvstore/contract';
 import { compareStamps, type Stamp } from '@kvstore/state-machine';

@@ -1,6 +1,7 @@
 /**
- * A page of buckets, in either order. Blocks arrive by the start of their period, so all samples before
- * that time are final and leave the merge. Memory holds only blocks that overlap.
+ * Reads a page of buckets, in ascending or descending order. Blocks arrive sorted by the start of
+ * their period, so all samples before the current block's period are final and leave the merge.
+ * Memory holds only blocks that overlap.
  *
  * Blocks can only be decoded forwards. So a descending page reads windows of time, each one
  * forwards, starting at the end of the range. Each window has twice as many blocks as the one
@@ -72,7 +73,10 @@ export async function descendingPage(
   return { samples, next: undefined };
 }
 
-/** False if samples are left: the buckets are full, or time runs short and `mayEnd` agrees. */
+/**
+ * Fills the buckets from the range. Returns false if it stopped early, because the buckets are
+ * full, or because the deadline is near and `mayEnd` returned true.
+ */
 async function fill(
   buckets: Buckets,
   scan: BlockScan,

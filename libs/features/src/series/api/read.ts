@@ -2,7 +2,7 @@
  * `SeriesGet`: a page of samples or buckets.
  *
  * Invariants
- *   1. All pages of a read show one revision.
+ *   1. All pages of a read use the same revision.
  *   2. A bucket is computed whole, in one page.
  */
 import type { SeriesGetRequest } from '@kvstore/api';
@@ -35,7 +35,10 @@ const POINTS_MAX = 10_000;
 interface Position {
   readonly at: ReadPoint;
   readonly time: number;
-  /** How many samples with that time earlier pages have returned. Each comes from a different block, and a merge holds fewer than 2^16. */
+  /**
+   * The number of samples at `time` that earlier pages have returned. Fits in a u16, because each
+   * comes from a different block and a merge holds fewer than 2^16 blocks.
+   */
   readonly skip: number;
 }
 

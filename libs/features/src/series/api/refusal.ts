@@ -1,4 +1,7 @@
-/** Explains why a block was refused to a caller who knows only of samples. Other failures pass unchanged. */
+/**
+ * Rephrases the rejection of a block write in terms of samples, since callers do not know about
+ * blocks. Other failures pass through unchanged.
+ */
 import type { Failure } from '@kvstore/contract';
 import { NOT_INDEXABLE } from '@kvstore/service';
 

@@ -1,5 +1,6 @@
 /**
- * `Changes`: one page of the feed. With a sink, the cursor of the request acknowledges all earlier changes.
+ * `Changes`: one page of the change feed. With a sink, the cursor of the request acknowledges all
+ * earlier changes.
  *
  * Invariant: without `wait`, a page that is empty and has no `more` proves that its cursor has passed
  * every write that was acknowledged before the request.

@@ -1,6 +1,7 @@
 /**
- * Tracks whether a pull sink has a reader. Its cursor cannot tell, because it also stands still
- * while nothing is written. So the time of a read is stored with the sink, at most once a minute.
+ * Tracks whether a pull sink has a reader. The cursor does not show this, because it also stops
+ * moving when nothing is written. So the time of a read is stored with the sink, at most once a
+ * minute.
  */
 import type { FoundDefinition } from '@kvstore/state-machine';
 import { decodeSink, encodeSink, PULL, type Sink, type SinkRequest } from '../../feed/api/index.ts';
@@ -10,7 +11,10 @@ const RECORD_EVERY_MS = 60_000;
 /** Allows for the age of the stored read time, a reader's longest `wait`, and a minute of processing. */
 const UNREAD_AFTER_MS = 180_000;
 
-/** A refusal of the write, as on a full disk, does not fail the read. The next read tries again. */
+/**
+ * Stores the time of a read. If that write is rejected, for example on a full disk, the read still
+ * succeeds and the next read retries.
+ */
 export async function recordRead(found: FoundDefinition, steps: SinkRequest): Promise<void> {
   const sink = decodeSink(found);
   const nowMs = steps.logTimeMs;
@@ -19,7 +23,10 @@ export async function recordRead(found: FoundDefinition, steps: SinkRequest): Pr
   await steps.stored.set(found.id, body, found.version, Math.ceil(steps.leftMs / 4));
 }
 
-/** Undefined if the sink has a reader or needs none, like the one that holds history for a standby. */
+/**
+ * Returns a warning for a pull sink that nobody reads. Returns undefined if the sink has a reader
+ * or needs none, such as a sink that retains history for a standby.
+ */
 export function unreadText(
   name: string,
   { settings, readAt = 0 }: Sink,

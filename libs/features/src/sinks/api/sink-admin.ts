@@ -31,7 +31,7 @@ import {
 import { SINK_KIND } from '../../feed/apply/index.ts';
 import { gapText, rollbackText, sinkDocument } from './sink-state.ts';
 
-/** Sinks are limited because each one reads all changes. */
+/** The number of sinks is limited because each one reads all changes. */
 const SINKS_MAX = 100;
 const READER_LENGTH_MAX = 255;
 
@@ -155,8 +155,8 @@ async function answer(found: FoundDefinition, steps: SinkRequest, { gateway }: O
 }
 
 /**
- * A sink that has just started is unclaimed. The reply omits the advice about that if this gateway
- * has the sink's destination.
+ * A newly started sink is not claimed by any gateway yet. The reply omits the warning about this if
+ * this gateway has the sink's destination.
  */
 async function answerToStart(
   found: FoundDefinition,

@@ -1,4 +1,4 @@
-/** An event of the feed as a CloudEvent 1.0 in JSON. Its `data` is the event of a watch. */
+/** Encodes a change feed event as CloudEvents 1.0 JSON. `data` has the same shape as a watch event. */
 import { encodeJson, isoTime, type MessageSchema, operationOf } from '@kvstore/api';
 import type { FeedEvent } from '../../feed/api/index.ts';
 import type { SinkEvent } from './destinations/destination.ts';

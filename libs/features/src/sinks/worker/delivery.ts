@@ -6,11 +6,12 @@
  * Invariants
  *   1. The stored cursor has passed only acknowledged events. Every turn sends in order from there,
  *      so first deliveries are in order even while a former owner still sends.
- *   2. Every write names the version of the one before. After any other change of the sink (a pause, a
- *      restore, a takeover) it fails, and the turn ends.
- *   3. No key of a snapshot is sent before the cursor is stored past its `reset`. Otherwise a receiver
- *      that drops duplicates for a limited time could take a repeated `reset`, and drop the keys after it.
- *   4. At most `AHEAD_MAX` and one page wait to be sent, however long the receiver is down.
+ *   2. Every write is conditional on the previous write's version. After any other change of the
+ *      sink (a pause, a restore, a takeover) the write fails, and the turn ends.
+ *   3. No key of a snapshot is sent before the cursor is stored past its `reset`. Otherwise a
+ *      receiver that drops duplicates for a limited time could accept a repeated `reset`, and drop
+ *      the keys after it.
+ *   4. At most `AHEAD_MAX` plus one page wait to be sent, however long the receiver is down.
  *   5. Queued pages have reserved memory. A failing sink drops pages that do not fit, and ends its
  *      turn after a pause.
  */
@@ -49,7 +50,7 @@ const STORE_MS = 1_000;
  * last read, within these bounds. Each read and each batch has a fixed overhead.
  */
 const GATHER_MS = { min: 10, max: 50 } as const;
-/** A new turn forgets the backoff, so it does not begin sooner than this after pages were dropped. */
+/** The minimum pause after pages were dropped. Needed because a new turn resets the backoff. */
 const DROPPED_PAUSE_MS_MIN = 5_000;
 const AHEAD_MAX = { events: 4_000, pages: 8 } as const;
 

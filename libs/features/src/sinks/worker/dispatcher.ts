@@ -1,7 +1,7 @@
 /**
  * Decides which sinks this gateway delivers. Once a second it reads the sinks from its storage,
- * which does not wake an idle leader, and claims the unclaimed sinks whose destination it has. The
- * store decides between gateways that claim concurrently.
+ * which does not wake an idle leader, and claims the unclaimed sinks whose destination is
+ * configured here. The store decides between gateways that claim concurrently.
  */
 import { Definitions, type QueryOptions } from '@kvstore/cluster-client';
 import { isFailure } from '@kvstore/contract';

@@ -1,4 +1,4 @@
-/** The delivery of sinks by a gateway. This module is loaded only if it has destinations. */
+/** Sets up sink delivery in a gateway. This module is loaded only if destinations are configured. */
 import type { ClusterClient, ClusterClientOptions } from '@kvstore/cluster-client';
 import type { MetricRegistry } from '@kvstore/metrics';
 import type { PlainTraffic, ServiceStart } from '@kvstore/process';

@@ -1,5 +1,5 @@
 /**
- * Reserves memory for the pages of one push sink, from their read until the receiver has
+ * Reserves memory for the pages of one push sink, from when they are read until the receiver has
  * acknowledged them. Sinks that fail have a pool of their own, so that they do not hold up the
  * others.
  */

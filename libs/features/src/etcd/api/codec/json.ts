@@ -1,6 +1,7 @@
 /**
- * etcd's messages as its JSON gateway has them: bytes in base64, 64-bit numbers as strings, enums by
- * name, defaults left out. A request may also have numbers, lowerCamelCase and unknown fields.
+ * etcd's messages in the format of etcd's JSON gateway: bytes in base64, 64-bit numbers as strings,
+ * enums by name, defaults left out. A request may also use JSON numbers, lowerCamelCase names and
+ * unknown fields.
  */
 import { StringDecoder } from 'node:string_decoder';
 import { itemsIn } from '@kvstore/api';
@@ -10,7 +11,10 @@ import { isPaged, type LargeRow } from '../paged-rows.ts';
 import { assign, type Layout, type Message, NestingLimit, type Slot } from './layout.ts';
 import { pagedRowsOf, type Piece } from './paged-message.ts';
 
-/** Bounds the tree of a request before it is built. `NestingLimit` then counts its messages. */
+/**
+ * Limit on the JSON items of a request, checked before parsing. `NestingLimit` then counts the
+ * nested messages.
+ */
 const ITEMS_MAX = 200_000;
 const BASE64 = /^[\w+/-]*={0,2}$/;
 const INTEGER = /^-?\d{1,19}$/;

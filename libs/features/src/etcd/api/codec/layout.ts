@@ -17,7 +17,7 @@ export interface Layout {
   readonly schema: Schema;
   readonly slots: readonly Slot[];
   readonly byNumber: readonly (Slot | undefined)[];
-  /** Has each field under its declared name and in lowerCamelCase. */
+  /** Fields by declared name and by lowerCamelCase name. */
   readonly byName: ReadonlyMap<string, Slot>;
   /** Every field with its default. */
   readonly blank: Readonly<Message>;

@@ -19,7 +19,7 @@ export function pagedRowsOf({ paged }: MaybePaged, slot: Slot): PagedRows | unde
   return slot.of?.schema === KeyValue && paged?.protobufBytes !== 0 ? paged : undefined;
 }
 
-/** Throws `FailureException`. */
+/** Yields the encoded response, reading rows page by page. Throws `FailureException`. */
 export async function* partsOf(pieces: readonly Piece[]): AsyncGenerator<Uint8Array> {
   for (const piece of pieces) {
     if (Buffer.isBuffer(piece)) {

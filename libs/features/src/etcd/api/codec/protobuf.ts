@@ -10,7 +10,7 @@ export function decodeProtobuf(layout: Layout, bytes: Buffer, messagesMax?: numb
   return read(layout, new ProtoReader(bytes), new NestingLimit(messagesMax), 0);
 }
 
-/** Shared, because a message is written without interruption. */
+/** One writer is shared, which is safe because encoding is synchronous. */
 const shared = new ProtoWriter();
 
 export function encodeProtobuf(layout: Layout, message: object): Buffer {

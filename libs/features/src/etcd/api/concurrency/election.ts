@@ -1,4 +1,4 @@
-/** etcd's service Election. */
+/** etcd's Election service. */
 import { GrpcStatus } from '@kvstore/contract';
 import type { OperationContext, WatchMemory } from '@kvstore/service';
 import { etcdError, EtcdErrors } from '../errors.ts';
@@ -13,11 +13,11 @@ const NO_LEADER = etcdError('KEY_NOT_FOUND', 'election: no leader', unknown);
 const NOT_LEADER = etcdError('CONDITION_FAILED', 'election: not leader', unknown);
 const NO_LEADER_KEY = etcdError('INVALID_ARGUMENT', '"leader" field must be provided', unknown);
 
-/** The last leader sent to an observer. The value is not kept, because it may have 16 MiB. */
+/** The last leader sent to an observer. The value is not kept, because it may be as large as 16 MiB. */
 interface Announced {
   readonly revision: number;
   readonly key: Uint8Array | undefined;
-  /** Set if the stream is full. */
+  /** Set if the stream's buffer is full. Resolves when it has drained. */
   readonly drained: Promise<void> | undefined;
 }
 
@@ -31,7 +31,7 @@ export function serveElection(registry: EtcdRegistry, kv: KvService): void {
   });
   registry.unary('Proclaim', async ({ leader, value }, context) => {
     if (leader === undefined) return NO_LEADER_KEY;
-    // A missing key compares as created at 0.
+    // Rejected here, because a missing key would match a create revision of 0.
     if (leader.rev === 0) return NOT_LEADER;
     const request_put = { ...blank(m.PutRequest), key: leader.key, lease: leader.lease, value };
     const { header, succeeded } = await kv.txn(asLeader(leader, { request_put }), context);

@@ -1,4 +1,4 @@
-/** etcd's service Lock. */
+/** etcd's Lock service. */
 import { GrpcStatus } from '@kvstore/contract';
 import { etcdError } from '../errors.ts';
 import type { KvService } from '../kv/kv-service.ts';

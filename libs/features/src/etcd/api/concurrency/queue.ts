@@ -57,8 +57,8 @@ export class Queue {
     const { header, kvs } = await this.#kv.range(request, this.#context);
     const key = kvs?.[0]?.key;
     if (key === undefined) return { header, kv: undefined };
-    // Read the value separately, because a sorted range with values would load those of all
-    // candidates.
+    // Read the value separately, because a sorted range with values would load every candidate's
+    // value.
     const read = { ...blank(m.RangeRequest), key, revision: revision || (header?.revision ?? 0) };
     return { header, kv: (await this.#kv.range(read, this.#context)).kvs?.[0] };
   }
@@ -128,7 +128,10 @@ export class Queue {
     return wide?.id ?? BigInt(lease);
   }
 
-  /** If this fails, as for a caller that has lost its access, the key stays until its lease expires. */
+  /**
+   * Deletes the caller's key. If the delete fails, for example because access was revoked, the key
+   * stays until its lease expires.
+   */
   async #leave(key: Uint8Array, mod_revision: number): Promise<void> {
     const compare = [{ ...blank(m.Compare), key, target: m.CompareTarget.MOD, mod_revision }];
     const success = [{ request_delete_range: { ...blank(m.DeleteRangeRequest), key } }];

@@ -1,6 +1,8 @@
 /**
- * etcd refuses a Txn in which a put and another write of its key could both run, even in a branch that is
- * not taken. Deletes may overlap. A set of keys is a bit mask here, over the sorted keys of all puts.
+ * etcd rejects a Txn that could both put a key and write the same key again, even in a branch that
+ * is not taken. Deletes may overlap each other.
+ *
+ * Sets of keys are represented as bit masks over the sorted keys of all puts.
  */
 import { FailureException } from '@kvstore/contract';
 import type { Branch, Leaf, NestedOperation } from '@kvstore/state-machine';

@@ -1,6 +1,7 @@
 /**
- * Most of etcd's transactions name single keys and do not nest. Our own transaction carries those out, and
- * its outcome has the small values that it has read, which saves a request to a storage.
+ * The fast path for flat transactions. Most etcd transactions name single keys and do not nest, so
+ * they can run as a native KVStore transaction. A native outcome includes the small values that
+ * were read, which saves a request to a storage.
  */
 import { Limits } from '@kvstore/contract';
 import { checkKey, DEFAULT_CONTENT_TYPE } from '@kvstore/service';

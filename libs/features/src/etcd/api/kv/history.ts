@@ -16,7 +16,7 @@ export async function historyOf(
   return { kind: 'history', present: answer.revision, oldest: answer.result.oldest };
 }
 
-/** A revision below 1 stands for the present. Throws `FailureException`. */
+/** A revision below 1 means the current revision. Throws `FailureException`. */
 export function checkReadable(revision: number, { present, oldest }: History): void {
   if (revision > present) throw new FailureException(EtcdErrors.futureRevision);
   if (revision > 0 && revision < Math.min(oldest, present))

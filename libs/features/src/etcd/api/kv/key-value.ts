@@ -8,7 +8,7 @@ import type { KeyValue } from '../messages.ts';
 type Stored = Pick<KvEntry, 'createRevision' | 'modRevision' | 'version' | 'value'> &
   Parameters<typeof wideLeaseId>[0];
 
-/** A value that consists of chunks is empty here: see `wholeValue`. */
+/** The value is empty if it is stored in chunks: see `wholeValue`. */
 export function keyValueOf(key: Uint8Array, record: Stored): KeyValue {
   return {
     key,

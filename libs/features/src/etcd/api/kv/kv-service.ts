@@ -1,4 +1,4 @@
-/** etcd's service KV. Its methods throw `FailureException`. */
+/** etcd's KV service. Its methods throw `FailureException`. */
 import { LINEARIZABLE, type QueryOptions } from '@kvstore/cluster-client';
 import { FailureException, Limits, orThrow } from '@kvstore/contract';
 import {
@@ -150,7 +150,7 @@ export function plainPut(namespace: string, principal: string, key: Uint8Array, 
   } as const;
 }
 
-/** Whether the request fits our own put, which is cheaper than a transaction. */
+/** Whether the request can run as a native put, which is cheaper than a transaction. */
 function isPlain(put: m.PutRequest): boolean {
   const hasOptions = put.lease !== 0n || put.prev_kv || put.ignore_value || put.ignore_lease;
   return (

@@ -1,4 +1,4 @@
-/** etcd's Range: what to read for it, and its filters, order and limit. */
+/** etcd's Range: chooses what to scan, then applies the request's filters, order and limit. */
 import { FailureException } from '@kvstore/contract';
 import type { ReadPoint } from '@kvstore/state-machine';
 import { compareBytes } from '@kvstore/std';
@@ -42,7 +42,7 @@ export function scanOf(request: RangeRequest): Scan {
   return { give, reverse: false, limit: order === SortOrder.NONE ? limit + 1 : Infinity };
 }
 
-/** Without `at` it reads the present. `headerOf` is called after the first read. */
+/** Reads the current revision if `at` is undefined. `headerOf` is called after the first read. */
 export async function readRange(
   request: RangeRequest,
   at: ReadPoint | undefined,
@@ -99,7 +99,10 @@ async function pagedByAttribute(
   return { header, paged, more, count };
 }
 
-/** Sorts the values in memory if they fit. Otherwise it holds only their keys. */
+/**
+ * Sorts the values in memory if they fit. Otherwise keeps only the keys in memory, and streams the
+ * values to sort them.
+ */
 async function pagedByValue(
   request: RangeRequest,
   at: ReadPoint,

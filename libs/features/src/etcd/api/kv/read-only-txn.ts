@@ -1,4 +1,4 @@
-/** A Txn without writes bypasses the log: the gateway decides its compares at one revision. */
+/** A Txn without writes bypasses the log: the gateway evaluates its compares at one revision. */
 import { type Branch, type SpanCompare, spanCompareHolds } from '@kvstore/state-machine';
 import type { TxnRequest } from '../messages.ts';
 import type { History } from '../watch/watch-source.ts';
@@ -13,7 +13,7 @@ export function isSerializable({ success, failure }: TxnRequest): boolean {
   return all.length > 0 && all.every((each) => each.request_range?.serializable);
 }
 
-/** Throws `FailureException`. */
+/** Evaluates the compares and records which branches are taken. Throws `FailureException`. */
 export async function decide(root: Branch, history: History, reads: Reads): Promise<Decision> {
   const before = { revision: history.present, logTime: undefined };
   const branches: boolean[] = [];

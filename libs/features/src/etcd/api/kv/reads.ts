@@ -2,8 +2,8 @@
  * The reads of one request, with the permissions of its caller and within its time limit. Failures are
  * thrown as `FailureException`.
  *
- * Invariant: whatever a request holds is reserved in the memory of its answer. A large range holds one page
- * at a time, and a large value one chunk.
+ * Invariant: all data that a request holds is reserved in its `AnswerMemory`. A large range holds
+ * one page at a time, and a large value one chunk.
  */
 import { followUp, type GetResult, type KvEntry, type QueryOptions } from '@kvstore/cluster-client';
 import { type Failure, failure, FailureException, Limits, orThrow } from '@kvstore/contract';
@@ -29,7 +29,7 @@ const BATCH_BYTES = 256 * 1024;
 const READS_AT_ONCE_MAX = 32;
 /** The memory of a page of very small keys. */
 const PAGE_BYTES_MAX = 2 * 1024 * 1024;
-/** The largest message that etcd's clients take, less some room for headers. */
+/** The largest message that etcd's clients accept, minus some room for headers. */
 const RESPONSE_BYTES_MAX = 2 ** 31 - 1024 * 1024;
 /** Memory overhead of a row, beyond the bytes of its key and value. */
 const ROW_BYTES = 256;
@@ -68,7 +68,7 @@ interface Page extends Scanned {
 
 type RowSource = () => AsyncIterable<readonly Row[]> | Iterable<readonly Row[]>;
 
-/** `paged`: the caller can take a response with `PagedRows`. */
+/** `paged`: the caller accepts a response with `PagedRows`. */
 export type Delivery = 'whole' | 'paged';
 
 export class Reads {
@@ -84,7 +84,10 @@ export class Reads {
   readonly #delivery: Delivery;
   #options: QueryOptions;
   #pagedBytes = 0;
-  /** Counted apart, because these values may still wait for their memory. */
+  /**
+   * Chunked values accepted by `admitWhole`. Counted separately, because their memory may not be
+   * reserved yet.
+   */
   #admittedChunkedBytes = 0;
   /** In a large request the timeout applies to each read, and only the client limits the total time. */
   #isLarge = false;
@@ -113,7 +116,7 @@ export class Reads {
     return this.#memory.budget.readsAtOnce(PAGE_BYTES_MAX, READS_AT_ONCE_MAX);
   }
 
-  /** The most that a request may hold to sort values in memory. */
+  /** The memory limit for sorting values. */
   get sortedBytesMax(): number {
     return this.#memory.budget.answerBytesMax / 2;
   }
@@ -124,7 +127,10 @@ export class Reads {
     this.#options = followUp(minRevision);
   }
 
-  /** Without `at` it reads the present, and must be the only scan. A single key is returned even if only a count was asked for. */
+  /**
+   * If `at` is undefined, reads the current revision and must be the request's only scan. A single
+   * key is returned even if only a count was asked for.
+   */
   scan(span: Span, at: ReadPoint | undefined, scan: Scan): Promise<Scanned> {
     return this.scanIfSmall(span, at, scan, Infinity) as Promise<Scanned>;
   }
@@ -156,10 +162,7 @@ export class Reads {
     return joined(pages);
   }
 
-  /**
-   * Whether these rows can join the part of the response that is encoded at once. If so, they count
-   * towards its size.
-   */
+  /** Whether these rows fit into the unpaged part of the response. If so, they count towards its size. */
   admitWhole(rows: readonly Row[]): boolean {
     const chunkedBytes = this.#admittedChunkedBytes + chunkedBytesOf(rows);
     if (this.#memory.bytes + chunkedBytes > this.#smallBytesMax) return false;
@@ -215,7 +218,7 @@ export class Reads {
     }
   }
 
-  /** Ends the reads before the response. `PagedRows` may still be read. */
+  /** Call when the response is built. `PagedRows` may still be read afterwards. */
   close(): void {
     this.#isClosed = true;
     if (this.#delivery === 'whole') this.#memory.close();
@@ -393,7 +396,7 @@ export class Reads {
     return new FailureException(this.lateFailureOf?.(error.failure) ?? error.failure);
   }
 
-  /** Runs after `close`. */
+  /** Reads the rows a second time, to send them. Runs after `close`. */
   async *#readAgain(
     read: RowSource,
     protobufBytes: number,
@@ -408,7 +411,8 @@ export class Reads {
           assert(leftBytes >= 0, 'a range has grown within one revision');
           const row = rows[0] as Row;
           const { chunked } = row;
-          // The encoded copy of rows that are in memory is never refused, because sending frees both.
+          // For rows already in memory, the encoded copy is counted without waiting for a
+          // reservation, because sending frees both.
           const heldBytes = chunked ? 2 * Limits.inlineBytesMax : bytes;
           if (chunked) await this.reserve(heldBytes);
           else this.#memory.add(heldBytes);

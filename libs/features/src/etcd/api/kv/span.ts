@@ -1,4 +1,4 @@
-/** etcd's `key` and `range_end`. */
+/** Key spans, as given by etcd's `key` and `range_end`. */
 import { NestedLimits, type Span } from '@kvstore/state-machine';
 import { compareBytes } from '@kvstore/std';
 

@@ -1,6 +1,6 @@
 /**
- * Builds the responses of a Txn whose branches are decided. Keys that its outcome does not have are
- * read from history.
+ * Builds the responses of a Txn whose branches are decided. Keys that are missing from the outcome
+ * are read from history.
  *
  * A Txn changes a key at most once. So an operation sees a key as it is after the Txn if an earlier
  * operation has written it, and otherwise as it was before.

@@ -1,5 +1,5 @@
 /**
- * Checks etcd's Txn, whichever branches it will take, and turns it into a nested transaction of the
+ * Validates every branch of an etcd Txn, and converts the Txn into a nested transaction of the
  * state machine. Refusals are thrown as `FailureException`.
  */
 import { checkKeyLength, failure, FailureException } from '@kvstore/contract';

@@ -1,7 +1,8 @@
 /**
- * Sorts keys by values that do not fit in memory together. It is a quicksort that reads each value of a group
- * once, and keeps only where it differs from the pivot, and the next few bytes. Most values are in order
- * after one pass, however long their common prefix is. Those that still tie form the groups of the next pass.
+ * Sorts keys by values that do not fit in memory together. It is a quicksort that reads each value
+ * of a group once, and keeps only where it differs from the pivot, and the next few bytes. Most
+ * values are in order after one pass, however long their common prefix is. Values that still tie
+ * form the groups of the next pass.
  */
 import { compareBytes } from '@kvstore/std';
 
@@ -22,7 +23,7 @@ interface Rank<Item> {
   readonly excerpt: string;
 }
 
-/** Items with equal values keep their order. `direction` is 1 for ascending, or -1. */
+/** Items with equal values keep their order. `direction` is 1 for ascending and -1 for descending. */
 export async function sortedByValue<Item>(
   items: readonly Item[],
   valuesOf: ValuesOf<Item>,

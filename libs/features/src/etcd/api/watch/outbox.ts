@@ -1,6 +1,6 @@
 /**
- * The send queue of one watch stream. Also fetches the data that events lack (the previous entry,
- * and values that are stored in chunks), a batch at a time.
+ * The send queue of one watch stream. Also fetches the data that is missing from events (the
+ * previous entry, and values that are stored in chunks), a batch at a time.
  *
  * Invariants
  *   1. Responses leave in the order in which they were added. So progress never overtakes an event.
@@ -47,7 +47,7 @@ export interface OutboxOwner<To extends Recipient> {
 }
 
 export interface OutboxLimits {
-  /** How many previous entries are read concurrently. Each may have 320 KiB. */
+  /** How many previous entries are read concurrently. Each may be up to 320 KiB. */
   readonly batchEvents: number;
   /** The size limit of the queue, counting `EVENT_BYTES` for each event besides its key and value. */
   readonly waitingBytes: number;
@@ -140,7 +140,8 @@ export class Outbox<To extends Recipient> {
       this.#send({ id: to.id, revision, events });
       return true;
     }
-    // A larger revision pauses its watch, which keeps it reserved for all streams together.
+    // The counted size is capped. A larger revision pauses its watch, which keeps the revision's
+    // memory reserved once for all streams.
     this.#enqueue({
       to,
       revision,
@@ -172,7 +173,7 @@ export class Outbox<To extends Recipient> {
     this.#count('response' in item ? EVENT_BYTES : item.bytes);
     if (this.#isSending) return;
     this.#isSending = true;
-    // Deferred, so that the revisions that arrive in this turn form one batch.
+    // Deferred, so that the revisions that arrive in this event loop turn form one batch.
     Promise.resolve()
       .then(() => this.#sendAll())
       .catch((error: unknown) => this.#owner.threw(error));
@@ -258,7 +259,8 @@ export class Outbox<To extends Recipient> {
         if (to.allowsFragments && this.#begunBytes + bytes > fragmentBytes)
           await this.#sendFragment(to, revision);
         this.#begunBytes += bytes;
-        // A single event always passes: its values were accepted.
+        // A single event is exempt from the limit, because the store has already accepted its
+        // values.
         if (this.#begun.length > 0 && this.#begunBytes > responseBytes)
           throw new FailureException(tooLarge(responseBytes));
         if (this.#begunBytes > fragmentBytes && !this.#isClosed) await this.#memory.enlarge();
@@ -389,7 +391,10 @@ function worstBytesOf(batch: readonly Item<Recipient>[], fragmentBytes: number):
   return bytes;
 }
 
-/** Copies a small value. As a view it would keep a reply alive, which may have large values of other reads. */
+/**
+ * Copies a small value. A view would keep the whole reply buffer alive, including large values from
+ * other reads.
+ */
 function detached(entry: KvEntry): KvEntry {
   return entry.value.length > SMALL_MESSAGE_BYTES
     ? entry

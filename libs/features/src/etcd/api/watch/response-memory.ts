@@ -29,7 +29,7 @@ export class ResponseMemory {
       await (this.#ordinary ??= this.#memory.messages.hold(bytes)).granted;
   }
 
-  /** Replaces the reservation by one for the largest response. */
+  /** Upgrades the reservation to the maximum response size. */
   async enlarge(): Promise<void> {
     const { largeMessages, messageBytesMax } = this.#memory;
     await (this.#large ??= largeMessages.hold(messageBytesMax)).granted;

@@ -4,7 +4,7 @@ import type { Failure } from '@kvstore/contract';
 import type { WatchConnection } from '@kvstore/service';
 import type { StoredRecord } from '@kvstore/state-machine';
 
-/** The id of a response that is about no watch: a refusal, or the progress of the whole stream. */
+/** The id of a response that belongs to no single watch: a refusal, or the progress of the whole stream. */
 export const NO_WATCH = -1n;
 
 export interface CreateRequest {
@@ -44,7 +44,7 @@ export interface StreamResponse {
   readonly isFragment?: true;
   readonly isCreated?: true;
   readonly isCanceled?: true;
-  /** One of etcd's error texts, or a failure that the edge translates into one. */
+  /** One of etcd's error texts, or a failure that `watch-service.ts` translates into one. */
   readonly cancelReason?: string | Failure;
   /** The oldest revision from which a watch can start. */
   readonly compactRevision?: number;

@@ -1,4 +1,4 @@
-/** The method Watch: translates between etcd's messages and a `WatchStream`. */
+/** etcd's Watch method: translates between etcd's messages and a `WatchStream`. */
 import { errorRow, failure } from '@kvstore/contract';
 import { cancelReasonOf } from '../errors.ts';
 import type { EtcdKeyspace } from '../keyspace.ts';

@@ -1,13 +1,13 @@
 /**
- * One of etcd's watch streams: any number of watches, each a watch of the store, which share an
- * `Outbox`. Creations and cancellations are answered in the order of their requests, because
- * clients match them by order.
+ * One of etcd's watch streams: any number of store watches that share an `Outbox`. Creations and
+ * cancellations are answered in the order of their requests, because clients match them by order.
  *
  * Invariants
  *   1. A watch gets `created`, then every event of its range from its start on, once and in order, until `canceled`.
  *   2. Progress to revision R means that every event up to R was sent before it, and none above R. With the id
  *      `NO_WATCH` this holds for all watches of the stream. R is never 0.
- *   3. A transient failure ends the stream, which clients resume. Any other cancels only its watch.
+ *   3. A transient failure ends the stream, which clients resume. Any other failure cancels only
+ *      its watch.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Watch, WatchedRevision, WatchRange } from '@kvstore/cluster-client';
@@ -40,7 +40,10 @@ const WAITING_BYTES_MAX = 4 * MIB;
 const REQUEST_BYTES = 256;
 /** Watches that the server has canceled keep their ids until the client cancels them too, as in etcd. */
 const ENDED_MAX = 1_000;
-/** A request for progress is dropped if watches are behind for longer. Clients ask again, as they must with etcd. */
+/**
+ * A progress request is dropped if the watches have not caught up within this time. Clients retry,
+ * as they must with etcd.
+ */
 const PROGRESS_WAIT_MS = 2_000;
 const POLL = { pauseMsMin: 1, pauseMsMax: 50 };
 
@@ -205,7 +208,7 @@ export class WatchStream {
   }
 
   #refuse(why: string | Failure): void {
-    // A watch above the limit of its user must not end the others.
+    // A watch that exceeds its user's limit must not end the stream's other watches.
     const isTransient =
       typeof why !== 'string' && errorRow(why.code).retryable && why.code !== 'RATE_LIMITED';
     if (isTransient) return this.end(why);
@@ -298,7 +301,7 @@ export class WatchStream {
 
   /** `next` is the first undelivered revision. Returns undefined if the failure ends the whole stream. */
   #canceledBy(watch: StreamWatch, why: Failure, next: number): StreamResponse | undefined {
-    // Clients authenticate again for a new stream, but give up a watch that is canceled.
+    // Clients authenticate again for a new stream, but abandon a watch that is canceled.
     const isExpired = why.code === 'UNAUTHENTICATED';
     if (isExpired || errorRow(why.code).retryable) {
       this.end(isExpired ? failure('UNAVAILABLE', why.detail) : why);
@@ -335,7 +338,7 @@ export class WatchStream {
   }
 }
 
-/** Fragments are as large as etcd's requests. */
+/** The fragment size equals etcd's request size limit. */
 function limitsOf({ readsMax, messageBytesMax }: WatchMemory): OutboxLimits {
   return {
     batchEvents: readsMax,
@@ -345,7 +348,7 @@ function limitsOf({ readsMax, messageBytesMax }: WatchMemory): OutboxLimits {
   };
 }
 
-/** Watches with the same filters share the list. */
+/** Applies the watch's filters. Watches with the same filters share the resulting list. */
 function wantedOf(
   { withPuts, withDeletes }: StreamWatch,
   watched: WatchedRevision,
@@ -362,7 +365,10 @@ function deletesOf({ changes }: WatchedRevision): readonly Change[] {
   return changes.filter(({ record }) => record.kind === 'tombstone');
 }
 
-/** Returns undefined for an empty range. Bounds are cut to one byte more than a key may have, which keeps their order among keys. */
+/**
+ * Returns undefined for an empty range. Bounds are truncated to the maximum key length plus one
+ * byte, which keeps their order among keys.
+ */
 export function rangeOf(
   namespace: string,
   given: Uint8Array,

@@ -1,4 +1,7 @@
-/** Reads the nodes that an edge leads to, by the rules of an indexed field: an index on that field has the same nodes. */
+/**
+ * Reads the target nodes of an edge. The field is parsed by the same rules as an indexed field, so
+ * the nodes match what an index on that field would contain.
+ */
 import { decodeKey } from '@kvstore/service';
 import { type IndexField, JsonScanner, type ValueRecord } from '@kvstore/state-machine';
 import { ArrayElements } from '../../apply/array-elements.ts';
@@ -58,7 +61,7 @@ export class EdgeReader {
     return idIn(decodeKey(this.#memberOf(edge)));
   }
 
-  /** The JSON of the field. It is empty if the edge has none. */
+  /** Returns the field's JSON, or no bytes if the edge does not have the field. */
   #memberOf({ value }: ValueRecord): Uint8Array {
     this.#scanner.scan(value);
     const { starts, ends } = this.#scanner;

@@ -60,7 +60,7 @@ export async function search(
     seen.add(identity);
   }
   let bytes = nodes.reduce((sum, node) => sum + sizeOf(node), 0);
-  // The nodes at the last depth are expanded too, until one shows that there are more.
+  // Nodes at the maximum depth are expanded too, only to detect whether the result is truncated.
   let expanded = 0;
   while (expanded < nodes.length) {
     const parents = nodes.slice(expanded, expanded + limits.window);

@@ -1,6 +1,7 @@
 /**
- * `Traverse`: the nodes that can be reached over the edges of an index. It runs index queries on behalf of the caller,
- * so it needs the same permissions. All queries read at the revision of the first one.
+ * `Traverse`: the nodes that can be reached over the edges of an index. It runs index queries on
+ * behalf of the caller, so it needs the same permissions. All queries read at the revision of the
+ * first query.
  */
 import type { RequestOf } from '@kvstore/api';
 import { Limits } from '@kvstore/contract';
@@ -25,7 +26,7 @@ const WINDOW_MAX = 32;
 const STARTS_MAX = 1_000;
 /** The first field of the index is the node. `eq` can filter by the others. */
 const FILTERS_MAX = 2;
-/** The first pages of many nodes are in memory together, and most nodes have few edges. */
+/** First pages are small, because many are in memory at once and most nodes have few edges. */
 const FIRST_PAGE = { limit: 1_000, bytesMax: 32 * 1024 } as const;
 const NEXT_PAGE = { limit: 1_000, bytesMax: 256 * 1024 } as const;
 
@@ -33,7 +34,7 @@ export const traverse: Handler<'Traverse'> = async (request, context) => {
   const { client, call, memory, timeoutMs } = context;
   const { depth, nodes: nodesMax } = limitsOf(request);
   const follow = followedField(request.follow);
-  // Invalid starts are refused before a storage is asked.
+  // Reject invalid start nodes before querying a storage.
   startNodes(request, new EdgeReader(follow));
   const query = queryOf(request);
   const run = new QueryRun(client, readOptionsOf(request), timeoutMs);
@@ -122,7 +123,7 @@ function leftOutWarning(
   if (leftOut !== undefined) {
     return `Nodes may be missing: the index leaves out ${leftOut} ${leftOut === 1 ? 'key' : 'keys'} without ${fields.join(' or ')}.`;
   }
-  // An edge that lacks a field which the request selects by would not be followed anyway.
+  // An edge that is missing one of the filtered fields would not be followed anyway.
   const unselected = fields.slice(1 + eq.length);
   if (unselected.length === 0) return undefined;
   return `If there are edges without ${unselected.join(' or ')}, the index leaves them out, and they were not followed.`;

@@ -1,9 +1,10 @@
 /**
- * Applies the command `active-active`.
+ * Applies the `active-active` command. The peer region's writes arrive in batches called parts, and
+ * each part is merged in one numbered step.
  *
  * Invariant: a step is refused unless it carries the current step number. A gateway reads that
  * number before it asks the peer, so parts are applied once, and in the order in which the peer has
- * read them. A part that is cut short skips a step, so the gateway cannot continue with the
+ * read them. A partially applied part skips a step number, so the gateway cannot continue with the
  * following parts, and asks again from the stored cursor.
  */
 import {

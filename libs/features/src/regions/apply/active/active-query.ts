@@ -1,4 +1,7 @@
-/** Answers the query `active`: first with the keys that a namespace had when it was added, then with its backlog. */
+/**
+ * Answers the `active` query, which reads the writes to send to the peer region: first the keys
+ * that the namespace had when it became active-active, then its backlog of unacknowledged writes.
+ */
 import {
   type ActivePosition,
   type ActiveQuery,
@@ -24,11 +27,11 @@ interface ActiveSource extends Pick<Source, 'store' | 'state' | 'uploads'> {
   readonly active: ActiveTable;
 }
 
-/** The result becomes one command. The first write always fits. */
+/** Size limits of a result, which must fit into one command. The first write is always included. */
 const RESULT_MAX = { writes: 500, bytes: 160 * 1024 } as const;
 const NOTHING = new Uint8Array(0);
 
-/** Appends the result. */
+/** Appends the result to `writer`. */
 export function runActiveQuery(
   source: ActiveSource,
   { namespace, after }: ActiveQuery,
@@ -75,7 +78,10 @@ class Page {
     }
   }
 
-  /** Keys that were written since the namespace was added are in the backlog, or have come from the peer. */
+  /**
+   * Reads the initial copy. Skips keys written since the namespace was added: they are in the
+   * backlog, or came from the peer.
+   */
   readCopy({ namespace, isSeed, since }: ActiveState, from: Uint8Array, slice: Slice): void {
     const { store, state } = this.#source;
     this.next = { stamp: 0, key: undefined };

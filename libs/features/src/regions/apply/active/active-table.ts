@@ -1,16 +1,19 @@
 /**
- * Active-active namespaces, and their backlogs. A backlog has one entry for each key whose last write was made
- * here and is not acknowledged by the peer: the stamp of that write. The entry of a deleted key is its tombstone.
- * Values are not part of it, and it needs no history. See "Active-active" in DESIGN.md.
+ * Active-active namespaces, and their backlogs. A backlog has one entry for each key whose last
+ * write was made here and is not acknowledged by the peer: the stamp (hybrid logical timestamp) of
+ * that write. The entry of a deleted key is its tombstone. A backlog holds no values and needs no
+ * history. See "Active-active" in DESIGN.md.
  *
  *   stamp    key → u64 stamp
  *   backlog  stamp → key
  *
  * Invariants
- *   1. A local write gets a stamp above every stamp that was given or received in its namespace.
+ *   1. A local write gets a stamp above every stamp that was issued or received in its namespace.
  *   2. Entries up to `acknowledged` count as gone, whether they are freed yet or not.
- *   3. `backlog` counts the stored entries. Above `backlogMax` the namespace stops, and all are freed.
- *   4. No stamp above `offered` has left this store. A peer that has one proves that this store has lost writes.
+ *   3. `backlog` counts the stored entries. Above `backlogMax` the namespace stops, and all entries
+ *      are freed.
+ *   4. No stamp above `offered` has left this store. A peer with such a stamp proves that this
+ *      store has lost writes.
  */
 import {
   ACTIVE_LEVEL,
@@ -99,7 +102,10 @@ export class ActiveTable {
     this.update(namespace, { phase, acknowledged: clock, step: step + 1 });
   }
 
-  /** The store starts over, so its keys no longer continue what its peer has seen. */
+  /**
+   * Called when the store starts over, because its keys then no longer follow from what the peer
+   * has seen.
+   */
   stopAll(): void {
     for (const state of this.all) if (state.phase === 'running') this.stop(state, 'restored');
     this.#flush();

@@ -1,7 +1,8 @@
 /**
- * Applies a part from the peer. The peer's write of a key loses only against a higher stamp in the
- * backlog: any other write of this region was known to the peer before it read the part. As for a
- * mirror, conditions, quotas and schemas do not apply.
+ * Merges a part (a batch of writes) from the peer region. The peer's write of a key loses only to
+ * an unacknowledged local write with a higher stamp, or an equal stamp if this region wins ties.
+ * The peer already knew all other local writes when it read the part. As with mirroring,
+ * conditions, quotas and schemas are not checked.
  */
 import {
   type ActivePosition,
@@ -21,7 +22,7 @@ import { decodePart, type Part } from './parts.ts';
 
 const ROLLED_BACK = 'the other region has writes that this one has lost';
 
-/** The part had more than a step of work, and only its first writes were applied. */
+/** The part exceeded one step's work budget, so only its first writes were applied. */
 export const CUT_SHORT = Symbol('cut short');
 
 /** Returns the reason if the part is refused. No key has changed in that case. */

@@ -1,8 +1,9 @@
 /**
- * The parts that a region sends to its peer. Each becomes one command there, without being decoded
- * by the gateway. So this is also the format between two clusters.
+ * Encodes parts: the batches of writes that an active-active region sends to its peer. The peer's
+ * gateway puts each part into one command without decoding it, so this is both the log format and
+ * the wire format between clusters.
  *
- *   u64 epoch · u64 epoch of the receiver (0: not known) · u8 is the seed · u64 acknowledged · position after it
+ *   u64 epoch · u64 epoch of the receiver (0: not known) · u8 is the seed · u64 acknowledged · next position
  *   · u16 stamps × u64 · items of a mirror: one chunk, or a change for each stamp
  */
 import {
@@ -25,7 +26,10 @@ export interface Part extends Pick<ActiveState, 'epoch' | 'peerEpoch' | 'isSeed'
   readonly items: readonly MirrorItem[];
 }
 
-/** Encodes the result of a query that began at `after` and found its namespace. `chunks` belong to its last write. */
+/**
+ * Encodes the result of a query that began at `after` and found its namespace. `chunks` belong to
+ * the result's last write.
+ */
 export function encodeActiveParts(
   after: ActivePosition,
   result: ActiveResult,

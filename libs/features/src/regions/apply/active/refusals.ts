@@ -1,6 +1,6 @@
 /**
- * Refuses the features that cannot work when two regions write independently: leases, additions,
- * patches and unique indexes.
+ * Refuses the features that cannot work when two regions write independently: leases, `add`
+ * operations, patches and unique indexes.
  */
 import {
   DefinitionKinds,

@@ -1,6 +1,6 @@
 /**
- * Writes the changes of one revision of the source as one revision of the mirror. Conditions, quotas and
- * other checks of commands do not apply: the source has decided.
+ * Writes the changes of one revision of the source as one revision of the mirror. Conditions,
+ * quotas and other checks of commands do not apply: the source has already accepted the changes.
  */
 import {
   CHUNK_BYTES_MAX,
@@ -25,7 +25,7 @@ import { MirrorTable } from './mirror-table.ts';
  */
 const HELD_KEYS_MAX = 2_000;
 
-/** Remembers the upload that takes the chunks of the next large value. */
+/** Remembers the upload that receives the chunks of the next large value. */
 export interface UploadSlot {
   readonly state: Pick<MirrorState, 'upload'>;
   update(state: Pick<MirrorState, 'upload'>): void;
@@ -135,9 +135,9 @@ function write(keyspace: Keyspace, at: KeyAtHand, change: MirroredChange, slot: 
 }
 
 /**
- * Whether a new key that has expired in transit is still written. No read of the present sees it,
- * and it expires with an event. A demoted source reports no expiry, so the sinks that continue at
- * its standby need this event.
+ * Whether to write a new key even though it expired in transit. Current reads never see the key,
+ * but it produces an expiry event. A demoted source reports no expiries, so sinks that resume at
+ * the standby need this event.
  */
 function recordsExpiry(keyspace: Keyspace, { live }: KeyAtHand): boolean {
   const { featureLevel } = keyspace;

@@ -21,7 +21,7 @@ export class ChangeRoom {
     this.#left = workMax;
   }
 
-  /** Takes changes from the beginning of the list, and returns the others. */
+  /** Accepts the leading changes that fit, and returns the rest. */
   take(offered: readonly MirroredChange[]): readonly MirroredChange[] {
     for (const [place, change] of offered.entries()) {
       if (!this.#fits(change)) return offered.slice(place);
@@ -49,7 +49,7 @@ export class ChangeRoom {
     const content = valueOf(change.content, change.content.expiresAt);
     const endsAt = Math.min(at.live?.expiresAt ?? Infinity, change.content.expiresAt ?? Infinity);
     if (endsAt > keyspace.logTime) return changeWork(keyspace, at, content);
-    // An expired key loses all its index rows, also those that the new value has again.
+    // An expired key loses all its index rows, including rows that the new value adds back.
     const removed = keyspace.withRecord(namespace, key, undefined);
     return changeWork(keyspace, at, undefined) + changeWork(keyspace, removed, content);
   }

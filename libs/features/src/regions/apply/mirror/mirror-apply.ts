@@ -1,14 +1,16 @@
 /**
- * Applies the command `mirror-apply`: the next items that a mirror has read from its source.
+ * Applies the `mirror-apply` command: the next items that a mirror has read from its source. A turn
+ * is one gateway's claim on the mirror, and its commands are numbered steps.
  *
  * Invariants
- *   1. Exactly once: a command is refused unless it is the next step of the present turn, and the cursor
- *      moves in the same entry as the keys. A refused item ends the turn, because no later step fits.
+ *   1. Exactly once: a command is refused unless it is the next step of the current turn, and the
+ *      cursor moves in the same entry as the keys. A refused item ends the turn, because later
+ *      steps depend on it.
  *   2. A revision of the source is written as one revision. If it is larger than a command, its
- *      first parts are staged until its end comes. Only a revision of more than 50 MiB, or above
- *      the work limit of this store, is written as several.
+ *      first parts are staged until its last part arrives. Only a revision of more than 50 MiB, or
+ *      above the work limit of this store, is written as several.
  *   3. Items beyond an entry's work limit become the backlog, which later entries finish without a
- *      gateway. Commands of the mirror wait for that, so no promotion comes between the parts of a
+ *      gateway. Mirror commands wait for the backlog, so no promotion comes between the parts of a
  *      revision.
  */
 import {
@@ -72,7 +74,7 @@ export function applyMirrorStep(
   return outcome;
 }
 
-/** Takes a step of the backlog. Returns false if there is none. */
+/** Applies one step's worth of the backlog. Returns false if there is no backlog. */
 export function continueBacklog(keyspace: Keyspace): boolean {
   const mirror = keyspace.table(MirrorTable);
   const backlog = mirror.takeBacklog();

@@ -70,7 +70,7 @@ function follow(keyspace: Keyspace, action: FollowAction): string | undefined {
   if (base <= present) return `revision ${base} is not above the present one, ${present}`;
   retention.beginAt(base);
   leases.skipIdsTo(base);
-  // Why: ids that follow log time have passed `base` already, here and at the source alike.
+  // Why: ids derived from log time are already above `base`, both here and at the source.
   if (keyspace.featureLevel >= TIMED_IDS_LEVEL) keyspace.skipIdsTo(base);
   mirror.startsOver();
   const range = { namespace, prefix: action.prefix.slice() };
@@ -113,7 +113,7 @@ function promote(keyspace: Keyspace, how: Promotion): string | undefined {
   return undefined;
 }
 
-/** Changes the role. Fields of the former role are reset unless `state` has them. */
+/** Changes the role. Fields of the former role are reset unless `state` sets them. */
 export function become(keyspace: Keyspace, state: Partial<MirrorState>): void {
   const { logTime: changedAt, revision: changedRevision } = keyspace;
   const mirror = keyspace.table(MirrorTable);

@@ -1,11 +1,12 @@
 /**
- * The role of the store, and how far it has copied its source. A store without this record is a primary.
- * It also stages the items of a revision until its `commit` arrives.
+ * The role of the store, and how far it has copied its source. A store without this record is a
+ * primary. The table also stages the items of a revision until its `commit` arrives.
  *
  * Invariants
- *   1. Unless there is a `copy` or a backlog, the keys of a standby are those of its source at `cursor`, without keys
- *      of leases and expired ones.
- *   2. `turn` rises with every claim and every change of the role. Steps of an earlier turn are refused.
+ *   1. Unless there is a `copy` or a backlog, the keys of a standby are those of its source at
+ *      `cursor`, except for leased and expired keys.
+ *   2. `turn` increases with every claim by a gateway and every change of the role. Steps of an
+ *      earlier turn are refused.
  */
 import {
   decodeMirrorItems,
@@ -86,7 +87,10 @@ export class MirrorTable {
     this.#store.put(MIRROR_KEY, writer.finish());
   }
 
-  /** Starts a new lineage: the store's changes do not continue those that its mirrors have. */
+  /**
+   * Starts a new lineage, which tells mirrors that this store's history no longer continues from
+   * their copy.
+   */
   startsOver(): void {
     if (this.#system.featureLevel < MIRRORS_LEVEL) return;
     this.update({ lineage: this.#state.lineage + 1 });

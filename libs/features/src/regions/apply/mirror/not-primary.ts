@@ -1,4 +1,4 @@
-/** The refusal of a store that takes no writes. */
+/** The rejection returned by a store that does not accept writes. */
 import { type Keyspace, RejectCode, type Rejected, rejected } from '@kvstore/state-machine';
 
 const ROLES = {

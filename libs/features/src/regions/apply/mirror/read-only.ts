@@ -1,4 +1,7 @@
-/** Which writes a store refuses unless it is a primary. A new kind of write does not compile until it is listed. */
+/**
+ * Decides which writes a non-primary store rejects. The build fails until a new kind of write is
+ * listed here.
+ */
 import {
   DefinitionKinds,
   type Keyspace,
@@ -17,7 +20,7 @@ export function refusedByRole(
   return notPrimary(keyspace, role);
 }
 
-/** An edge has users and definitions of its own. A standby has those of its source. */
+/** An edge has its own users and definitions, while a standby copies them from its source. */
 function isAllowed(keyspace: Keyspace, role: MirrorState['role'], command: WriteCommand): boolean {
   const isEdge = role === 'edge';
   switch (command.kind) {
@@ -42,7 +45,7 @@ function isAllowed(keyspace: Keyspace, role: MirrorState['role'], command: Write
       return command.action.kind === 'remove' || command.action.kind === 'offer';
     case 'set-retention':
       return isEdge;
-    // The first rules come from the configuration.
+    // The initial access rules come from the configuration.
     case 'set-access':
       return isEdge || keyspace.access.revision === 0;
     case 'change-definition': {

@@ -47,7 +47,10 @@ export async function addActive(
   );
 }
 
-/** Removes a namespace from the exchange. Its keys stay. Writes that the peer has not read are not sent any more. Returns whether it was there. */
+/**
+ * Stops replicating a namespace. Its keys are kept. Writes that the peer has not read are no longer
+ * sent. Returns whether the namespace was active-active.
+ */
 export async function removeActive(client: MirrorClient, namespace: string): Promise<boolean> {
   const existed = (await stateOf(client, namespace)) !== undefined;
   if (existed) await change(client, namespace, { kind: 'remove' });

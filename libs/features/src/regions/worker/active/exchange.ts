@@ -1,10 +1,12 @@
 /**
- * A gateway's part in active-active: it pulls the peer's writes for each such namespace. The
- * gateway that made the last step keeps pulling, and another takes over if it falls silent. If two
- * try at once, the state machine refuses one of them.
+ * Active-active replication in a gateway: pulls the peer region's writes for each active-active
+ * namespace, and applies them in numbered steps. The gateway that made the last step keeps pulling,
+ * and another gateway takes over if the steps stop. If two try at once, the state machine refuses
+ * one of them.
  *
- * Invariant: a page is fetched after the step before it is applied, and the first step that fails ends the pull. So
- * pages are applied in the order in which the peer has read them, which acknowledgements rely on.
+ * Invariant: a page is fetched only after the previous step is applied, and the first step that
+ * fails ends the pull. So pages are applied in the order in which the peer has read them, which
+ * acknowledgements rely on.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ActiveNamespace, ActiveReadResponse, Draft } from '@kvstore/api';

@@ -25,7 +25,10 @@ type Page = Draft<ActiveReadResponse>;
 
 /** A page ends at the first part that exceeds either limit. A large value is never split between pages. */
 const PAGE = { bytes: 4 * 1024 * 1024, ms: 1_000 } as const;
-/** The polling interval while there is nothing to send. A delete of a missing key makes no change that could be awaited. */
+/**
+ * The polling interval while there is nothing to send. Polling is needed because deleting a missing
+ * key produces no change event.
+ */
 const POLL_MS = 100;
 const POSITION = /^(\d{1,16})(?:[.]([\w-]{0,1400}))?$/;
 

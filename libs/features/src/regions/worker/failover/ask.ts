@@ -1,6 +1,9 @@
 import type { Peer } from '../mirror/peer.ts';
 
-/** One request to another store: POST with `body`, else GET. Rejects with an error whose message is for the operator. */
+/**
+ * Sends one request to another store: POST if there is a `body`, otherwise GET. Rejects with an
+ * error whose message is for the operator.
+ */
 export async function ask(
   peer: Peer,
   path: string,

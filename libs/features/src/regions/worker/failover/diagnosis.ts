@@ -1,6 +1,6 @@
 /**
- * Messages for the operator about problems with the peer, with the witness, and about why a gateway
- * does not serve.
+ * Failover diagnostics for the operator: problems with the peer region, problems with the witness,
+ * and why a gateway is not serving.
  */
 import type { Answers, Region } from './facts.ts';
 import { isBound, isPromising } from './protocol.ts';

@@ -1,4 +1,7 @@
-/** What the two regions and the witness store, and what they learn from each other. */
+/**
+ * The data of the failover protocol: what the two regions and the witness (a third store that holds
+ * the failover lock) store and exchange.
+ */
 
 /** The role of a region, from its mirror state. `copying` is a standby whose first copy is not complete. */
 export type Role = 'primary' | 'standby' | 'copying' | 'demoted';
@@ -22,9 +25,9 @@ export interface Binding {
 /** Stored by a region for one generation, and changed by compare-and-set. */
 export interface FailoverState {
   readonly phase: Phase;
-  /** Random name of the two regions. The first primary chooses it, and each standby copies it once. */
+  /** A random id for this pair of regions. The first primary chooses it, and each standby copies it once. */
   readonly pair?: string | undefined;
-  /** The timings of the first primary. They limit the options of every gateway, which may differ. */
+  /** The first primary's timings. They bound each gateway's own timing options, which may differ. */
   readonly times?: FailoverTimes | undefined;
   readonly binding?: Binding | undefined;
   /** True once the standby can take only the bound lock. */
@@ -51,7 +54,7 @@ export interface Region {
   /** A standby has a higher generation than its source, and keeps it when it is promoted. */
   readonly generation: number;
   readonly role: Role;
-  /** Rises with every change of the role. */
+  /** Increases with every role change. */
   readonly turn: number;
   readonly state: FailoverState;
   /** The version of the stored state. */
@@ -77,7 +80,7 @@ export interface Lock {
   readonly beat: number;
 }
 
-/** The replies of the peer and the witness. A member is undefined if no reply arrived in time. */
+/** The replies of the peer and the witness. A field is undefined if no reply arrived in time. */
 export interface Answers {
   readonly peer: Report | undefined;
   readonly lock: Lock | 'missing' | undefined;

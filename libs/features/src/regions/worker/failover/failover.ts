@@ -37,7 +37,7 @@ const POLL_MS = 50;
 const NOT_ASKED = 'not asked yet';
 
 export class Failover {
-  /** The fenced client, which all requests of callers use. */
+  /** The fenced client, used for all user requests. */
   readonly client: FencedClient;
   readonly #parts: FailoverParts;
   readonly #protocol: Protocol;

@@ -1,7 +1,7 @@
 /**
- * The local region: its role, which the mirror keeps, and its failover state, which is a stored
- * definition in JSON. There is one state per cluster, generation and lock key, so a store that
- * starts over has no state.
+ * Reads and updates the local region's role (part of the mirror state) and failover state (a stored
+ * JSON definition). There is one state per cluster, generation and lock key, so a store that starts
+ * over has no state.
  */
 import { Definitions, type DefinitionsClient, LINEARIZABLE } from '@kvstore/cluster-client';
 import { type Failure, isFailure } from '@kvstore/contract';
@@ -68,7 +68,7 @@ export class Home {
     return isFailure(done) ? undefined : done.version;
   }
 
-  /** Returns the reason if it fails. */
+  /** Returns the failure, or undefined on success. */
   async promote(): Promise<Failure | undefined> {
     const done = await promote(this.#client, { kind: 'forced' }, this.#timeoutMs);
     return isFailure(done) ? done : undefined;

@@ -1,6 +1,7 @@
 /**
  * The failover protocol, as one gateway runs it. It does no IO and sets no timer: `round` yields
- * requests, and its caller carries them out. Every gateway of both regions runs rounds; none leads.
+ * requests, and its caller carries them out. Every gateway of both regions runs rounds; there is no
+ * coordinator.
  *
  * A lease (`promise` in the code) comes from a linearizable read, at the peer or at the witness,
  * which shows that no takeover has begun. The lease is timed from before that read. A takeover is
@@ -12,8 +13,8 @@
  *   2. A region is established only when the older primary is demoted and has yielded, or when `waitMs` has
  *      passed on a monotonic clock since the lock was taken and the phase was stored.
  *   3. A primary accepts leases from a lock only while its standby can take no other lock.
- *   4. The state changes only by compare-and-set on what was read before the peer was asked. So a late
- *      answer undoes nothing.
+ *   4. The state changes only by compare-and-set on what was read before the peer was asked. So a
+ *      late answer cannot overwrite newer state.
  *   5. A region that is promoted after it has yielded moves to a generation above its successor, and takes over
  *      like a promoted standby. So it never yields to a promotion that it knew of.
  */
@@ -29,7 +30,7 @@ export interface Requests {
   read(): Region | undefined;
   /** Asks the peer and the witness. Both reads are linearizable. */
   ask(): Answers;
-  /** Stores `state` if the version is still that of `region`. Returns the new version. */
+  /** Stores `state` if the stored version is still `region.version`. Returns the new version. */
   store(region: Region, state: FailoverState): number | undefined;
   /** Compare-and-set of the whole value at the witness. */
   swap(from: Lock | 'missing', to: Lock): boolean;
@@ -179,7 +180,7 @@ export class Protocol {
     return nowMs - this.#wait.sinceMs;
   }
 
-  /** The first primary names the pair, once it has a standby that belongs to no other pair. */
+  /** The first primary chooses the pair id, once it has a standby that belongs to no other pair. */
   #founded(region: Region, peer?: Report): FailoverState | undefined {
     const { role, state } = region;
     const isFirst = role === 'primary' && state.pair === undefined;

@@ -1,4 +1,7 @@
-/** The lock at the witness: one key in the namespace `default` of a third store, with JSON as its value. */
+/**
+ * The failover lock: one key with a JSON value, in the `default` namespace of a third store called
+ * the witness.
+ */
 import type { Peer } from '../mirror/peer.ts';
 import { ask } from './ask.ts';
 import type { Lock } from './facts.ts';

@@ -1,7 +1,7 @@
 /**
  * Records where the history of a standby diverges from that of a source that has lost writes. The
- * source reuses the later revisions, so the standby's cursor no longer says which of its writes are
- * copied.
+ * source reuses the later revisions, so the standby's cursor no longer says which of the source's
+ * writes were copied.
  *
  * The record is a local definition in JSON, and survives a promotion. Both functions throw
  * `FailureException`.

@@ -1,7 +1,8 @@
 /**
- * Does the work that the store's role requires of a gateway, once a second. In a mirror the gateway
- * claims the job of copying, and the store decides between concurrent claims. In any other role it
- * runs the `PeerMonitor`. Only the main thread of a node copies.
+ * Polls the store's role twice a second, and does the gateway's work for that role. In a mirror (a
+ * standby or an edge), the gateway claims the job of copying the source, and the store decides
+ * between concurrent claims. In any other role, the gateway runs the `PeerMonitor`. Only a node's
+ * main thread copies.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Draft, Mirror, ReplyOf } from '@kvstore/api';
@@ -53,7 +54,7 @@ export class Follower {
   readonly active: Exchange;
   readonly monitor: PeerMonitor;
   readonly #parts: FollowerParts;
-  /** Set in a thread that leaves the copying to the main one. */
+  /** The channel to the main thread, which does the copying. Undefined in the main thread. */
   readonly #copier: ThreadChannel<undefined, CopyReport> | undefined;
   readonly #stop = new AbortController();
   #state: MirrorState | undefined;
@@ -220,8 +221,8 @@ export class Follower {
   }
 
   /**
-   * How long the store has had its role. The wall clock counts only for a change before this
-   * gateway started.
+   * How long the store has had its role. The wall clock is used only if the role changed before
+   * this gateway started.
    */
   msInRole({ changedAt }: MirrorState): number {
     if (this.#state?.changedAt !== changedAt) return 0;
@@ -236,7 +237,10 @@ export class Follower {
     return problem === '' ? state : { ...state, problem };
   }
 
-  /** Makes a new store an edge, so that it never takes a write. Throws `StartError` if it has other data. */
+  /**
+   * Makes a new store an edge, so that it never accepts a write. Throws `StartError` if it has
+   * other data.
+   */
   async prepareEdge(): Promise<void> {
     // Why: no port is open yet, and the timers of the client do not keep the process alive.
     const keepAlive = setInterval(() => undefined, TIMEOUT_MS);

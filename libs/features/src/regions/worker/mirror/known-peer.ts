@@ -49,8 +49,8 @@ export async function rememberPeer(
 }
 
 /**
- * A source of an earlier release sends no turn in its pages, so its successor stores the turn in
- * which the source was demoted.
+ * A source that runs an earlier release does not include its turn (role change counter) in its
+ * pages. So the promoted store records the turn in which the source was demoted.
  */
 export async function rememberDemotion(
   client: MirrorClient,
@@ -62,7 +62,7 @@ export async function rememberDemotion(
   await rememberPeer(client, state, { cluster, lineage, turn, fingerprint: '' });
 }
 
-/** Names one unbroken sequence of revisions. */
+/** Identifies one unbroken sequence of revisions. */
 export function historyId(cluster: string, lineage: number): string {
   return `${cluster}/${lineage}`;
 }

@@ -17,7 +17,7 @@ export interface MirrorLink {
   readonly hasCredentials: boolean;
 }
 
-/** The options that say how to log in at another store. */
+/** The options for authenticating to another store. */
 export interface Login {
   /** The configuration section of these options, for error messages. */
   readonly section: string;

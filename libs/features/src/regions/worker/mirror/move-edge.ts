@@ -1,4 +1,7 @@
-/** An edge whose source fails looks among its addresses for the region that has replaced that source. */
+/**
+ * Moves an edge (a read-only partial mirror) to a new source. When the source fails, each
+ * configured address is tried to find the region that replaced it.
+ */
 import { isFailure } from '@kvstore/contract';
 import type { MirrorState } from '@kvstore/state-machine';
 import { historyId } from './known-peer.ts';
@@ -7,8 +10,8 @@ import { follow } from './roles.ts';
 import { type MirrorClient, TIMEOUT_MS } from './store.ts';
 
 /**
- * Returns whether the edge now follows the new region. It keeps serving its existing keys while it
- * copies.
+ * Returns whether the edge now follows the new region. The edge keeps serving its existing keys
+ * while it copies.
  */
 export async function moveEdge(
   client: MirrorClient,

@@ -1,4 +1,4 @@
-/** Cuts a stream of items into parts, each of which fits one command. */
+/** Splits a stream of mirror items into parts that each fit into one command. */
 import { type MirrorItem, writeMirrorItem } from '@kvstore/state-machine';
 import { ByteWriter } from '@kvstore/std';
 

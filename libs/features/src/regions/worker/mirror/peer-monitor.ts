@@ -1,7 +1,9 @@
 /**
- * Asks the other region for its role. The monitor demotes a primary that was replaced, and an empty
- * store that was set up to replace a lost region. It raises an alarm while neither region follows
- * the other.
+ * Polls the other region's role. Demotes this store if it is a primary that was replaced, or an
+ * empty store that was set up in place of a lost region. Raises an alarm while neither region
+ * follows the other.
+ *
+ * `turn` is a counter that increases with every role change of a store.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ReplyOf } from '@kvstore/api';
@@ -27,7 +29,7 @@ interface Parts {
   readonly hasWitness?: boolean;
 }
 
-/** Which region was set up again. `unknown` if one of the regions has not listed its sinks. */
+/** Which region was recreated as a new store. `unknown` if one of the regions has not listed its sinks. */
 type Replaced = 'own' | 'peer' | 'unknown' | undefined;
 
 const TWO_PRIMARIES = 'The other region is a primary too, and the two diverge: demote one of them.';
@@ -55,7 +57,7 @@ export class PeerMonitor {
   #failures = 0;
   #isPeerUpgraded = false;
   #confirmed: { readonly turn: number; readonly askedMs: number } | undefined;
-  /** An alarm is valid only during the turn of this store in which it was raised. */
+  /** An alarm is valid only until this store's turn changes. */
   #alarm: { readonly turn: number; readonly text: string } | undefined;
   #vetting: Promise<Failure | undefined> | undefined;
 
@@ -95,9 +97,9 @@ export class PeerMonitor {
   }
 
   /**
-   * A primary of an earlier release yields as soon as its former standby shows itself as a primary.
-   * So that standby first finds out whether it has to yield itself. Returns whether the peer was
-   * asked. Throws `FailureException`.
+   * A primary that runs an earlier release steps down as soon as its former standby reports the
+   * primary role. So before reporting its status, a former standby checks whether it must step down
+   * itself. Returns whether the peer was asked. Throws `FailureException`.
    */
   async beforeStatus(state: MirrorState): Promise<boolean> {
     if (state.role !== 'primary' || state.source === '' || this.#isPeerUpgraded) return false;
@@ -192,7 +194,8 @@ export class PeerMonitor {
     };
     if (!mustYield(own, other)) return false;
     if (!hasWitness) return true;
-    // The older generation of a pair yields or advances by itself. If this one stepped down too, none would serve.
+    // The older generation of a pair yields or advances by itself. If the newer generation stepped
+    // down too, neither region would serve.
     const { pair, generation } = orThrow(
       await link.peer.call<ReplyOf<'FailoverStatus'>>(
         'GET',

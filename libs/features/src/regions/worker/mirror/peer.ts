@@ -1,8 +1,9 @@
 /**
- * The REST API of the other store. After any failure it moves on to the next address, and takes the
- * current credentials, so that rotated tokens and certificates take effect. Redirects are not followed.
+ * A client for the other store's REST API. After any failure, the client switches to the next
+ * address and reloads its credentials, so that rotated tokens and certificates take effect.
+ * Redirects are not followed.
  *
- * Invariant: no failure has a credential, because status and logs show it.
+ * Invariant: a failure never contains credentials, because failures appear in the status and logs.
  */
 import { ErrorCodes, type Failure, failure } from '@kvstore/contract';
 import { HttpClient, textAnswer, type TlsFiles } from '@kvstore/outbound';
@@ -29,7 +30,7 @@ export class Peer {
   #at = 0;
   #connection: Connection | undefined;
 
-  /** `section`: where the configuration has the credentials. */
+  /** `section` is the configuration section that holds the credentials. */
   constructor(urls: readonly string[], credentials: () => Credentials, section = 'mirror') {
     this.#section = section;
     this.#urls = urls;
@@ -154,7 +155,7 @@ function failureOf(
   const said = `${origin} answers: ${detail.slice(0, DETAIL_LENGTH_MAX)}`;
   if (typeof common_revision === 'number')
     return failure(code, said, { extra: { common_revision } });
-  // Why another code: the credentials of the caller are not at fault.
+  // Use a different code, because the rejected credentials are this gateway's, not the caller's.
   return code === 'UNAUTHENTICATED' || code === 'PERMISSION_DENIED'
     ? failure(
         'CONDITION_FAILED',

@@ -44,7 +44,7 @@ export function parsePosition(text: string): Position {
   return { revision: Number(revision) as Revision, ...numbers, place };
 }
 
-/** The position at which a new turn resumes copying. */
+/** The position at which a gateway resumes copying after it has claimed the mirror. */
 export function storedPosition({ cursor: revision, copy }: MirrorState): string {
   if (copy?.place === '') return START;
   return positionText({ revision, taken: 0, chunk: 0, place: copy?.place ?? '' });

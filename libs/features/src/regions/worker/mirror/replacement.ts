@@ -1,6 +1,7 @@
 /**
- * Recognizes a region that was set up again. It begins as a primary like every store, while the other region still
- * remembers its predecessor: as its source, or by the sink that holds history for it. All functions throw `FailureException`.
+ * Detects a region that was recreated as a new store. Like every new store it starts as a primary.
+ * The other region still remembers the old store, either as its source or through a hold (the sink
+ * that retains history for a standby). All functions throw `FailureException`.
  */
 import type { ReplyOf } from '@kvstore/api';
 import { type Failure, orThrow } from '@kvstore/contract';

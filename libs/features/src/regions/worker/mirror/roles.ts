@@ -23,9 +23,9 @@ type Client = Pick<KvClient, 'query' | 'write'>;
 type Changed = Promise<MirrorState | Failure>;
 
 export interface FollowOptions {
-  /** Allows this store's keys to be replaced, even if the source lacks their writes. */
+  /** Allows this store's keys to be replaced, even if the source does not have their writes. */
   readonly discards: boolean;
-  /** This gateway asks for credentials even if the store has no users. */
+  /** Whether this gateway requires credentials even if the store has no users. */
   readonly isProtected: boolean;
   readonly timeoutMs: number;
   /** Follow only if the peer is the primary that has replaced the store with this `historyId`. */
@@ -78,7 +78,7 @@ export async function promote(client: Client, how: Promotion, timeoutMs: number)
 
 /** Moves a primary to a later generation. */
 export function advance(client: Client, generation: number, timeoutMs: number): Changed {
-  // Why + 1: an export from the start of the generation has to fail, because it would lack the
+  // Why + 1: an export from the start of the generation has to fail, because it would miss the
   // older keys.
   const base = revision(generation * REVISIONS_APART + 1);
   return control(client, { kind: 'advance', base }, timeoutMs);
@@ -163,7 +163,7 @@ async function expectNoDefinitions(client: MirrorClient): Promise<void> {
   );
 }
 
-/** Whether the peer has every write of this store, which is demoted. */
+/** Whether this store is demoted and the peer has all of its writes. */
 async function isCopiedBy(client: MirrorClient, peer: Peer, state: MirrorState, timeoutMs: number) {
   if (state.role !== 'demoted') return false;
   const other = orThrow(await peerStatus(peer, timeoutMs));

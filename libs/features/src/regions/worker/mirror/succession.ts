@@ -1,12 +1,13 @@
 /**
- * Decides which of two primaries has to yield. Both regions decide by the same two status
- * documents.
+ * Decides which of two primaries must yield (step down). Both regions decide from the same two
+ * status documents.
  *
  * Invariants
- *   1. A primary yields only to a region that knew of it when promoted, and never to a region that
- *      it knew of at its own promotion. So at most one yields.
- *   2. A region of an earlier release yields to any former standby of its own, so that standby yields only if it has
- *      seen that region demoted, and does so before it shows its role (`PeerMonitor.beforeStatus`).
+ *   1. A yields to B only if B was promoted knowing that A had become the primary, and A was not
+ *      promoted knowing the same about B. So at most one region yields.
+ *   2. A region that runs an earlier release yields to any of its former standbys. So such a
+ *      standby yields only if it has seen that region demoted, and yields before it reports its own
+ *      role (`PeerMonitor.beforeStatus`).
  */
 import type { Status } from './status.ts';
 

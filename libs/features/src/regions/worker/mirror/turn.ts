@@ -4,12 +4,13 @@
  * stored cursor.
  *
  * Invariants
- *   1. Steps are numbered as they are sent, and apply refuses any but the next one. So a step that is lost,
- *      late or of unknown outcome ends the turn, and nothing is applied twice or out of order.
+ *   1. Steps are numbered as they are sent, and the state machine accepts only the next number. So
+ *      a step that is lost, late or of unknown outcome ends the turn, and nothing is applied twice
+ *      or out of order.
  *   2. Two pages at most are in memory.
  *   3. The fingerprint of a page is stored before the page is applied, so it covers the cursor at any promotion.
- *   4. A page that arrives after a promotion is discarded. The stored turn of the source says what
- *      that promotion knew, and decides which of two primaries yields (`succession.ts`).
+ *   4. A page that arrives after a promotion is discarded. The source's turn, as stored at the time
+ *      of the promotion, decides which of two primaries yields (`succession.ts`).
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { KnownPeer, MirrorReadResponse } from '@kvstore/api';
@@ -219,7 +220,7 @@ export class Turn {
     this.#parts.onApplied();
   }
 
-  /** Deletions come first: they make room. */
+  /** Deletions are applied first, to make room for new definitions. */
   async #applySettings(items: readonly MirrorItem[]): Promise<void> {
     const textOf = ({ kind, namespace, name }: DefinitionId) => `${kind}/${namespace}/${name}`;
     const own = new Map(
@@ -239,7 +240,10 @@ export class Turn {
     await this.#sendAll([...gone, ...changed]);
   }
 
-  /** Deletes the keys that the copy has not written. Returns the position of the changes after it. */
+  /**
+   * Deletes the keys that the copy has not written. Returns the position of the changes that follow
+   * the copy.
+   */
   async #endCopy(position: string): Promise<string> {
     let page: Partial<NamespacesResult> = {};
     const names = new Set<string>();

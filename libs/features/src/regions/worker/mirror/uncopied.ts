@@ -1,6 +1,6 @@
 /**
- * Finds the writes and settings of a former primary that the other region lacks. All functions
- * throw `FailureException`.
+ * Finds the writes and settings of a former primary that are missing from the other region. All
+ * functions throw `FailureException`.
  */
 import type { MirrorReadResponse } from '@kvstore/api';
 import { LINEARIZABLE } from '@kvstore/cluster-client';
@@ -32,7 +32,7 @@ export async function copiedBy(client: MirrorClient, other: Status): Promise<num
 }
 
 /**
- * Returns a sentence for each user, role and definition that differs between the regions. These
+ * Returns a sentence for each user, role and definition that differs between the regions. Settings
  * have no revisions, so it is unknown which region changed them. `readRules` lists the settings in
  * a document of access rules.
  */

@@ -1,8 +1,9 @@
 /**
- * A fingerprint is `<revision>.<last revision up to it that changed a key>.<log time of that
- * change>`. The two revisions differ after a step of an index build. A store that starts from an
- * older copy of its disk reuses revisions, but with later log times. So it can detect that a mirror
- * has a different history, however much was written since.
+ * Detects that a mirror's history has diverged from this store's. A fingerprint is
+ * `<revision>.<last revision up to it that changed a key>.<log time of that change>`. The two
+ * revisions differ after a step of an index build. A store that starts from an older copy of its
+ * disk reuses revisions, but with later log times. So the divergence is detected no matter how much
+ * was written since.
  */
 import { isFailure, orThrow } from '@kvstore/contract';
 import { type StoredRecord, writtenAt } from '@kvstore/state-machine';
@@ -27,7 +28,10 @@ export async function fingerprintAt(
   return last && `${revision}.${last.modRevision}.${writtenAt(last)}`;
 }
 
-/** Whether the fingerprint is known to belong to another history than this store's. Throws `FailureException`. */
+/**
+ * Whether the fingerprint is known to belong to a history other than this store's. Throws
+ * `FailureException`.
+ */
 export async function isForeign(
   client: MirrorClient,
   fingerprint: string,

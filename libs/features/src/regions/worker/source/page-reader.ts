@@ -2,9 +2,9 @@
  * Reads the keys of a full copy, or the changes after it, into the items of one page. A page may end
  * within a revision or a large value.
  *
- * Invariant: successive pages have every change of the range once, in order. If history lacks one,
- * the read fails with REVISION_COMPACTED. Keys attached to leases are omitted, or sent as
- * deletions.
+ * Invariant: successive pages have every change of the range once, in order. If a change is missing
+ * from history, the read fails with REVISION_COMPACTED. Keys attached to leases are omitted, or
+ * sent as deletions.
  */
 import { failure, FailureException, Limits } from '@kvstore/contract';
 import type { Change, ChangesResult, StoredRecord } from '@kvstore/state-machine';
@@ -160,7 +160,7 @@ export class PageReader {
       if (record === undefined || record.lease !== undefined) continue;
       const next = await this.#add({ namespace, key, record }, chunk);
       if (next !== undefined) return reached(placeOf(namespace, key), next);
-      // A mirror takes one large value at a time.
+      // A mirror accepts only one large value at a time.
       if (record.chunks !== undefined) reached(placeOf(namespace, key));
       chunk = 0;
     }

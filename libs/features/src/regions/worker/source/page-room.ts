@@ -1,7 +1,7 @@
 /**
  * Reserves memory for one page that is sent to another region. A page ends early when the memory
- * budget for answers runs out. It is never refused as too large, because the other region must
- * receive whatever this one has accepted.
+ * budget for responses runs out. A page is never refused as too large, because the other region
+ * must receive whatever this one has accepted.
  */
 import { failure, FailureException, orThrow } from '@kvstore/contract';
 import type { AnswerMemory } from '@kvstore/service';
@@ -12,7 +12,7 @@ const COPIES = 2.5;
 /** The estimated size of a change's attributes, excluding tags. */
 const CHANGE_BYTES = 64;
 
-/** A page that holds the reply of a read does not queue behind more answers than this. */
+/** `waitHolding` fails instead of waiting if this many responses are already waiting for memory. */
 const WAITING_MAX = 16;
 
 export class PageRoom {
@@ -37,7 +37,10 @@ export class PageRoom {
     if (missing > 0) orThrow(await this.#memory.reserve(missing, this.#timeoutMs));
   }
 
-  /** Like `waitFor`, for a caller that holds the reply of a read meanwhile. */
+  /**
+   * Like `waitFor`, for a caller that already holds a read result in memory. Fails if the queue is
+   * too long.
+   */
   async waitHolding(pageBytes: number): Promise<void> {
     if (this.#memory.budget.waiting < WAITING_MAX) return this.waitFor(pageBytes);
     const detail =

@@ -5,8 +5,8 @@
  * Invariants
  *   1. A page is returned only if the store was the expected source both before and after it was read.
  *      So no mirror copies the deletions of a restore.
- *   2. Access rules come before the keys that were written under them. Definitions come only with a page
- *      that reaches the present, so they never apply to much older keys.
+ *   2. Access rules come before the keys that were written under them. Definitions come only with a
+ *      page that reaches the current revision, so they never apply to much older keys.
  *   3. A demoted store never tells an edge that it is current, nor a standby that it has everything while an index is being built.
  */
 import { createHash } from 'node:crypto';
@@ -41,7 +41,10 @@ const DEMOTED =
 const START_OVER =
   'The mirror keeps its keys. At a standby, `kvstore mirror promote --force` serves them. `kvstore mirror follow --discard` at the mirror deletes them, and copies this source.';
 
-/** `owner` becomes the owner of the hold on history. Throws `FailureException`. */
+/**
+ * `owner` becomes the owner of the hold (the sink that retains history for a standby). Throws
+ * `FailureException`.
+ */
 export async function readPage(
   client: MirrorClient,
   request: Request,

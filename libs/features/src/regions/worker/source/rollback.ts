@@ -4,7 +4,8 @@
  *
  * Invariants
  *   1. The proof is recorded only after every sink is paused, so the standby's next request completes a failed attempt.
- *   2. A recorded proof pauses nothing, so a sink that was resynced keeps running while the standby still fails.
+ *   2. Once the proof is recorded, sinks are not paused again, so a sink that was resynced keeps
+ *      running while the standby still fails.
  */
 import { Definitions } from '@kvstore/cluster-client';
 import { orThrow } from '@kvstore/contract';
@@ -33,8 +34,8 @@ export async function recordRollback(
   if (!isRecorded) {
     await pauseSinks(client);
     const contact = { ...standby.contact, provedRollback: true } as const;
-    // The disk may predate the standby, and so have no hold for it. A `restored` hold acknowledges
-    // no revision.
+    // The disk may predate the standby, and so have no hold (history-retaining sink) for it. A
+    // `restored` hold acknowledges no revision.
     const position = hold ?? ({ mode: 'restored', cursor: cursorAfter(present) } as const);
     await storeHold(client, { ...standby, contact }, position);
   }

@@ -37,8 +37,8 @@ export async function continueSinks(
 }
 
 /**
- * The last revision up to `last` that was written by this log time. The revisions of later key
- * expiries come after it.
+ * The last revision up to `last` that was written at or before log time `time`. The revisions of
+ * later key expiries come after it.
  */
 async function revisionAt(client: MirrorClient, time: number, last: Revision): Promise<Revision> {
   let { oldest: low } = await ask(client, { kind: 'retention' });

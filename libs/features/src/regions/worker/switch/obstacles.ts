@@ -1,6 +1,6 @@
 /**
  * Lists what a planned switch waits for besides keys: index builds and the backlogs of sinks. The
- * primary is queried through its public API, so it may be of an earlier release. The asynchronous
+ * primary is queried through its public API, so it may run an earlier release. The asynchronous
  * functions throw `FailureException`.
  */
 import type { IndexListResponse, Sink, SinkListResponse } from '@kvstore/api';

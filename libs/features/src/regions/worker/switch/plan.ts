@@ -1,4 +1,7 @@
-/** Dry runs of a promotion. They change nothing, and throw the `FailureException` that would refuse it at once. */
+/**
+ * Dry runs of a promotion. They change nothing. If the real promotion would be rejected
+ * immediately, they throw the same `FailureException`.
+ */
 import type { MirrorPlan } from '@kvstore/api';
 import type { MirrorState } from '@kvstore/state-machine';
 import { decodeSink, PULL } from '../../../feed/api/index.ts';

@@ -1,8 +1,10 @@
 /**
- * A planned switch, run by the standby. It may be called again after any failure.
+ * A planned switchover, run by the standby: demotes the primary, then promotes this store. Safe to
+ * retry after any failure.
  *
  * Invariants
- *   1. The primary is demoted only when builds are done and sinks keep up, so that writes pause briefly.
+ *   1. The primary is demoted only when builds are done and sinks keep up, so that writes pause
+ *      only briefly.
  *   2. The standby is promoted only with every key and index, and after sinks have delivered every write.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -47,7 +49,7 @@ export function switchOver(
       const detail = `The primary may be demoted, and this store is not promoted yet: promote again. ${done.detail}`;
       return failure('UNAVAILABLE', detail);
     }
-    // If this fails the store is promoted all the same, and its sinks report that they need a resync.
+    // If this fails the store is promoted anyway, and its sinks report that they need a resync.
     await caught(() =>
       continueSinks(client, done.delivered, done.demotedAt, done.promoted.changedRevision),
     );
@@ -73,7 +75,10 @@ export async function switchableSource(
   return source;
 }
 
-/** Waits while the primary still takes writes. Returns the reason if the switch cannot begin. */
+/**
+ * Waits for index builds and sinks while the primary still accepts writes. Returns the reason if
+ * the switch cannot begin.
+ */
 async function prepare(
   client: MirrorClient,
   peer: Peer,

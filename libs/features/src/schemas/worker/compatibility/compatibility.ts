@@ -4,8 +4,9 @@
  * the writer, for each branch of the writer's unions. A constraint that cannot be proved counts as
  * a loss: the reader may refuse a value.
  *
- * Invariant: a change that passes loses no value, with one exception, which is reported. An optional property may be
- * added to an object that allowed any: values are assumed not to have used its name.
+ * Invariant: a change that passes loses no value, with one exception, which is reported. An
+ * optional property may be added to an object that allowed arbitrary properties: existing values
+ * are assumed not to use that name.
  */
 import { below, shortPointer } from '../json.ts';
 import type { Definitions, Keywords, NormalForm, Subschema } from '../normalize/normal-form.ts';

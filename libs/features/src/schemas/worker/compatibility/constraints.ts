@@ -55,7 +55,7 @@ export function ofKind(constraints: Constraints, kind: string): readonly Keyword
   return constraints.filter((each) => each.kind === kind).map(({ keywords }) => keywords);
 }
 
-/** The branches of `anyOf` or `oneOf`. Undefined for another constraint. */
+/** The branches of `anyOf` or `oneOf`. Undefined for any other constraint. */
 export function branchesOf({ kind, keywords }: Constraint): readonly Subschema[] | undefined {
   return kind === 'anyOf' || kind === 'oneOf' ? keywords[kind] : undefined;
 }

@@ -1,4 +1,7 @@
-/** Compares the constraints that have no subschemas. */
+/**
+ * Checks whether a constraint without subschemas is stricter in the schema that reads a value
+ * (`reader`) than in the schema that it was written under (`writer`).
+ */
 import { isExactNumber } from '@kvstore/std';
 import { type Json, type JsonNumber, quoted, shortName } from '../json.ts';
 import { canonical } from '../keywords/equality.ts';

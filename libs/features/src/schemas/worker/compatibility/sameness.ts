@@ -33,7 +33,10 @@ export function isSame(
   return true;
 }
 
-/** The subschemas in two values of a keyword. Undefined if the values differ apart from those. */
+/**
+ * Pairs up the subschemas in two values of a keyword. Returns undefined if the values differ in
+ * anything other than their subschemas.
+ */
 function pairsOf(keyword: string, left: Json, right: Json): readonly Pair[] | undefined {
   if (!APPLICATORS.includes(keyword)) return canonical(left) === canonical(right) ? [] : undefined;
   if (!isCollection(keyword, left)) return [[left, right] as Pair];

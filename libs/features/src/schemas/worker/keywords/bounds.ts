@@ -1,4 +1,4 @@
-/** The bounds of numbers, for schemas with integers that ajv would round. */
+/** Exact checks of the numeric bound keywords, for schemas with integers that ajv would round. */
 import type { JsonNumber } from '../json.ts';
 import { comparable } from '../large-integers.ts';
 import type { Check } from './replace-keyword.ts';

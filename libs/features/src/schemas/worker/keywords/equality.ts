@@ -1,6 +1,7 @@
 /**
- * `enum` and `uniqueItems`. When ajv compares values, it mistakes members such as `constructor` and `valueOf` for
- * those that every JavaScript object inherits. It then throws, or accepts a value that does not match.
+ * Our own `enum` and `uniqueItems`. When ajv compares values, it mistakes members such as
+ * `constructor` and `valueOf` for those that every JavaScript object inherits. It then throws, or
+ * accepts a value that does not match.
  */
 import { isObject, type Json } from '../json.ts';
 import type { Check, Fault } from './replace-keyword.ts';

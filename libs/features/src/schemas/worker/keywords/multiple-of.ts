@@ -4,7 +4,8 @@ import type { ExactNumber } from '@kvstore/std';
 export function isMultiple(value: number | ExactNumber, divisor: number | ExactNumber): boolean {
   const arePlain = typeof value === 'number' && typeof divisor === 'number';
   if (arePlain && Number.isInteger(value) && Number.isSafeInteger(divisor)) {
-    // Beyond 2^53 a double has two readings, and either may have been written: 2^60 prints as 1152921504606847000.
+    // Above 2^53, the user may have written either the double's exact value or its shortest
+    // decimal: 2^60 prints as 1152921504606847000.
     if (value % divisor === 0) return true;
     if (Number.isSafeInteger(value)) return false;
   }

@@ -1,6 +1,7 @@
 /**
- * Patterns are regular expressions of JavaScript in Unicode mode. That mode refuses some spellings that are common
- * elsewhere. Those with one clear meaning are translated.
+ * Compiles schema patterns as JavaScript regular expressions in Unicode mode. That mode rejects
+ * some syntax that is common in other languages. Such syntax is translated if its meaning is
+ * unambiguous.
  *
  * Turning Unicode mode off is not an option: `\p{L}` and `\A` would then match the letters p and A.
  */

@@ -3,7 +3,8 @@
  * track of what `if`, `contains` and nested `items` have evaluated. This module works it out
  * afterwards, by visiting the subschemas that match.
  *
- * Invariant: it evaluates a definition at most once for each object or array, so nested values do not double the work.
+ * Invariant: a definition is evaluated at most once for each object or array, so nested values do
+ * not double the work.
  */
 import { below, isObject, type Json, type JsonObject } from '../json.ts';
 import {
@@ -68,7 +69,7 @@ export class Unevaluated {
     return schema.contains !== undefined && this.#check(schema.contains, item) === undefined;
   }
 
-  /** A schema that the value matches, and all its subschemas that the same value matches. */
+  /** Returns `schema`, which the value matches, plus all of its subschemas that the same value matches. */
   #applied(schema: Subschema, value: Json): readonly Keywords[] {
     if (typeof schema === 'boolean') return [];
     const matches = (each: Subschema): boolean => this.#check(each, value) === undefined;

@@ -28,7 +28,10 @@ export function metaSchema(uri: string): Json | undefined {
   return new AJV_OF_DRAFT[uri === URIS['7'] ? '7' : '2020-12']().schemas[uri]?.schema;
 }
 
-/** Throws `UnusableSchema` unless a schema matches its meta-schema. Without `$schema` it may have the tuples of draft 7. */
+/**
+ * Throws `UnusableSchema` unless a schema matches its meta-schema. A schema without `$schema` may
+ * also use draft 7 tuples.
+ */
 export function checkSyntax(schema: Json): void {
   if (typeof schema === 'boolean') return;
   if (!isObject(schema)) throw new UnusableSchema('it must be an object, true or false');
@@ -43,7 +46,7 @@ export function checkSyntax(schema: Json): void {
   throw new UnusableSchema(`${shortPointer(instancePath)} ${message}${remedy}`);
 }
 
-/** TypeBox writes a list in `items` beside keywords of 2020-12, and names no draft. */
+/** TypeBox mixes draft 7 tuples (a list in `items`) with 2020-12 keywords, and sets no `$schema`. */
 function allowTuples(ajv: Ajv): void {
   const applicator = ajv.schemas[APPLICATOR_URI]?.schema as { readonly properties: JsonObject };
   const subschema = { $dynamicRef: '#meta' };

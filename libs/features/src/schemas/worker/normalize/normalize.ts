@@ -1,7 +1,7 @@
 /**
  * Translates a schema into the normal form, which accepts the same values. All references are
  * resolved here, so ajv sees only plain references: a subschema that is reached in several dynamic
- * scopes becomes a definition for each. Definitions that nothing refers to are left out.
+ * scopes becomes one definition per scope. Definitions that nothing refers to are left out.
  */
 import { hasMember, isObject, type Json, type JsonObject, shortPointer } from '../json.ts';
 import { rounded } from '../large-integers.ts';
@@ -27,7 +27,7 @@ export interface Normalized extends NormalForm {
    * offending keyword.
    */
   readonly refusal: string | undefined;
-  /** Whether the schema has references that dialect 1 lacks, or reads differently. */
+  /** Whether the schema has references that dialect 1 does not support or interprets differently. */
   readonly hasNewReferences: boolean;
 }
 

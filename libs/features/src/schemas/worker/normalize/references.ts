@@ -1,6 +1,7 @@
 /**
- * Finds what a reference points to: by JSON pointer, `$id`, `$anchor` or `$dynamicAnchor` (JSON Schema Core 2020-12,
- * section 8.2). It knows the schema itself and the standard meta-schemas. Nothing is ever fetched.
+ * Finds what a reference points to: by JSON pointer, `$id`, `$anchor` or `$dynamicAnchor` (JSON
+ * Schema Core 2020-12, section 8.2). References can point only into the schema itself or the
+ * standard meta-schemas. Nothing is ever fetched.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { below, isObject, type Json, type JsonObject, quoted, shortPointer } from '../json.ts';
@@ -21,7 +22,7 @@ interface Resource {
   readonly dynamicAnchors: Map<string, Located>;
 }
 
-/** For each dynamic anchor, the outermost one on the path of evaluation. */
+/** Maps each dynamic anchor name to its outermost occurrence on the evaluation path. */
 export type DynamicScope = ReadonlyMap<string, Located>;
 
 const DEFAULT_BASE = 'kvstore://schema/';

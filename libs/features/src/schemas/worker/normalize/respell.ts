@@ -1,4 +1,7 @@
-/** Gives each constraint one spelling: that of 2020-12, or an equivalent one where ajv gets that wrong. */
+/**
+ * Rewrites each constraint in one canonical form: its draft 2020-12 form, or an equivalent where
+ * ajv implements that form incorrectly.
+ */
 import { isObject, type Json, type JsonObject } from '../json.ts';
 import type { Keywords, Subschema } from './normal-form.ts';
 

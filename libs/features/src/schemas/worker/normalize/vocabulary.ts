@@ -1,7 +1,4 @@
-/**
- * Decides what becomes of a keyword: it is enforced, it is only an annotation, it is ignored with a
- * warning, or it is refused.
- */
+/** Classifies each schema keyword as enforced, an annotation, ignored with a warning, or refused. */
 import { editDistance } from '@kvstore/std';
 import { type JsonObject, quoted } from '../json.ts';
 import { FORMATS } from '../keywords/formats.ts';

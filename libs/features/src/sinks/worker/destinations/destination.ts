@@ -1,6 +1,7 @@
 /**
- * The port of a sink to its receiver. A destination only sends. Retries, backoff, time limits and the
- * cursor belong to the delivery, which closes a connection after any failure and opens another.
+ * The interface through which a sink reaches its receiver. A destination only sends. Retries,
+ * backoff, time limits and the cursor belong to the delivery, which closes a connection after any
+ * failure and opens another.
  *
  * Invariants of every implementation
  *   1. `deliver` resolves only when the receiver has acknowledged every event of the batch.
@@ -14,11 +15,11 @@ import type { ReloadLog } from '@kvstore/outbound';
 export interface SinkEvent {
   /** The `id` of the envelope, in ASCII. The same in each delivery, and unique across clusters. */
   readonly id: string;
-  /** `reset`: the receiver drops its copy of the sink's range, and the present keys follow. */
+  /** `reset`: the receiver drops its copy of the sink's range, and the current keys follow. */
   readonly type: 'put' | 'delete' | 'expire' | 'reset';
-  /** A `reset` has the namespace of the sink, which is empty if it has all namespaces. */
+  /** For a `reset`: the sink's namespace, or empty if the sink covers all namespaces. */
   readonly namespace: string;
-  /** A `reset` has the prefix of the sink. */
+  /** For a `reset`: the sink's prefix. */
   readonly key: string;
   /** The CloudEvents 1.0 envelope in structured mode, `application/cloudevents+json`. */
   readonly json: string;
@@ -29,7 +30,7 @@ export interface Destination {
   readonly place: string;
   /** Events leave this machine in plain text. */
   readonly isPlain?: boolean;
-  /** Each sink has a connection of its own. `signal` concerns only this call. */
+  /** Each sink has a connection of its own. `signal` aborts only this call. */
   open(sink: string, signal: AbortSignal): Promise<Connection>;
 }
 
@@ -50,8 +51,8 @@ export interface DestinationType {
   /** The configuration fields besides `name` and `type`. */
   readonly fields: readonly string[];
   /**
-   * Checks the fields, and connects to nothing. Throws `StartError`, by `fields.refuse`.
-   * `siblings` are the other entries of this type.
+   * Validates the fields without connecting. Throws `StartError` via `fields.refuse`. `siblings`
+   * are the other entries of this type.
    */
   make(fields: Fields, log: ReloadLog, siblings: readonly Fields[]): Destination;
 }

@@ -1,15 +1,15 @@
 /**
- * Publishes events to a stream of NATS JetStream, which it creates if there is none. Each namespace has
- * a subject, and `Nats-Msg-Id` lets the server drop what a retry repeats.
+ * Publishes events to a NATS JetStream stream, creating the stream if needed. Each namespace has a
+ * subject, and `Nats-Msg-Id` lets the server deduplicate retries.
  *
  * The server compares only that header, across the whole stream. Another destination uses the same
  * event ids, and so does a store started from a copy of this store's disk.
  *
  * Invariant: a message that the server drops as a duplicate counts as delivered only if the stored
- * one has its subject and body. Either the stored message is read back, or the header has a digest
- * of both.
+ * message has the same subject and body. Either the stored message is read back, or the header has
+ * a digest of both.
  *
- * The server accepts or refuses each message by itself. So an event is published only when the
+ * The server accepts or refuses each message independently. So an event is published only when the
  * earlier event of its key is acknowledged; events of different keys are in flight together.
  * Rejected alternative: chaining them by `Nats-Expected-Last-Msg-Id`, which fails as soon as two
  * sinks share a stream.
@@ -204,7 +204,10 @@ export class StreamPublisher implements Connection {
     }
   }
 
-  /** Resolves when all are acknowledged, with those that the server has dropped as duplicates. */
+  /**
+   * Waits until all messages are acknowledged. Returns the messages that the server dropped as
+   * duplicates.
+   */
   async #publish(messages: readonly Message[]): Promise<Duplicate[]> {
     if (this.#failure !== undefined) throw this.#failure;
     if (messages.length === 0) return [];

@@ -1,4 +1,4 @@
-/** The destination `jetstream`: its fields, and its connection to a nats-server. */
+/** The `jetstream` destination: its configuration fields, and its connection to a NATS server. */
 import { readFileSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { connectOnce } from '@kvstore/bus';

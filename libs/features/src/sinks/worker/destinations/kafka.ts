@@ -2,10 +2,10 @@
  * Produces events to a Kafka topic, and waits for all in-sync replicas (`acks=all`). The key of a record
  * is `<namespace>/<key>`, and chooses its partition as in the Java client.
  *
- * A broker appends the records of one request to a partition as a whole or not at all. One request
- * at a time, and no retry by the library, therefore keep the order of a key. An idempotent producer
- * would not help: a retry comes from a new producer, or from another gateway, so consumers have to
- * compare ids in any case.
+ * A broker appends the records of one request to a partition atomically. So sending one request at
+ * a time, with the library's retries disabled, preserves the order of each key. An idempotent
+ * producer would not help: a retry comes from a new producer, or from another gateway, so consumers
+ * have to compare ids in any case.
  */
 import type { Producer as KafkaProducer } from '@platformatic/kafka';
 import { type Fields, TLS_FIELDS } from '@kvstore/config';
@@ -101,7 +101,7 @@ export const kafka: DestinationType = {
 /**
  * Asks each producer for the metadata of the topic, and closes all but the first that answers.
  * There is one producer per bootstrap broker, because the library stays with the first broker that
- * accepts a connection, even if that never answers.
+ * accepts a connection, even if that broker never answers.
  */
 async function firstToAnswer(
   candidates: readonly KafkaProducer[],
@@ -133,8 +133,8 @@ function discard(producer: KafkaProducer): void {
 
 /**
  * Checks once per host that it is allowed, including hosts that brokers name in their metadata. A
- * check per connection is impossible: without TLS the library takes no `lookup`, and it has no hook
- * before it connects.
+ * check per connection is impossible: without TLS the library accepts no `lookup`, and it has no
+ * hook before it connects.
  */
 function hostJudge(): (brokers: readonly { readonly host: string }[]) => Promise<void> {
   const allowed = new Set<string>();

@@ -1,4 +1,4 @@
-/** Parses the addresses of a broker's servers, and makes calls to it abortable. */
+/** Parses the addresses of a broker's servers, and makes broker calls abortable. */
 import type { Fields } from '@kvstore/config';
 import { refusedHost } from '@kvstore/outbound';
 import { hostPort, isLoopback, withoutBrackets } from '@kvstore/std';
@@ -11,7 +11,7 @@ export interface Servers {
   readonly isPlain: boolean;
 }
 
-/** Reads `url`: one or more of `<scheme>://HOST:PORT`, or of `tls://HOST:PORT`, with commas between them. */
+/** Parses the `url` field: a comma-separated list of either `<scheme>://HOST:PORT` or `tls://HOST:PORT`. */
 export function serversOf(fields: Fields, scheme: string, defaultPort: number): Servers {
   const refuse = (): never =>
     fields.refuse(

@@ -1,7 +1,6 @@
 /**
- * POSTs batches of CloudEvents, signed according to Standard Webhooks. Any status of 2xx
- * acknowledges a batch. Redirects are not followed: they could lead anywhere, bypassing the address
- * check.
+ * POSTs batches of CloudEvents, signed according to Standard Webhooks. Any 2xx status acknowledges
+ * a batch. Redirects are not followed: they could lead anywhere, bypassing the address check.
  */
 import { createHash, createHmac } from 'node:crypto';
 import type { OutgoingHttpHeaders } from 'node:http';
