@@ -1,7 +1,9 @@
 /**
- * Writes an `Entry` straight from a stored record, as JSON or protobuf, without making a message of it.
+ * Writes an `Entry` straight from a stored record, as JSON or protobuf, without building a message
+ * object.
  *
- * Invariant: the bytes are those that `encodeJson` and `encodeMessage` give for the message of the same record.
+ * Invariant: the output is byte for byte what `encodeJson` and `encodeMessage` produce for the same
+ * record.
  */
 import { crc32c } from '@kvstore/std';
 import { textOfBytes } from './json/encoding.ts';

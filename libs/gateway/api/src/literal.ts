@@ -15,7 +15,7 @@ export const LITERAL_SLACK_BYTES = 7;
 
 const NAMES_MAX = 256;
 const NAME_LENGTH_MAX = 64;
-/** The two hexadecimal digits of each byte, the first one in the low half. */
+/** The two hexadecimal digits of each byte, with the first digit in the low byte. */
 const HEX = Uint16Array.from({ length: 256 }, (_, byte) => {
   const digits = byte.toString(16).padStart(2, '0');
   return digits.charCodeAt(0) | (digits.charCodeAt(1) << 8);

@@ -1,4 +1,4 @@
-/** The table of operations, by name and with its types. */
+/** Typed lookup of the generated API operations and streams by name. */
 import type { Draft } from './draft.ts';
 import { operations, streams } from './gen/operations.ts';
 import type { MessageSchema, Operation } from './schema.ts';

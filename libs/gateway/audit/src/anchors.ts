@@ -1,11 +1,13 @@
 /**
- * Anchors: the heads of chains, kept in the store. Write access to an audit file is not enough to change them.
+ * An anchor is the head (last sequence number and HMAC) of a chain of audit records, saved in the
+ * store. Someone who can only edit the audit file cannot change the anchor, so truncation is
+ * detected.
  *
  * The store has one document for each gateway, with its latest chains. A gateway merges what it knows into
  * what is stored, so its anchors survive even if the store goes back to an older state.
  *
- * Invariant: the store keeps the anchors of at most `GATEWAYS_MAX` gateways, and `CHAINS_MAX` of each. No gateway's
- * clock decides which ones.
+ * Invariant: the store keeps the anchors of at most `GATEWAYS_MAX` gateways, and `CHAINS_MAX`
+ * chains per gateway. Eviction never depends on a gateway's clock.
  */
 import type { ChainName, Head } from './record.ts';
 
@@ -45,7 +47,7 @@ export class Anchors {
     this.#store = store;
   }
 
-  /** Writes nothing if the store has these heads. */
+  /** Saves the heads, unless the store already has them. */
   async store(heads: readonly Anchor[]): Promise<void> {
     const all = await this.#store.list();
     const own = all.find(({ gateway }) => gateway === this.#gateway);
@@ -60,7 +62,10 @@ export class Anchors {
   }
 }
 
-/** The furthest anchor of each chain. Chains keep the order of their last mention, and the running ones come last. */
+/**
+ * Returns the latest anchor of each chain. Chains are ordered by their last occurrence, with the
+ * running chains last.
+ */
 function merged(earlier: readonly Anchor[], running: readonly Anchor[]): readonly Anchor[] {
   const furthest = new Map<string, Anchor>();
   for (const anchor of earlier) {
@@ -72,7 +77,7 @@ function merged(earlier: readonly Anchor[], running: readonly Anchor[]): readonl
   return [...furthest.values(), ...running].slice(-CHAINS_MAX);
 }
 
-/** The gateways whose last anchor was stored longest ago. */
+/** The gateways to evict: those over the limit, chosen by oldest last write. */
 function surplusOf(others: readonly StoredAnchors[]): readonly StoredAnchors[] {
   return others.toSorted((a, b) => b.changedAt - a.changedAt).slice(GATEWAYS_MAX - 1);
 }

@@ -1,4 +1,8 @@
-/** The audit log of one gateway: it passes each entry to every destination, and anchors their chains in the store. */
+/**
+ * The audit log of one gateway. It passes each entry to every destination, where the records form
+ * an HMAC chain. It also anchors the chains periodically: their latest HMACs are saved in the
+ * store, so that truncation can be detected.
+ */
 import { once } from 'node:events';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import type { MetricRegistry } from '@kvstore/metrics';
@@ -15,7 +19,7 @@ export interface AuditLogOptions {
   readonly key: AuditKey;
   readonly store: AnchorStore;
   readonly anchorEveryMs: number;
-  /** Time limit for a destination to accept a record that is waited for. */
+  /** Time limit for a destination to accept a record that a caller waits for. */
   readonly waitMs: number;
   readonly metrics: MetricRegistry;
   readonly log: EventLog;
@@ -79,7 +83,7 @@ export class AuditLog {
     this.add(encodeEntry(entry), isImportant);
   }
 
-  /** Like `record`, for an entry that is encoded. */
+  /** Like `record`, for an entry that is already encoded. */
   add(encoded: string, isImportant: boolean): void {
     for (const delivery of this.#deliveries) delivery.add(encoded, isImportant);
   }
@@ -94,13 +98,13 @@ export class AuditLog {
     return this.addNow(encodeEntry(entry));
   }
 
-  /** Like `recordNow`, for an entry that is encoded. */
+  /** Like `recordNow`, for an entry that is already encoded. */
   addNow(encoded: string): Promise<boolean> {
     const queued = this.#deliveries.filter((delivery) => delivery.add(encoded, true));
     return this.#inTime((signal) => Promise.any(queued.map((each) => each.flush(signal))));
   }
 
-  /** Call it after the last request, and while the store still serves. */
+  /** Must be called after the last request, while the store is still available. */
   async close(): Promise<void> {
     this.#isClosed = true;
     clearTimeout(this.#timer);

@@ -1,6 +1,7 @@
 /**
- * Chains the batches of one destination, one at a time. Large ones go to a thread: under load the
- * HMACs are most of the cost of a record, and the main thread limits the rate of requests.
+ * Computes the HMAC chain for one destination, a batch at a time. Large batches go to a worker
+ * thread: under load the HMACs are most of the cost of a record, and the main thread limits the
+ * rate of requests.
  */
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';

@@ -1,9 +1,11 @@
 /**
- * The queue and the chain of one destination. Entries are chained a batch at a time, when they leave the queue.
+ * Delivers audit entries to one destination, and owns its queue and HMAC chain. Entries are chained
+ * a batch at a time, when they leave the queue.
  *
  * Invariants
  *   1. `add` never waits. An entry for which the queue has no room is dropped and counted.
- *   2. A chain has no gaps: dropped entries never get a number, and a later record has their count.
+ *   2. A chain has no gaps: dropped entries never get a sequence number, and a later record has
+ *      their count.
  *   3. An entry leaves the queue when the destination has accepted it. A retry sends the same lines.
  */
 import { systemTimers } from '@kvstore/lifecycle';
@@ -70,7 +72,7 @@ export class Delivery {
     return this.#head.seq;
   }
 
-  /** Returns whether there was room. */
+  /** Queues the entry. Returns false if it was dropped because the queue is full. */
   add(entry: string, usesReserve: boolean): boolean {
     const bytesMax = this.#queueBytesMax + (usesReserve ? RESERVE_BYTES : 0);
     if (this.#queueBytes + entry.length > bytesMax) {

@@ -1,4 +1,4 @@
-/** The audit log of a gateway, as it is configured. */
+/** Opens a gateway's audit log from its configuration. */
 import { existsSync } from 'node:fs';
 import type { Config } from '@kvstore/config';
 import { errorCode, StartError } from '@kvstore/lifecycle';
@@ -20,7 +20,7 @@ interface Parts extends Pick<AuditLogOptions, 'gateway' | 'store' | 'metrics' | 
 }
 
 const WAIT_MS = 1_000;
-/** A gateway starts on a full disk, and writes its records when there is room. */
+/** These errors do not prevent startup: the gateway writes its records once the disk has room. */
 const DISK_FULL: ReadonlySet<string | undefined> = new Set(['ENOSPC', 'EDQUOT', 'DISK_FULL']);
 
 /** Throws `StartError`. Servers are not contacted before `start`. */

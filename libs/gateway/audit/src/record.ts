@@ -1,6 +1,7 @@
 /**
- * The format of a record: one line of JSON, in ASCII. Its last field is the HMAC of all bytes before
- * that field, which include its number in its chain and the HMAC of the record before it.
+ * The format of a record: one line of JSON, in ASCII. The last field is the HMAC of all preceding
+ * bytes. These include the record's sequence number and the previous record's HMAC, so the records
+ * form a chain.
  *
  * Invariant: a line fits a syslog message of 8,096 bytes, the default limit of rsyslog.
  */
@@ -22,7 +23,7 @@ export interface Head {
   readonly mac: string;
 }
 
-/** The records of one run of one gateway for one destination. */
+/** Identifies a chain: the records that one run of a gateway sends to one destination. */
 export interface ChainName {
   readonly gateway: string;
   readonly destination: string;
@@ -54,7 +55,7 @@ export class AuditKey {
   #inner = Buffer.alloc(BLOCK_BYTES);
   readonly #outer = Buffer.alloc(BLOCK_BYTES + DIGEST_BYTES);
 
-  /** The key is derived, so `secret` may have other uses. */
+  /** The HMAC key is derived from `secret`, so the secret can safely be used for other purposes too. */
   constructor(secret: string) {
     this.#secret = secret;
     const key = createHmac('sha256', secret).update('kvstore audit').digest();
@@ -94,7 +95,10 @@ export class AuditKey {
 let timeMs = 0;
 let start = '';
 
-/** The part of a record that is the same for all destinations. Long fields are cut, and `truncated` says so. */
+/**
+ * Encodes the part of a record that is the same for all destinations. If it is too long, fields are
+ * shortened and `truncated` is set.
+ */
 export function encodeEntry<Entry extends AuditEntry>(entry: Entry, nowMs = Date.now()): string {
   if (nowMs !== timeMs) start = `${RECORD_START}${new Date((timeMs = nowMs)).toISOString()}",`;
   let json = asciiJson(entry);

@@ -1,6 +1,6 @@
 /**
- * Carries the entries of a gateway's worker threads to the main thread in batches, so that a
- * gateway has one chain and one file for each destination. A thread encodes its own entries.
+ * Forwards the audit entries of a gateway's worker threads to the main thread in batches, so that a
+ * gateway has one HMAC chain and one file for each destination. A thread encodes its own entries.
  *
  * Invariants
  *   1. The entries of one thread keep their order.
@@ -28,7 +28,7 @@ const UNCONFIRMED_BYTES_MAX = 4 * 1024 * 1024;
 /** Extra buffer space beyond `UNCONFIRMED_BYTES_MAX`, reserved for administrative changes. */
 const RESERVE_BYTES = 256 * 1024;
 
-/** Call it on the main thread. */
+/** Receives the entries of the worker threads. Must be called on the main thread. */
 export function serveAuditRelays(
   thread: GatewayThread,
   log: Settings & Pick<AuditLog, 'add' | 'countDropped' | 'addNow'>,

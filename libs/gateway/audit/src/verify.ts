@@ -1,5 +1,6 @@
 /**
- * Checks audit files, given in any order, against their key and the anchors of the store.
+ * Checks audit files, given in any order, against their HMAC key and the anchors (the chain heads
+ * saved in the store).
  *
  * A run is a sequence of consecutive records of one chain. Each record is checked as it is read;
  * then the runs of each chain must join, and reach its anchor. Memory is needed for each run, not
@@ -25,7 +26,7 @@ export interface ChainSummary extends ChainName {
   readonly last: number;
   /** Number of the last record that the store vouches for. */
   readonly anchored: number | undefined;
-  /** Entries that the gateway has dropped, by its own records. */
+  /** The number of entries that the gateway reported as dropped. */
   readonly dropped: number;
 }
 
@@ -249,7 +250,7 @@ class Verifier {
       destination,
       chain,
       from,
-      // An `open` record is younger than the records that waited for its file.
+      // An `open` record has a later timestamp than the queued records that follow it.
       to: end.time < from ? from : end.time,
       first,
       last: end.seq,

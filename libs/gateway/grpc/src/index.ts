@@ -1,6 +1,6 @@
 /**
- * grpc: a gRPC server on sockets of `node:net`, with its own HPACK, HTTP/2 and gRPC framing. In the
- * platform's implementations, the transport costs several times more than the call itself
+ * grpc: a gRPC server on sockets of `node:net`, with its own HPACK, HTTP/2 and gRPC framing. With
+ * the existing Node.js implementations, the transport costs several times more than the call itself
  * (DESIGN.md).
  */
 export { RpcServer } from './grpc/rpc-server.ts';

@@ -1,5 +1,6 @@
 /**
- * One connection: reads requests, writes responses in request order, and closes or hands over.
+ * One connection: reads requests, writes responses in request order, and closes. An unusual request
+ * (one that this fast path does not serve) hands the socket over to the `node:http` server.
  *
  *   open ── unusual request ──► leaving ── all answered ───────► gone: handed over
  *     ├──── drain(), and the last response is written ─────────► ending ──► gone: closed
@@ -8,7 +9,8 @@
  * Invariants
  *   1. Bytes are parsed once and in order, either here or by the server that takes over.
  *   2. A handover happens at the start of a request, after all earlier responses are written.
- *   3. Responses are sent in request order. Those ready at the end of a turn share one write.
+ *   3. Responses are sent in request order. Those ready at the end of an event-loop turn share one
+ *      write.
  *   4. Unanswered requests, partial requests and unsent responses are bounded. Above a limit, the
  *      socket is not read.
  *   5. While a response is being streamed in parts, no other response is written.
@@ -204,7 +206,10 @@ export class Http1Connection implements AnswerSink {
     this.#owner.handler(request);
   }
 
-  /** A read waits for the writes before it, which it has to see, and a write for the reads (RFC 9112, 9.3.2). */
+  /**
+   * Whether a pipelined request must wait. A read waits for earlier writes, whose effects it must
+   * see, and a write waits for earlier reads (RFC 9112, 9.3.2).
+   */
   #isOutOfTurn(method: string): boolean {
     return this.#last !== undefined && isRead(this.#last.method) !== isRead(method);
   }

@@ -1,7 +1,8 @@
 /**
- * Serves the hot routes on sockets that another server accepts. At the first request of any other
- * kind, the socket is handed back with its unread bytes. The edge owns what its connections share:
- * the parser, the flush at the end of the event-loop turn, and the timer for their timeouts.
+ * The edge is a fast path that serves the busiest routes on sockets that another server accepts. At
+ * the first request of any other kind, the socket is handed back with its unread bytes. The edge
+ * owns what its connections share: the parser, the flush at the end of the event-loop turn, and the
+ * timer for their timeouts.
  */
 import type { Socket } from 'node:net';
 import { AnswerEnds } from './answer.ts';

@@ -3,8 +3,8 @@
  * 5).
  *
  * The parser accepts an unambiguous subset of what Node's parser accepts. Anything else gets the
- * verdict `unusual`, never an error response. One parser serves all connections of an edge; its
- * members hold the last complete head until the next call.
+ * verdict `unusual`, never an error response, and is handed over to Node's server. One parser
+ * serves all connections of an edge; its members hold the last complete head until the next call.
  *
  * Invariants
  *   1. Node's parser reads a `whole` head the same way: same target, fields and body length.

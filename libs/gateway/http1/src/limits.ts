@@ -1,4 +1,7 @@
-/** The limits of the edge. A request that exceeds one of the first four is handed over, not refused. */
+/**
+ * The limits of the HTTP/1.1 fast path. A request that exceeds one of the first four is handed over
+ * to the `node:http` server, not refused.
+ */
 export interface Http1Limits {
   /** The maximum size of the request line and all header fields together. */
   readonly headBytesMax: number;

@@ -37,8 +37,8 @@ export class GuardedChecks {
   /**
    * Concurrent checks with equal `credentials` share one result, as when a client opens many
    * connections at once. `wasRight` means that the caller is revalidating credentials that it has
-   * cached as correct; failed attempts by others then do not block it. The result `false` means a
-   * wrong password.
+   * cached as correct; failed attempts by others then do not block the check. The result `false`
+   * means a wrong password.
    */
   check<Answer>(
     username: string,

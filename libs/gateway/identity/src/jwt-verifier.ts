@@ -37,11 +37,11 @@ export interface JwtOptions {
   readonly audience: string;
   /** The claim that has to name the audience. Default: `aud`. */
   readonly audienceClaim?: 'aud' | 'client_id';
-  /** The path of a JWKS file, or an https address. `http` may name this machine only. */
+  /** The path of a JWKS file, or an https address. `http` is allowed only for this machine. */
   readonly keys: string;
   /** The claim that has the username. */
   readonly userClaim: string;
-  /** The claim that has the groups or roles of the user. Dots lead into nested objects. */
+  /** The claim that has the groups or roles of the user. Use dots for nested claims. */
   readonly groupsClaim?: string | undefined;
   /** Returns the wall-clock time in milliseconds. */
   readonly clock?: () => number;
@@ -156,7 +156,7 @@ export class JwtVerifier {
     this.#parts.onKeysChanged?.();
   }
 
-  /** Rejects with an error of jose. */
+  /** Rejects with a jose error. */
   async #payloadOf(token: string): Promise<JWTPayload> {
     // Imported lazily, because loading it would add 100 ms to every start.
     const jose = await import('jose');

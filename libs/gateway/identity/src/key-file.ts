@@ -1,4 +1,4 @@
-/** A file with the keys of an identity provider. */
+/** Reads an identity provider's public keys from a JWKS file. */
 import { readFile } from 'node:fs/promises';
 import { errorCode, type Shutdown, StartError } from '@kvstore/lifecycle';
 import type { EventLog } from '@kvstore/lifecycle/logs';

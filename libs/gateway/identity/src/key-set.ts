@@ -10,7 +10,7 @@ export interface KeySet {
 
 const RSA_BITS_MIN = 2_048;
 
-/** Throws `DecodeError`, which says what the bytes are instead. */
+/** Throws a `DecodeError` that explains why the bytes are not a usable JWKS. */
 export function keySetIn(bytes: Uint8Array): KeySet {
   const text = decodeText(bytes);
   if (/^\s*-----BEGIN /.test(text)) {

@@ -1,10 +1,11 @@
 /**
- * One connection to a directory: LDAPS, StartTLS (RFC 4513, section 3), or plain within this machine.
+ * One connection to an LDAP directory: LDAPS, StartTLS (RFC 4513, section 3), or plain within this
+ * machine.
  *
  * Invariant: where TLS is asked for, a password is sent and an answer is trusted only after the
- * server's certificate was verified. So the client of ldapts gets a socket that has completed its
- * handshake. Its own `startTLS` would keep bytes from before the handshake, and reconnect without
- * TLS.
+ * server's certificate was verified. So the ldapts client gets a socket that has completed its
+ * handshake. The library's own `startTLS` would keep bytes from before the handshake, and reconnect
+ * without TLS.
  */
 import { once } from 'node:events';
 import { connect as connectPlain, type Socket } from 'node:net';

@@ -1,6 +1,6 @@
 /**
- * Finds out which of the given groups a user is a direct member of, with the user's own rights. The
- * server compares the DNs, and no `memberOf` overlay is needed.
+ * Finds out which of the given groups a user is a direct member of, searching with the user's own
+ * permissions. The server compares the DNs, and no `memberOf` overlay is needed.
  */
 import { type Failure, failure } from '@kvstore/contract';
 import { foldUsername } from '@kvstore/std';
@@ -47,7 +47,8 @@ async function findGroups(
     filter: has(attribute, value),
     attributes: [attribute],
   });
-  // Why: a server may also ignore accents. One person would then have several names in the store.
+  // Compare the name again here, because a server may also ignore accents. One person would then
+  // have several usernames in the store.
   const spelled =
     entry && valuesOf(entry).find((each) => foldUsername(each) === foldUsername(value));
   if (entry === undefined || spelled === undefined || others.length > 0) {

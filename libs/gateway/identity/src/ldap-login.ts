@@ -1,5 +1,5 @@
 /**
- * Asks a directory whether a password is right, by a bind as the user (LDAP, RFC 4513).
+ * Verifies a password against an LDAP directory by binding as the user (RFC 4513).
  *
  * Invariant: only a bind that the server has accepted for this user is a success, and only one that it has refused is
  * a wrong password. Everything else is a `Failure`.
@@ -102,7 +102,10 @@ export class LdapLogin {
     });
   }
 
-  /** Binds as the user, then runs `use`. Equal logins with the same `purpose` share an answer. */
+  /**
+   * Binds as the user, then runs `use`. Identical concurrent logins with the same `purpose` share
+   * one result.
+   */
   async #bound<Answer>(
     { username, password, wasRight }: Login,
     purpose: string,

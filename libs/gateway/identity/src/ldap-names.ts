@@ -1,4 +1,4 @@
-/** The name with which a user binds: a DN, or a logon name of Active Directory. */
+/** Builds the name with which a user binds to LDAP: a DN, or an Active Directory logon name. */
 import { StartError } from '@kvstore/lifecycle';
 
 const PLACE = '{username}';

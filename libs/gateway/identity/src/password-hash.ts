@@ -45,7 +45,7 @@ export async function hashPassword(password: string): Promise<string> {
   return formatHash(salt, hash);
 }
 
-/** Blocks the thread, so it is for commands, not for servers. */
+/** Blocks the thread, so it is for CLI commands, not for servers. */
 export function hashPasswordSync(password: string): string {
   const salt = randomBytes(SALT_BYTES);
   return formatHash(salt, scryptSync(bytesOf(password), salt, HASH_BYTES, COST));
@@ -89,7 +89,7 @@ function derive(
   });
 }
 
-/** Why normalized: systems write the same accented letter in two ways. */
+/** Normalizes to NFC, because systems encode the same accented letter in different ways. */
 function bytesOf(password: string): Buffer {
   return Buffer.from(password.normalize('NFC'));
 }

@@ -1,6 +1,6 @@
 /**
  * Schedules the fetching of a provider's keys: at startup, every hour, and when a token names a key
- * that is not known. Such tokens may be forged, so they cause one request in 30 s at most.
+ * that is not known. Such tokens may be forged, so they cause at most one request every 30 s.
  *
  * Invariant: a failed fetch leaves the known keys unchanged.
  */

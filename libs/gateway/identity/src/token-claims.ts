@@ -20,7 +20,7 @@ export function claimsOfToken(token: string): Claims {
 
 /**
  * Many providers let people enter any `email` or `phone_number`, and say in a second claim whether
- * it is theirs (OpenID Connect Core, 5.1). Some write that as a string, and some leave it out.
+ * it is theirs (OpenID Connect Core, 5.1). Some send that claim as a string, and some leave it out.
  */
 export function isUnverified(payload: JWTPayload, name: string): boolean {
   const verified = claimIn(payload, `${name}_verified`);
@@ -29,7 +29,7 @@ export function isUnverified(payload: JWTPayload, name: string): boolean {
 
 export interface TokenGroups {
   readonly groups: readonly string[];
-  /** Set if the token lacks the claim: the cause and its remedy. */
+  /** Set if the token does not have the claim: the cause and its remedy. */
   readonly whyNoGroups?: string;
 }
 
@@ -47,8 +47,8 @@ export function groupsIn(payload: JWTPayload, name: string): TokenGroups {
 }
 
 /**
- * Dots lead into nested objects. A claim that matches the whole name takes precedence, because many
- * claim names are URLs, which have dots.
+ * Looks up a claim, treating dots as a path into nested objects. A claim that matches the whole
+ * name takes precedence, because many claim names are URLs, which have dots.
  */
 function claimIn(payload: JWTPayload, name: string): unknown {
   return memberOf(payload, name) ?? nestedIn(payload, name.split('.'));

@@ -1,6 +1,7 @@
 /**
- * nest-kit: the HTTP application with problem documents, health pages and the control plane of every service. With the apps,
- * the only place that knows Nest; it knows nothing of keys, Raft or storage.
+ * nest-kit: the HTTP application with problem documents, health pages and the control plane of
+ * every service. Apart from the apps, only this lib depends on Nest. It knows nothing about keys,
+ * Raft or storage.
  */
 export { HealthModule } from './health/health.module.ts';
 export { HttpApp } from './http/http-app.ts';

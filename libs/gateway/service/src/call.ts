@@ -1,7 +1,7 @@
 /**
- * The pipeline of every call in every protocol:
- * trace → authenticate → authorize → decode → run → encode, then map errors, record and audit.
- * A protocol supplies a `Call` and a `Codec`, and does none of the rest.
+ * The pipeline of every call in every protocol: trace → authenticate → authorize → decode → run →
+ * encode, then map errors, record and audit. A protocol supplies a `Call` and a `Codec`, and this
+ * pipeline does the rest.
  *
  * Invariants
  *   1. A handler reaches the cluster only through the `Store` of its caller, which checks every
@@ -88,7 +88,7 @@ export interface CallsParts {
   readonly log: EventLog;
 }
 
-/** An operation on data that another product's API declares, and ours does not. */
+/** A data operation from another product's API, such as etcd's, which our API does not declare. */
 export interface ForeignOperation<Input, Output> {
   readonly name: string;
   readonly handler: (input: Input, context: OperationContext) => Promise<Output | Failure>;
@@ -241,7 +241,8 @@ export class Calls {
     const audited = audit?.begin(call);
     const memory = call.memory ?? new AnswerMemory(this.#parts.gateway.answers, call);
     try {
-      // Decode first, because a ticket replaces credentials, and the handler checks it.
+      // Decode first to look for a ticket. A ticket replaces credentials, and the handler verifies
+      // it.
       const hasTicket = traits.hasTicket?.(await codec.decode(call, ''));
       const pending = hasTicket ? ANONYMOUS : this.authenticate(call.credentials);
       const caller = pending instanceof Promise ? await pending : pending;

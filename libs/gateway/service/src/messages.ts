@@ -55,7 +55,7 @@ export function deleteInputOf(
   return { command: { kind: 'delete', ...keyWriteOf(message, principal) }, strict: message.strict };
 }
 
-/** A call of a protocol that has its request as a message, and wants the reply as one. */
+/** A call in a protocol whose requests and replies are the declared messages. */
 export interface MessageCall<Name extends OperationName> extends Call {
   /** May throw `FailureException`. */
   request(): RequestOf<Name>;

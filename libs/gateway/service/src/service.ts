@@ -1,4 +1,7 @@
-/** The public API over one client of the cluster: all that a protocol needs. */
+/**
+ * Assembles the public API on top of one cluster client. `Service` provides everything that a
+ * protocol needs.
+ */
 import type { FeedSource, KvClient } from '@kvstore/cluster-client';
 import type { GatewayThread } from '@kvstore/lifecycle';
 import type { MetricRegistry } from '@kvstore/metrics';

@@ -1,7 +1,7 @@
 /**
- * Reads JSON as a message of the declaration. Strict, because a mistyped name that is ignored would
- * be a write without its condition or time to live: an unknown name is rejected with the nearest
- * valid one as a hint. A value of the wrong type is rejected too. Throws `FieldError`.
+ * Decodes JSON into an API message. Decoding is strict, because ignoring a mistyped field could
+ * drop a write's condition or time to live. An unknown name is rejected with the nearest valid one
+ * as a hint. A value of the wrong type is rejected too. Throws `FieldError`.
  */
 import { nearestName } from '@kvstore/std';
 import { FieldError } from '../field-error.ts';

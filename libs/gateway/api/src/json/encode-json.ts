@@ -1,10 +1,10 @@
 /**
- * Writes messages as JSON: the names of the declaration, in the order in which the handler gave
+ * Writes messages as JSON: fields under their proto names, in the order in which the handler set
  * them; 64-bit numbers as numbers, times in ISO 8601. Undefined fields are omitted, and null is
  * written as null.
  *
- * A page has a thousand entries with a dozen members each, so the writer of each member is built
- * only once for each schema.
+ * A page can have a thousand entries with a dozen members each, so the writer of each member is
+ * built only once for each schema.
  */
 import { assert } from '@kvstore/std';
 import type { Draft } from '../draft.ts';

@@ -11,7 +11,7 @@ const DAY_MS = 86_400_000;
 const YEAR_10000_MS = Date.UTC(10_000, 0);
 const ZERO = 0x30;
 const TIME = literal('"0000-00-00T00:00:00.000Z"');
-/** The two digits of each number below a hundred, the first one in the low half. */
+/** The two ASCII digits of each number below 100, with the first digit in the low byte. */
 const PAIRS = Uint16Array.from(
   { length: 100 },
   (_, n) => (ZERO + Math.floor(n / 10)) | ((ZERO + (n % 10)) << 8),

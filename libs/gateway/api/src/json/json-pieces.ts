@@ -1,4 +1,7 @@
-/** JSON text in pieces of bounded size. Escaping can make a value six times as long, so a long one is never converted at once. */
+/**
+ * JSON text in pieces of bounded size. Escaping can make a value six times as long, so long values
+ * are converted in slices.
+ */
 import { type Encoding, textOfBytes } from './encoding.ts';
 
 /** Only the last piece of a document is shorter. */

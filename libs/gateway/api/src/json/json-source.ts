@@ -1,6 +1,7 @@
 /**
- * An object or array of a request that stays text until its reader opens it. As a tree, JSON of tiny elements takes many
- * times its size, and a value that is only stored needs no tree.
+ * A lazily parsed object or array in a request: it stays text until `open` is called. Parsed JSON
+ * with many tiny elements takes many times the memory of its text, and a value that is only stored
+ * need not be parsed.
  *
  * Invariant: at most `ITEMS_MAX` values of one request are ever opened.
  */
@@ -29,8 +30,9 @@ export class JsonSource {
   }
 
   /**
-   * Parses a valid object or array of bounded depth, except within members named `exactMember`. Objects and arrays there
-   * are a `JsonSource`, and numbers are exact. Throws `FieldError`.
+   * Parses a valid object or array of bounded depth. Members named `exactMember` are not parsed
+   * fully: their objects and arrays become a `JsonSource`, and their numbers keep all digits.
+   * Throws `FieldError`.
    */
   static parse(text: string, exactMember: string): unknown {
     const whole = new JsonSource(text.trim(), { items: 0 });
@@ -42,7 +44,7 @@ export class JsonSource {
     return this.#map((text) => this.#part(text) ?? parseExactJson(text));
   }
 
-  /** The text that `JSON.stringify` would write for its exact tree. */
+  /** Returns the text as `JSON.stringify` would format it, but with the numbers unchanged. */
   compact(): string {
     const text = this.#text;
     const out = Buffer.allocUnsafe(Buffer.byteLength(text));

@@ -1,4 +1,4 @@
-/** A value that a request gives as JSON, and not as text or bytes. */
+/** Handles a value that a request passes as JSON instead of as text or bytes. */
 import { isExactNumber } from '@kvstore/std';
 import type { MessageSchema } from '../schema.ts';
 import { JsonSource } from './json-source.ts';

@@ -1,7 +1,7 @@
 /**
- * Writes JSON as UTF-8, with the bytes that `JSON.stringify` gives, without intermediate strings.
- * One document at a time goes into a reused scratch buffer; `finish` hands out a copy, or the
- * scratch itself when it has become large. The caller writes the punctuation, as `literal`s.
+ * Writes JSON as UTF-8, byte for byte like `JSON.stringify`, without intermediate strings. One
+ * document at a time goes into a reused scratch buffer; `finish` hands out a copy, or the buffer
+ * itself when it has become large. The caller writes the punctuation, as `literal`s.
  */
 import { isUtf8 } from 'node:buffer';
 import { type Literal, LITERAL_SLACK_BYTES, putLiteral, viewOf } from '../literal.ts';

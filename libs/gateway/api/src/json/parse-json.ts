@@ -1,7 +1,7 @@
 /**
- * Parses a client's JSON strictly: what `JSON.parse` would guess is an error here. A name that an
- * object has twice is refused, as the first value would be lost. A byte-order mark, and UTF-16 that
- * has one, are accepted, because editors and shells write them. Throws `FieldError`.
+ * Parses a client's JSON strictly. A duplicate member name is rejected, because `JSON.parse` would
+ * silently drop the first value. A byte-order mark is accepted, as is UTF-16 that starts with one,
+ * because editors and shells produce them. Throws `FieldError`.
  */
 import { DecodeError, decodeText, parseExactJson, skipJsonString } from '@kvstore/std';
 import { FieldError } from '../field-error.ts';

@@ -1,5 +1,6 @@
 /**
- * Stored JSON as a part of an answer: the member `json`, in place of `value` and `encoding`.
+ * Inlines a stored JSON value into a response, as the member `json`, in place of `value` and
+ * `encoding`.
  *
  * Invariant: only a value that is one valid JSON text is inlined, so no value can change the document around it.
  * The value is copied and not parsed, so numbers keep their digits, and it is never longer than the escaped string.
@@ -24,7 +25,10 @@ export function withJsonMember(message: Fields): Fields {
   return { ...message, value: undefined, json: value };
 }
 
-/** Events and streamed entries are single lines. In valid JSON, a line break is always white space. */
+/**
+ * Removes line breaks, because events and streamed entries must be single lines. This is safe: in
+ * valid JSON, a line break is always white space.
+ */
 export function onOneLine(json: string): string {
   return json.replaceAll(/[\r\n]/g, '');
 }

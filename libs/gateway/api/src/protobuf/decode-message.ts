@@ -1,8 +1,9 @@
 /**
- * Reads the messages of the declaration. Throws `DecodeError`, and `FieldError` where it can say what is wrong.
+ * Decodes API messages from protobuf. Throws `DecodeError`, and `FieldError` where it can say what
+ * is wrong.
  *
  * If a field occurs twice, the last value wins, messages are merged, and lists are concatenated.
- * Unknown fields are skipped. Bytes are views of the message.
+ * Unknown fields are skipped. Bytes fields are views of the input buffer.
  */
 import { DecodeError } from '@kvstore/std';
 import { NO_BYTES, NO_TEXTS } from '../defaults.ts';

@@ -8,7 +8,10 @@ import { SchemaWriters } from './schema-writers.ts';
 const shared = new ProtoWriter();
 const writers = new SchemaWriters(itemWriters);
 
-/** `writeFirst` writes fields that `message` lacks, and whose numbers are the lowest. */
+/**
+ * Encodes a message as protobuf. `writeFirst` may write extra fields ahead of `message`; they must
+ * have lower field numbers than those in `message`.
+ */
 export function encodeMessage<M>(
   schema: MessageSchema<M>,
   message: Draft<M>,

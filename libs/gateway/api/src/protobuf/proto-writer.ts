@@ -1,6 +1,7 @@
 /**
- * Writes proto3 messages, omitting default values. Messages are written one at a time into a reused
- * scratch buffer; `finish` returns a copy, or the buffer itself if it has grown large.
+ * Writes proto3 messages, omitting default values. The `entry…` methods write a value even if it is
+ * the default. Messages are written one at a time into a reused scratch buffer; `finish` returns a
+ * copy, or the buffer itself if it has grown large.
  */
 import { isUtf8 } from 'node:buffer';
 import { viewOf } from '../literal.ts';
@@ -202,7 +203,7 @@ export class ProtoWriter {
     return this.entryInt(field, value ? 1 : 0);
   }
 
-  /** A nested message, as `write` writes it. */
+  /** Writes a nested message by calling `write`. */
   entryMessage<M>(field: number, write: (writer: this, message: M) => void, message: M): this {
     const room = this.#room;
     this.#reserve(VARINT_BYTES_MAX * 2);

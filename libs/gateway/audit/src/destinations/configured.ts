@@ -1,4 +1,7 @@
-/** Makes the destinations of `audit.destinations`. It reads their certificates, and connects to nothing. */
+/**
+ * Creates the destinations listed in `audit.destinations`. Reads their certificates, but opens no
+ * connections.
+ */
 import { isIP } from 'node:net';
 import { format, parse, resolve } from 'node:path';
 import { type ConfigSources, Fields, TLS_FIELDS } from '@kvstore/config';
@@ -48,7 +51,7 @@ const FACILITIES = [
 ];
 const SEVERITIES = 'emerg alert crit err warning notice info debug'.split(' ');
 
-/** Throws `StartError`, whose message has no header and no URL. */
+/** Throws `StartError`, whose message never includes headers or URLs, as they may hold secrets. */
 export function configuredDestinations(
   list: readonly Mapping[],
   surroundings: Surroundings,

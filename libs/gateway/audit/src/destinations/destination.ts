@@ -1,10 +1,16 @@
-/** Where records go. `prepare` and `write` are called one at a time, and again after a failure. */
+/**
+ * A destination for audit records. Calls of `prepare` and `write` never overlap, and are retried
+ * after a failure.
+ */
 export interface Destination {
   /** The destination's path or address, for messages. Contains no secrets. */
   readonly place: string;
-  /** Records leave this machine in plain text. */
+  /** Whether records leave this machine unencrypted. */
   readonly isPlain?: boolean;
-  /** Set while lines that counted as accepted may have been refused afterwards. The destination still has them. */
+  /**
+   * The reason why the server may have rejected lines after `write` had reported success. This
+   * object keeps those lines for resending.
+   */
   readonly refusal?: string | undefined;
   /**
    * Registers a callback for late refusals. `listener` must trigger a `write`, even an empty one,

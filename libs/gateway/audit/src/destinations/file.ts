@@ -2,8 +2,8 @@
  * Appends to a file, and rotates it by size: `audit.log` becomes `audit.log.1`, and so on.
  *
  * Invariants
- *   1. One process writes a file: it holds the lock `.audit.log.lock` beside it.
- *   2. A write that fails leaves no part of its lines.
+ *   1. Only one process writes a file: the one that holds the lock `.audit.log.lock` beside it.
+ *   2. A failed write is rolled back completely.
  */
 import { type FileHandle, open, rename, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
@@ -91,7 +91,7 @@ export class FileDestination implements Destination {
     }
   }
 
-  /** A file that was only renamed has lost nothing. */
+  /** Detects whether another program deleted or truncated the open file. A rename loses nothing. */
   async #findLoss(): Promise<OpenedFile['previous']> {
     if (this.#file === undefined) return undefined;
     // On NFS, the handle of a deleted file is stale.
@@ -108,7 +108,10 @@ export class FileDestination implements Destination {
     });
   }
 
-  /** Only the files before the first free number move, so a rotation that was interrupted deletes nothing more. */
+  /**
+   * Shifts only the files before the first unused number, so repeating an interrupted rotation
+   * deletes no extra file.
+   */
   async #rotate(): Promise<void> {
     const { path, filesMax } = this.#options;
     let free = 1;

@@ -58,7 +58,8 @@ export class SyslogConnection {
   get mayBeRefused(): boolean {
     if (this.hasAlert) return true;
     if (this.#error !== undefined) return this.ageMs < REFUSAL_AGE_MS_MAX.reset;
-    // A TLS library may have read frames that its server never saw.
+    // With TLS, even an orderly close may be a refusal: the server's TLS library may have read
+    // frames that the application never saw.
     return this.#hasTls && this.ageMs < REFUSAL_AGE_MS_MAX.close;
   }
 

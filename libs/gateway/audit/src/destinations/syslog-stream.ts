@@ -10,8 +10,8 @@
  *      carried more than socket buffers hold, or it has closed without a sign of refusal.
  *   2. A new connection sends the kept frames first, in their order.
  *
- * The first write of a connection also waits for a probation period. So a prompt refusal fails that write, and
- * the administrative change that waits for it.
+ * The first write of a connection also waits for a probation period. An immediate refusal therefore
+ * fails that write, and any administrative change that is waiting for its audit record.
  */
 import { once } from 'node:events';
 import type { Socket } from 'node:net';

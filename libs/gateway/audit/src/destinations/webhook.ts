@@ -1,4 +1,4 @@
-/** POSTs batches of records, one on each line. Any status of 2xx accepts them. Redirects are not followed. */
+/** POSTs batches of records, one per line. Any 2xx status counts as accepted. Redirects are not followed. */
 import { checkAcknowledged, discardBody, HttpClient, type ReadTls } from '@kvstore/outbound';
 import type { Destination } from './destination.ts';
 

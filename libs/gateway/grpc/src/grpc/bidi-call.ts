@@ -1,6 +1,6 @@
 /**
- * A call with a stream of messages in both directions. A message of the caller has at most 64 KiB.
- * The call stays open after the caller's last message, until it is ended.
+ * A bidirectional streaming call. Each request message may be up to 64 KiB. The call stays open
+ * after the caller's last message, until it is explicitly ended.
  */
 import type { Http2Stream } from '../http2/stream.ts';
 import { type CallDetails, type CallLimits, CARDINALITY } from './call.ts';

@@ -16,7 +16,7 @@ export interface CallLimits {
   readonly responseBytesMax: number;
   readonly decompressor: Decompressor;
   readonly budget: BufferBudget;
-  /** Admits the unary calls whose message exceeds the first window of its stream. */
+  /** Admission control for unary calls whose message exceeds the stream's initial flow-control window. */
   readonly largeMessages: ByteSemaphore;
   /** Called when a handler throws. */
   readonly onError: (error: unknown) => void;

@@ -3,8 +3,8 @@
  * decompressed size.
  *
  * Messages of up to 64 KiB are decompressed synchronously. Larger ones go to the thread pool, one
- * after another for the whole server. So decompressing never holds more than twice the limit of one
- * message. Callers wait for each other, but the event loop does not wait.
+ * after another for the whole server. So decompressing never holds more than twice the message size
+ * limit. Callers wait for each other, but the event loop does not wait.
  *
  * Invariant: calls hold at most `heldBytesMax` of large decompressed messages plus one message, and
  * the same amount of small messages. Further messages wait in their compressed form.

@@ -150,7 +150,8 @@ export class MessageReader {
   #makeRoom(needed: number): boolean {
     const old = this.#collected as Buffer;
     if (needed <= old.length) return true;
-    // A power of two, so that the first window of a stream never takes more than its own size.
+    // Round up to a power of two, so that the data of a stream's initial window never needs a
+    // buffer larger than that window.
     const size = Math.min(
       this.#length,
       Math.max(2 ** Math.ceil(Math.log2(needed)), BUFFER_BYTES_MIN),

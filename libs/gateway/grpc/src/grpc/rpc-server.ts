@@ -1,9 +1,9 @@
 /**
- * A gRPC server: methods by path over `Http2Server`. All methods must be registered before it
- * listens.
+ * A gRPC server that routes calls by path, on top of `Http2Server`. All methods must be registered
+ * before it listens.
  *
- * A `unary` method answers one message with one, a `serverStream` method answers one with any
- * number, and a `bidiStream` method answers any number with any number.
+ * Methods are `unary` (one request, one response), `serverStream` (one request, many responses) or
+ * `bidiStream` (many of each).
  */
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
@@ -68,7 +68,8 @@ export class RpcServer implements RequestHandler<CallHead<Method>> {
     };
     this.#refusalOf = options.refusalOf;
     const budget = new BufferBudget(bufferedBytesMax);
-    // The rest of the budget is for the first windows of waiting calls, and for small messages.
+    // The rest of the budget is for the initial flow-control windows of waiting calls, and for
+    // small messages.
     const largeMessages = new ByteSemaphore(
       bufferedBytesMax * ADMITTED_SHARE,
       (bufferedBytesMax * WAITING_SHARE) / FIRST_WINDOW_BYTES,

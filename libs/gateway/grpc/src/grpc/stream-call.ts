@@ -5,8 +5,8 @@
  *
  * Invariants
  *   1. A writer that waits after `false` is never cut off because of unsent bytes. At most
- *      `FULL_BYTES` and one message wait here.
- *   2. A writer that does not wait is cut off when `WAITING_BYTES_MAX` and one message would be
+ *      `FULL_BYTES` plus one message are queued here.
+ *   2. A writer that does not wait is cut off when `WAITING_BYTES_MAX` plus one message would be
  *      exceeded.
  *   3. `onEnd` is called once, unless `end` was called before. Afterwards nothing is called or
  *      sent.
@@ -47,7 +47,7 @@ export type StreamHandler = (message: Buffer, call: StreamCall) => void;
 export class StreamCall implements StreamReceiver {
   readonly endsSoon: boolean = false;
   /**
-   * Called after `write` has returned `false`, when the peer has taken enough and `write` may be
+   * Called after `write` has returned `false`, when the peer has read enough and `write` may be
    * called again.
    */
   onDrain: (() => void) | undefined;
@@ -122,9 +122,9 @@ export class StreamCall implements StreamReceiver {
    * The bytes of `message` must never change afterwards: it may be queued, and a large one is not
    * copied. So one buffer can be written to many calls, and is in memory only once.
    *
-   * Returns false if the call has ended or the writer must wait for `onDrain`. If it keeps writing,
-   * the call ends with RESOURCE_EXHAUSTED when 1 MiB is queued, or earlier if the connection has no
-   * more room.
+   * Returns false if the call has ended or the writer must wait for `onDrain`. If the writer keeps
+   * writing, the call ends with RESOURCE_EXHAUSTED when 1 MiB is queued, or earlier if the
+   * connection has no more room.
    */
   write(message: Uint8Array): boolean {
     if (this.#isEnded) return false;
@@ -143,9 +143,9 @@ export class StreamCall implements StreamReceiver {
 
   /**
    * Sends one message of `length` bytes in parts, and ends the call. The next part is requested
-   * when the peer has taken most of the one before, so the message is never fully in memory. Closes
-   * `parts` early if the call ends. If `parts` throws, the error is rethrown, and the call must be
-   * ended with its status.
+   * when the peer has read most of the previous part, so the message is never fully in memory.
+   * Closes `parts` early if the call ends. If `parts` throws, the error is rethrown, and the call
+   * must be ended with its status.
    */
   async writeInParts(length: number, parts: AsyncIterable<Uint8Array>): Promise<void> {
     assert(length <= this.#limits.responseBytesMax, 'the message is too large');
@@ -234,7 +234,7 @@ export class StreamCall implements StreamReceiver {
 
   /**
    * Ends the call from this side. Queued messages are dropped by a reset. Clients derive the status
-   * from its code (gRPC, PROTOCOL-HTTP2.md); the default code means RESOURCE_EXHAUSTED.
+   * from the reset's code (gRPC, PROTOCOL-HTTP2.md); the default code means RESOURCE_EXHAUSTED.
    */
   protected cut(status: Status, code: ErrorCode = ErrorCode.enhanceYourCalm): void {
     if (this.#isEnded) return;

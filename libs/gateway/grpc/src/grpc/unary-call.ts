@@ -28,10 +28,7 @@ import { type ResponseMetadata, type Status, StatusCode } from './status.ts';
 import { StreamCall } from './stream-call.ts';
 import type { CompressedCall } from './decompress.ts';
 
-/**
- * The handler owns `message`. Besides its own bytes, it keeps at most 64 KiB of received data in
- * memory.
- */
+/** The handler owns `message`. As a view, `message` keeps at most 64 KiB of other received data in memory. */
 export type UnaryHandler = (message: Buffer, call: UnaryCall) => void;
 
 export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
@@ -82,8 +79,7 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
   }
 
   /**
-   * Whether the caller has cancelled the call. It must be answered all the same, but nothing is
-   * sent.
+   * Whether the caller has cancelled the call. The handler must still respond, but nothing is sent.
    */
   get cancelled(): boolean {
     return this.#cancelled;
@@ -104,7 +100,7 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
     this.#stream.onQueueEnd = callback;
   }
 
-  /** `message` belongs to the call afterwards. */
+  /** The call takes ownership of `message`. */
   respond(message: Uint8Array): void {
     const { responseBytesMax } = this.#limits;
     if (message.length > responseBytesMax) {

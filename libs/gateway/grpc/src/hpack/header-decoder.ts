@@ -2,8 +2,8 @@
  * Decodes header blocks (RFC 7541, sections 3 and 6) with the dynamic table of one connection.
  *
  * If a list is larger than `listBytesMax` (RFC 9113, section 6.5.2: 32 octets per field besides its
- * text), it is decoded to its end, so that the table stays right. Its fields are dropped, and
- * `tooLarge` is set. This matters because an index of one octet may stand for 4 KiB.
+ * text), it is decoded to its end, so that the table stays in sync with the peer. Its fields are
+ * dropped, and `tooLarge` is set. This matters because an index of one octet may stand for 4 KiB.
  *
  * An invalid block throws `HpackError`, and the decoder cannot be used afterwards. For a block in
  * parts, `SplitBlock` calls `begin`, then `add` and `pass` as often as needed, then `finish`.

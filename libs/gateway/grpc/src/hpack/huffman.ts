@@ -35,8 +35,8 @@ const { children, endsWell } = buildTree();
 const steps = buildSteps();
 
 /**
- * Decodes into `out` from its start, and returns the number of octets. `out` must have 8/5 of the
- * input's size.
+ * Decodes into `out` from its start, and returns the number of octets. `out` must hold at least 8/5
+ * of the input's size.
  */
 export function decodeHuffman(
   bytes: Uint8Array,

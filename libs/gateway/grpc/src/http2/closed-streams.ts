@@ -1,7 +1,7 @@
 /**
- * Streams that this side ended while the peer was still sending. Late frames of these are not an error.
- * Only the last ones are remembered. Frames of older ones are treated like those of any closed
- * stream.
+ * Tracks streams that this side ended while the peer was still sending, because late frames on such
+ * streams are not an error. Only this many recent streams are remembered. Older streams are treated
+ * like any other closed stream.
  */
 const REMEMBERED_MAX = 2_048;
 

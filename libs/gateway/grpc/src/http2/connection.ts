@@ -8,8 +8,8 @@
  *   2. At most `streamsMax` streams are open, and at most `streamsMax` have work in progress.
  *
  * A connection error is thrown (`ConnectionError`, `HpackError`) and leads to GOAWAY. A stream
- * error leads to RST_STREAM at once. Useful frames are free. All others, and all resets that the
- * peer causes, are paid from a budget.
+ * error leads to RST_STREAM at once. To stop floods, token buckets limit the resets that the peer
+ * causes, and idle frames (frames that advance no request).
  */
 import type { HeaderField } from '../hpack/static-table.ts';
 import { ClosedStreams } from './closed-streams.ts';
@@ -39,7 +39,7 @@ export interface RequestHandler<Request> {
 const IDLE_FRAMES_PER_STREAM = 2;
 
 export class Http2Connection<Request = unknown> implements SenderHost {
-  /** The present time. The session sets it. */
+  /** The current time. The session sets it. */
   nowMs: number;
   /** When the last stream was closed. */
   idleSinceMs: number;
@@ -421,7 +421,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
   }
 
   readonly #widen = (stream: Http2Stream): void => {
-    // Most requests fit the first window, and need no further frame.
+    // Most requests fit the initial window, and need no WINDOW_UPDATE.
     const isSmall =
       stream.receivedBytes < this.#firstWindow && stream.receiveWindow >= this.#firstWindow >>> 1;
     if (isSmall || stream.isPaused) return;

@@ -37,7 +37,7 @@ export class FrameParser {
     this.#sink = sink;
   }
 
-  /** Ignores all further data, including the rest of the present chunk. */
+  /** Ignores all further data, including the rest of the current chunk. */
   stop(): void {
     this.#stopped = true;
   }

@@ -1,7 +1,8 @@
 /**
- * Accepts connections, and holds what they share: the flush at the end of the turn, the timer for
- * their time limits, and their number. Its own port speaks cleartext HTTP/2 with prior knowledge,
- * unless `onConnection` intercepts it. Other duplex streams, such as TLS sockets, are passed to `accept`.
+ * Accepts HTTP/2 connections, and owns what they share: the flush at the end of each event-loop
+ * turn, the timeout timer, and the connection limit. The listening port speaks cleartext HTTP/2
+ * with prior knowledge, unless `onConnection` intercepts the socket. Other duplex streams, such as
+ * TLS sockets, are passed to `accept`.
  */
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';

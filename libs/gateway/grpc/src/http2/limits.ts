@@ -6,8 +6,9 @@ export interface Http2Limits {
   /** Decoded size of a request's fields, as RFC 9113 counts it. */
   readonly headerListBytesMax: number;
   /**
-   * Encoded size of a header block over all its frames. A larger block ends the connection. A
-   * smaller one with too large a list ends only its call, and needs no memory.
+   * Encoded size of a header block over all its frames. A larger block ends the connection. A block
+   * within this limit that exceeds `headerListBytesMax` ends only its call, and is not kept in
+   * memory.
    */
   readonly headerBlockBytesMax: number;
   readonly continuationsMax: number;
@@ -26,7 +27,7 @@ export interface Http2Limits {
    */
   readonly resetBurst: number;
   readonly resetsPerSecond: number;
-  /** Limits for frames that are useless or only cause an answer. */
+  /** Burst size and rate for frames that advance no request, such as PING and SETTINGS. */
   readonly idleFrameBurst: number;
   readonly idleFramesPerSecond: number;
   /** Time from the accepted socket to the peer's SETTINGS. */

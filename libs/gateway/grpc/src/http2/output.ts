@@ -67,7 +67,7 @@ export class Output {
     this.bytes = NONE;
     const socket = this.socket;
     if (!socket.writable) return recycle(bytes);
-    // Why copied: a short chunk that must wait would keep its whole buffer in use.
+    // Copy a chunk that must wait, because even a short chunk would keep its whole buffer in use.
     const copied = !this.#recycles || socket.writableLength > 0;
     const chunk = bytes.subarray(0, length);
     if (!socket.write(copied ? Buffer.from(chunk) : chunk)) this.#blocked = true;

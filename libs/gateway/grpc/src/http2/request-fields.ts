@@ -2,7 +2,7 @@
  * Checks whether header fields form a valid HTTP/2 request (RFC 9113, sections 8.2, 8.3.1 and
  * 8.1.1). Pseudo-fields must be known, unique and first. Names must be in lower case.
  * Connection-specific fields and control octets are not allowed. Some clients send spaces around a
- * value. These are not part of it (RFC 9110, section 5.5), and are removed.
+ * value. The spaces are not part of the value (RFC 9110, section 5.5), and are removed.
  */
 import type { HeaderField } from '../hpack/static-table.ts';
 

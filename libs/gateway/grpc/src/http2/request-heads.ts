@@ -5,7 +5,7 @@
  *
  * A block is cached only if decoding it did not change the dynamic table. Its meaning stays the
  * same until the table changes. All requests with the same block share the result of `interpret`.
- * So it must be immutable and depend only on the fields.
+ * So that result must be immutable and depend only on the fields.
  */
 import { HeaderDecoder, type HeaderList } from '../hpack/header-decoder.ts';
 import { SplitBlock } from '../hpack/split-block.ts';

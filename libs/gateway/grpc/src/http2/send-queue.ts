@@ -1,12 +1,12 @@
 /**
  * The bytes of one response that wait for a window or the socket. Small pieces are copied into
- * shared blocks, so that they need little memory besides their own bytes. Large ones are not
- * copied, and one may wait in many queues at once.
+ * shared blocks, so that they need little memory besides their own bytes. Large pieces are not
+ * copied, so many queues can share one buffer.
  */
 const COPIED_BYTES_MAX = 1_024;
 const BLOCK_BYTES_MIN = 128;
 const BLOCK_BYTES_MAX = 16 * 1024;
-/** Number of sent chunks after which the others are moved to the front of the array. */
+/** The chunk array is compacted once at least this many chunks, and at least half of it, have been sent. */
 const LEFT_MAX = 64;
 const EMPTY = Buffer.alloc(0);
 
@@ -16,7 +16,7 @@ export class SendQueue {
   #first = 0;
   /** Bytes of the first chunk that were sent. */
   #at = 0;
-  /** The present block. Its bytes from `#blockStart` to `#blockEnd` come after all chunks. */
+  /** The current block. Its bytes from `#blockStart` to `#blockEnd` come after all chunks. */
   #block: Buffer = EMPTY;
   #blockStart = 0;
   #blockEnd = 0;
@@ -34,7 +34,7 @@ export class SendQueue {
     this.#blockEnd += bytes.length;
   }
 
-  /** Moves the first `count` bytes out of the queue. It must have that many. */
+  /** Moves the first `count` bytes out of the queue. The queue must hold at least that many. */
   take(into: Buffer, at: number, count: number): void {
     this.length -= count;
     let left = count;

@@ -1,14 +1,14 @@
 /**
- * The sending side of one connection: windows, and the streams that wait for them (RFC 9113,
- * section 5.2).
+ * The sending side of one connection: flow-control windows, and the streams that wait for them (RFC
+ * 9113, section 5.2).
  *
  * Invariants
  *   1. DATA never exceeds the connection's window, the stream's window, or the smallest maximum
  *      frame size.
  *   2. A stream is in `#waiting` exactly while it has a queue. After it has sent a frame, it moves
  *      behind the others.
- *   3. While the socket asks to wait, DATA stays in the queues. Their size is limited by the
- *      windows and the number of streams.
+ *   3. While the socket applies backpressure, DATA stays in the queues. Their size is limited by
+ *      the windows and the number of streams.
  *   4. `queuedBytes` is the sum over all queues.
  *
  * A small response that fits needs no queue: its three frames are written at once.

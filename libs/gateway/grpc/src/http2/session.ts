@@ -7,7 +7,7 @@
  *
  * Draining follows RFC 9113, section 6.8. First comes a GOAWAY that refuses nothing, with a PING.
  * When the peer has answered the PING, a GOAWAY with the last stream follows. After the end, data
- * of the peer is read and dropped for a moment. Closing at once would reset the connection before
+ * from the peer is read and dropped for a moment. Closing at once would reset the connection before
  * the peer has read GOAWAY.
  */
 import type { Duplex } from 'node:stream';
@@ -27,7 +27,7 @@ import {
 import { encodeSettings } from './settings.ts';
 
 export interface SessionOwner {
-  /** The owner must call `flush` at the end of the turn. */
+  /** The owner must call `flush` at the end of the event-loop turn. */
   scheduleFlush(session: Http2Session): void;
   /** Called with an unexpected exception, after which the session ends. */
   threw(error: unknown): void;
@@ -92,7 +92,7 @@ export class Http2Session {
     }
   }
 
-  /** Accepts no more streams, and lets the present ones end. */
+  /** Stops accepting streams, and lets the open streams finish. */
   drain(): void {
     if (this.#state !== 'open') return;
     this.#state = 'draining';
@@ -207,8 +207,8 @@ export class Http2Session {
   }
 
   /**
-   * Ends the session only once the peer has read all responses, because the connection is cut soon
-   * afterwards.
+   * Ends the session only once all responses are handed to the kernel, because the connection is
+   * cut soon afterwards.
    */
   #maybeEnd(): void {
     if (!this.#refuses || this.#connection.streamCount > 0) return;

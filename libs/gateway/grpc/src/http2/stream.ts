@@ -2,8 +2,8 @@
  * One request and its response (RFC 9113, section 5.1). A stream is open from its HEADERS until
  * both sides have ended it or one side has reset it.
  *
- * The fields without `#` belong to the connection. Receivers use the methods, which send nothing if
- * the stream no longer exists. So an answer may come at any time.
+ * The fields without `#` are managed by the connection. Receivers use the methods, which send
+ * nothing if the stream no longer exists. So an answer may come at any time.
  */
 
 import type { Duplex } from 'node:stream';
@@ -22,8 +22,8 @@ export interface StreamReceiver {
   /** The peer has sent the whole request. */
   requestEnded(): void;
   /**
-   * The stream no longer exists. Returns true if work for it continues. It then counts as a stream of
-   * the connection until it is answered, although that answer is not sent.
+   * The stream no longer exists. Returns true if work for it continues. The stream then counts
+   * against the connection's stream limit until it is answered, although that answer is not sent.
    */
   reset(): boolean;
   /** Called when the server closes. A call that would stay open until the peer ends it must end now. */
@@ -109,7 +109,7 @@ export class Http2Stream {
     if (this.alive && this.remoteOpen) this.#widen(this);
   }
 
-  /** Sends a whole response. `prefix` is copied. `message` belongs to the stream afterwards. */
+  /** Sends a whole response. `prefix` is copied. The stream takes ownership of `message`. */
   answer(headers: Buffer, prefix: Buffer, message: Uint8Array, trailers: Buffer): void {
     this.#sender.answer(this, headers, prefix, message, trailers);
   }

@@ -3,8 +3,8 @@
  * keeps its name; if two start concurrently, the one with the lower random number wins.
  *
  * This catches two nodes that were given the same id, which a directory lock cannot detect. The
- * check depends on a timely reply, so safety does not rely on it: votes are distinguished by the
- * founders' disks.
+ * check depends on a timely reply, so safety does not rely on it: voters are also identified by the
+ * disk ids recorded when the cluster was founded.
  */
 import {
   type Bus,
@@ -18,7 +18,7 @@ import type { Self } from './self.ts';
 
 const ANSWER_MS = 300;
 
-/** Throws `StartError` NAME_IN_USE. This process must answer `hello` already. */
+/** Throws `StartError` NAME_IN_USE. This process must already be serving `hello`. */
 export async function claimName(
   bus: Bus,
   frames: FrameCodec,

@@ -1,8 +1,9 @@
 /**
- * Serves the control plane on the subjects of this process over a `Bus`, in frames like everything else. A frame that is
- * not authentic never reaches a handler; a handler that returns undefined gives no answer.
+ * Serves control-plane requests on this process's `Bus` subjects. They use the same frames as all
+ * other traffic, and a frame that fails authentication never reaches a handler. If a handler
+ * returns undefined, no reply is sent.
  *
- * It loads nothing of Nest: `ControlTransport` connects it to message patterns.
+ * This file does not import Nest: `ControlTransport` connects it to Nest's message patterns.
  */
 import {
   type Bus,

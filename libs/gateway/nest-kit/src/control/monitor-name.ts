@@ -1,6 +1,7 @@
 /**
- * Reports a second gateway with the name of this one. `claimName` misses it when the two cannot reach each other at their starts,
- * as when a whole cluster starts. Both keep running: neither is known to be the wrong one.
+ * Logs an error if another gateway has the same name. `claimName` misses the conflict if the two
+ * cannot reach each other at startup, as when a whole cluster starts at once. Both keep running,
+ * because there is no way to tell which is misconfigured.
  */
 import {
   type Bus,

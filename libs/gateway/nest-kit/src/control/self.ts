@@ -5,7 +5,7 @@ import type { Hello, HelloRequest, MemberHello, SenderRole } from '@kvstore/cont
 export class Self {
   readonly role: SenderRole;
   readonly name: string;
-  /** Tells two processes of one name apart. */
+  /** Distinguishes two processes with the same name. */
   readonly process = randomBytes(8).toString('hex');
   readonly #member: (() => MemberHello) | undefined;
   #running = false;

@@ -1,4 +1,7 @@
-/** `/livez` and `/readyz` at the root; `?verbose` lists the checks, `?caught-up` waits for a node's log and storage. */
+/**
+ * Serves `/livez` and `/readyz`. `?verbose` lists the checks, and `?caught-up` waits until the
+ * node's log and storage have caught up.
+ */
 import { Controller, Get, Inject, Module, Req, type DynamicModule } from '@nestjs/common';
 import { failure, FailureException } from '@kvstore/contract';
 import type { HttpRequest } from '../http/http-types.ts';

@@ -1,16 +1,16 @@
 /**
- * Extends the time limit of a request by the time for which its handler has not read the body.
- * Node counts that time against the client. Uploads that share a slow store would then all reach
- * the limit together, and none would be stored.
+ * Excludes backpressure from a request's time limit. Node counts the time in which the handler is
+ * not reading the body against the client. Without this, concurrent uploads to a slow store would
+ * all time out together, and none would be stored.
  *
- * Invariant: the time that the server waits for the client stays limited.
+ * Invariant: the time that the server spends waiting for the client remains bounded.
  */
 import type { IncomingMessage } from 'node:http';
 
 /** A request with little time left is checked at most this often. */
 const CHECK_MS_MIN = 100;
 
-/** For each request that is read in parts: how long its handler has held it back so far. */
+/** For each streamed request, a function that returns how long its handler has paused reading so far. */
 const heldBack = new WeakMap<IncomingMessage, () => number>();
 
 /** Yields the parts of a body. The caller has to limit the time that it spends on each. */

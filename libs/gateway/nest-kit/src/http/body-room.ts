@@ -42,8 +42,9 @@ export class BodyRoom {
   }
 
   /**
-   * Reserves memory for the body, and calls `then` once unless the client disconnects: with false
-   * if the queue is full or the wait times out. The memory is released when `response` closes.
+   * Reserves memory for the body, and calls `then` once, unless the client disconnects. The
+   * argument is false if the queue is full or the wait times out. The memory is released when
+   * `response` closes.
    */
   take(request: IncomingMessage, response: ServerResponse, then: (hasRoom: boolean) => void): void {
     const { socket } = request;

@@ -1,9 +1,10 @@
 /**
  * The cross-origin policy: which CORS headers are sent, and which browser requests are refused.
  *
- * Credentials are never allowed, so that a browser adds none by itself; a page may send an Authorization header.
- * `*` stands for every origin, and `https://*.example.com` for subdomains. Neither applies to administrative routes:
- * any such page that an operator opens could change the cluster there.
+ * CORS credentials are never allowed, so a browser attaches none automatically. A page may still
+ * send an Authorization header. `*` stands for every origin, and `https://*.example.com` for
+ * subdomains. Wildcards do not apply to administrative routes, because any matching page that an
+ * operator opens could then change the cluster.
  */
 import {
   ServerResponse,

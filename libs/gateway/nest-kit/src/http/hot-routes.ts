@@ -1,7 +1,8 @@
 /**
- * Puts an `Http1Edge` in front of a `node:http` server. Every connection starts at the edge, and is
- * handed to the server at its first request outside the hot routes. There is still one listening
- * socket, and one server that counts connections and waits for them to close.
+ * Puts an `Http1Edge`, our fast HTTP/1 server for the busiest ("hot") routes, in front of a
+ * `node:http` server. Every connection starts at the edge, and is handed to the server at its first
+ * request outside the hot routes. There is still one listening socket, and one server that counts
+ * connections and waits for them to close.
  */
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';

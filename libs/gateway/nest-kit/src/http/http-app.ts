@@ -1,7 +1,7 @@
 /**
  * A Nest application on Fastify with this project's rules for HTTP: problem documents for every
- * error, down to what Node's parser refuses; limits on headers, time and connections; a request id on
- * every answer; no body parsing, no middleware, no log line per request.
+ * error, including errors from Node's parser; limits on headers, time and connections; a request id
+ * on every response; no body parsing, no middleware, no log line per request.
  *
  * Bodies of the methods in `rawBodyMethods` are left to the handler (`request.raw`), because
  * Fastify answers a Content-Type that it cannot parse with 415 before any handler runs, and a store
@@ -49,13 +49,13 @@ export interface HttpAppOptions {
     route: string | undefined,
     requestId: string,
   ) => Failure | undefined | Promise<Failure | undefined>;
-  /** Further header fields for the answers of routes, by their declared path. */
+  /** Extra response headers, by the route's declared path. */
   readonly routeFields?: ReadonlyMap<string, () => Readonly<Record<string, string>>>;
   /** Serves the message patterns of the application's controllers. */
   readonly control?: ControlTransport;
 }
 
-/** Takes connections before the server does, as for TLS. */
+/** Receives connections before the server does, for example to terminate TLS. */
 export interface FrontListener {
   accept(socket: Socket): void;
   /** Ends all connections at once. */
@@ -183,9 +183,9 @@ export class HttpApp {
   }
 
   /**
-   * Stops accepting, lets requests in flight end for at most `graceMs`, then runs the modules'
-   * shutdown hooks. Connections that stay idle are closed at once. `drained` resolves when the
-   * connections of the `acceptor` have closed.
+   * Stops accepting connections, gives requests in flight up to `graceMs` to finish, then runs the
+   * modules' shutdown hooks. Idle connections are closed immediately. `drained` must resolve when
+   * the connections passed to `acceptor` have closed.
    */
   async close(graceMs: number, drained?: Promise<void>): Promise<void> {
     // Why an interval: Node closes connections that are idle when it stops accepting, not those that
@@ -250,7 +250,8 @@ function configure(
 ): void {
   const fastify = adapter.getInstance();
   const server: Server = fastify.server;
-  // Why 0: Node would drop headers beyond its default of 2,000 silently; their bytes are limited.
+  // Unlimited, because Node silently drops headers beyond its default of 2,000. Their total size is
+  // still limited.
   server.maxHeadersCount = 0;
   server.on('checkExpectation', refuseExpectation);
   for (const method of rawBodyMethods) {

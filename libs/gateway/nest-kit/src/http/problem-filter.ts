@@ -1,7 +1,7 @@
 /**
- * The one place where an exception becomes an answer: whatever a route, Nest or Fastify throws
- * leaves as a problem document. An unrecognized error becomes INTERNAL: logged with the request id,
- * and the client learns the id only.
+ * The only place where exceptions become responses: anything thrown by a route, Nest or Fastify is
+ * sent as a problem document. An unrecognized error becomes INTERNAL. It is logged with the request
+ * id, and the client sees only that id.
  */
 import { crashIfInvariant } from '@kvstore/std';
 import { Catch, HttpException, type ArgumentsHost, type ExceptionFilter } from '@nestjs/common';

@@ -1,6 +1,7 @@
 /**
- * Failures as `application/problem+json` (RFC 9457). A problem holds the code's row of the error
- * table, one sentence about this request, and never a stack, a path or a message of a library.
+ * Failures as `application/problem+json` (RFC 9457). A problem contains the error table's entry for
+ * the code and one sentence about this request. It never contains a stack trace, a path or a
+ * library's error message.
  */
 import type { ServerResponse } from 'node:http';
 import {
@@ -56,7 +57,7 @@ export function problemAnswer(
   };
   const retryAfter = retryAfterSeconds(failure);
   if (retryAfter !== undefined) headers['retry-after'] = retryAfter;
-  // RFC 9110, 15.5.2: the answer names what to authenticate with.
+  // A 401 response must name the authentication scheme (RFC 9110, 15.5.2).
   if (problem.status === 401) headers['www-authenticate'] = 'Bearer';
   return { status: problem.status, headers, body };
 }

@@ -1,6 +1,7 @@
 /**
- * `X-Request-Id`: the client's own when it is 1..128 printable ASCII characters, else one that is
- * unique across processes (a random prefix per process) and cheap (a counter).
+ * Chooses the `X-Request-Id`. The client's value is used if it is 1 to 128 printable ASCII
+ * characters. Otherwise an id is generated from a random per-process prefix and a counter, which is
+ * cheap and unique across processes.
  */
 import { randomBytes } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';

@@ -16,7 +16,10 @@ export interface Role {
   readonly name: string;
   /** Permissions in which `${` is literal text. */
   readonly permissions: readonly string[];
-  /** Permissions that name claims. Gateways up to 0.3.0 ignore this field, and so grant less. */
+  /**
+   * Permissions with claim placeholders, such as `${sub}`. Gateways up to 0.3.0 ignore this field,
+   * and so grant less.
+   */
   readonly claim_permissions?: readonly string[];
 }
 
@@ -57,7 +60,10 @@ export const NO_DOCUMENT: AccessDocument = { roles: [], users: [] };
 const ROLE = /^[A-Za-z0-9][\w.-]{0,62}$/;
 /** Principals that no user can have. */
 const RESERVED: ReadonlySet<string> = new Set(['token', 'anonymous']);
-/** In `Authorization: Basic`, the first colon ends the name. */
+/**
+ * The methods that use `Authorization: Basic`. Their user names cannot contain a colon, because the
+ * first colon ends the name.
+ */
 const BY_PASSWORD: readonly AuthMethod[] = ['password', 'ldap'];
 export const LIMITS = ['requests_per_second', 'bytes_per_second', 'watches'] as const;
 

@@ -1,7 +1,8 @@
 /**
- * This gateway's copy of the access rules. It does not watch the store: an answer or refusal that
- * reveals newer rules is held back until they are loaded (`AccessView`). So even a gateway that has
- * loaded no rules yet lets nothing through that they forbid.
+ * This gateway's copy of the access rules. The gateway does not watch them for changes. Instead,
+ * responses from the store carry the revision of the rules, and a response with a newer revision is
+ * held back until those rules are loaded (`AccessView`). So the rules are enforced even before the
+ * gateway has loaded them.
  */
 import {
   type AccessView,
@@ -103,7 +104,7 @@ export class Access implements AccessView {
     await this.#client?.get({ ...PROBE, ...EVENTUAL }, EVENTUAL_READ_MS);
   }
 
-  /** Resolves once it is known whether the store has rules, which may take until it is ready. */
+  /** Resolves once it is known whether the store has rules, which may take until the store is ready. */
   async known(): Promise<void> {
     while (!this.#stopped && (await this.confirm(READ_MS)) !== undefined) await pause();
   }

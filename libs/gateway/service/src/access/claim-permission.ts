@@ -1,5 +1,6 @@
 /**
- * Permissions that name claims, such as `kvstore:*:users/${sub}/*`. `$${` is a literal `${`.
+ * Permissions with placeholders for a caller's claims, such as `kvstore:*:users/${sub}/*`. `$${` is
+ * a literal `${`.
  *
  * Invariants
  *   1. A claim is followed by a separator, or ends an exact key. Values contain no separator

@@ -3,7 +3,7 @@
  *
  * Invariants
  *   1. Logins of different sources never have the same `sub`.
- *   2. A usable value contains no separator, and two different ones have different bytes.
+ *   2. A usable value contains no separator, and distinct values encode to distinct bytes.
  */
 import type { Claim, Claims } from '@kvstore/identity';
 import { foldUsername, isUsername, USERNAME_FORM } from '@kvstore/std';
@@ -38,7 +38,7 @@ export function claimsOfJwt(claims: Claims = NO_CLAIMS): Claims {
 
 interface ClaimValues {
   readonly usable: readonly string[];
-  /** Why the claim, or the first of its elements, is not usable. */
+  /** Why the claim is not usable. For a list, describes the first unusable element. */
   readonly fault: string | undefined;
 }
 

@@ -1,7 +1,7 @@
 /**
- * Roles for people who are not users of the store, by their groups in a directory or a JWT.
+ * Maps LDAP or JWT groups to roles, for people who have no user account in the store.
  *
- * Such a mapped user is stored nowhere. Its principal is `ldap:NAME` or `jwt:NAME`, so it shares no
+ * Such a mapped user is not persisted. Its principal is `ldap:NAME` or `jwt:NAME`, so it shares no
  * leases with a person of that name from the other source, and cannot be `token` or `anonymous`.
  */
 import type { Config } from '@kvstore/config';

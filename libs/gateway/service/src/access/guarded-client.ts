@@ -129,7 +129,7 @@ export class GuardedClient implements KvClient {
     return this.#caller;
   }
 
-  /** The values of the caller's claims that its roles name. */
+  /** The caller's values for the claims that its roles refer to. */
   get claimValues(): KnownUser['claimValues'] {
     return this.#authorizedUser?.claimValues;
   }
@@ -431,8 +431,8 @@ export class GuardedClient implements KvClient {
   async #authorize<Asked>(needsOf: NeedsOf<Asked>, asked: Asked): Promise<Failure | undefined> {
     const refusal = this.#refusal(needsOf, asked);
     if (refusal?.code === 'PERMISSION_DENIED') {
-      // Another gateway may have granted the permission. Only an answer of the store would reveal
-      // that, and a denied request gets none.
+      // Reload the rules: the permission may have been granted through another gateway. A denied
+      // request never reaches the store, so it would not discover the newer rules.
       await this.#access.confirm(CONFIRM_MS);
       return this.#refusal(needsOf, asked);
     }

@@ -3,7 +3,8 @@
  *
  * All guests have one principal, and the store cannot tell them apart. So they get nothing that
  * belongs to a principal: no leases (`own-leases.ts`), and no idempotency keys that another guest
- * could collide with. The id of an upload never leaves the request that has begun it.
+ * could collide with. Uploads are safe, because an upload's id is known only to the request that
+ * started it.
  */
 import { hash } from 'node:crypto';
 import type { Config } from '@kvstore/config';

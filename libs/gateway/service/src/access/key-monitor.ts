@@ -16,7 +16,7 @@ export interface KeyAccesses {
 }
 
 export interface SampledKeys {
-  /** The time that the figures cover. */
+  /** The length of the sampling period. */
   readonly seconds: number;
   /** The sampled keys, hottest first. */
   readonly keys: readonly KeyAccesses[];

@@ -2,11 +2,11 @@
  * Decides who may revoke a lease or keep it alive. Both operations control when its keys are
  * deleted and its locks are released, including those that other users have attached.
  *
- *   - Its owner and administrators may.
+ *   - The lease's owner and administrators may do both.
  *   - Another user must be allowed to write all of its keys, and the lease must have at least one
  *     key.
- *   - A lease without an owner may be kept alive by every writer of its namespace, and revoked by
- *     one that may write all of its keys.
+ *   - A lease without an owner may be kept alive by every writer of its namespace, and revoked by a
+ *     user who may write all of its keys.
  *
  * A key that is attached after the check is deleted, too: its writer has chosen this lease.
  */
@@ -46,8 +46,8 @@ export async function refusalOfLeaseChange(
     const hasOwner = owner !== undefined;
     if (hasOwner && (owner === user.username || isAdministrator)) return undefined;
     if (!mayWrite('some')) return permissionDenied(user, { ...write, keys: 'some' });
-    // A missing lease passes, because the store answers a repeated revocation by its idempotency
-    // key.
+    // Allow the request if the lease is gone: it may be a retried revocation, which the store
+    // answers by its idempotency key.
     if (found === undefined) return undefined;
     if (!hasOwner && isKeepAlive) return undefined;
     if (hasOwner && found.count === 0) {

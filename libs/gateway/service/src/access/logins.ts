@@ -20,7 +20,7 @@ export type LoginConfig = GuestConfig &
   >;
 
 export interface Logins {
-  /** For each method that does not work, the option that it needs. */
+  /** For each disabled method, the option that would enable it. */
   readonly missing: Readonly<Partial<Record<AuthMethod, string>>>;
   readonly groupRoles: Readonly<Record<GroupSource, GroupRoles>>;
   /** The user of requests without credentials. Undefined if guests are disabled. */
@@ -48,7 +48,10 @@ export function loginsOf(config: LoginConfig): Logins {
   };
 }
 
-/** If the configuration gives roles to groups or guests, a store is not open even without users. */
+/**
+ * Whether the configuration gives roles to groups or guests. If so, access control is enforced even
+ * when the store has no users.
+ */
 export function assignsRoles(logins: Logins): boolean {
   return mapsGroups(logins) || logins.guest !== undefined;
 }

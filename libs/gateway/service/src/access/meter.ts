@@ -2,7 +2,10 @@
 export type Rate = 'requests_per_second' | 'bytes_per_second';
 
 export interface Meter {
-  /** Charges `count` and returns 0, or returns the milliseconds to wait before a retry. */
+  /**
+   * Charges `count` and returns 0, or returns the milliseconds to wait before a retry. If
+   * `isAdmitted` is true, the charge is never refused.
+   */
   charge(rate: Rate, perSecond: number, count: number, isAdmitted: boolean): number;
   /** Counts a watch, unless `max` are open. */
   addWatch(max: number): boolean;

@@ -269,7 +269,7 @@ export function needsOfBackups(request: BackupRequest): readonly Need[] {
   const isRead = request.kind === 'list' || request.kind === 'restore-state';
   const backups: Need = { service: 'backup', verb: isRead ? 'read' : 'write' };
   if (request.kind !== 'restore') return [backups];
-  // The backup service writes in its own name, so this is the only check of these keys.
+  // The backup service writes under its own identity, so this is the only check of these keys.
   const { namespace, prefix = '' } = request;
   return [backups, keyNeed('write', namespace, keysWithPrefix(Buffer.from(prefix)))];
 }

@@ -1,8 +1,8 @@
 /**
- * Isolates the leases of users from each other: people whose roles name claims share a namespace
- * without trusting each other, and the id of a lease can be guessed. To such a person, the lease of
- * another owner does not exist. Guests have no leases. `lease-access.ts` has the rules for all
- * other users.
+ * Isolates the leases of users from each other: users with claim-based permissions share a
+ * namespace without trusting each other, and the id of a lease can be guessed. Such a user gets
+ * "not found" for another owner's lease. Guests have no leases. `lease-access.ts` has the rules for
+ * all other users.
  *
  * Invariant: the checks of one caller complete in the order in which they began, which pipelined
  * writes require.

@@ -1,4 +1,7 @@
-/** Builds the PERMISSION_DENIED failure, which names what the caller lacks and what it has. */
+/**
+ * Builds the PERMISSION_DENIED failure, which names the missing permission and the access that the
+ * caller does have.
+ */
 import { failure, type Failure } from '@kvstore/contract';
 import { isUtf8 } from 'node:buffer';
 import { prefixEnd } from '@kvstore/std';
@@ -21,7 +24,8 @@ export function permissionDenied(user: KnownUser, need: Need): Failure {
     return failure('PERMISSION_DENIED', `${username} lacks ${permission}: ${has}.`);
   }
   const { namespace, index } = need;
-  // The range would reveal the prefix of the index.
+  // Hide the range if the index covers none of the user's keys, because the range would reveal the
+  // index's prefix.
   const keys = isForeignIndex(user, need) ? 'some' : need.keys;
   const what = keysText(keys, index);
   const where = namespace === undefined ? 'all namespaces' : `the namespace ${namespace}`;

@@ -1,6 +1,6 @@
 /**
- * Determines who can log in after a restore. The backup service cannot, because that depends on the
- * configuration of the gateway.
+ * Determines who can log in after a restore. The backup service cannot determine this, because it
+ * depends on the configuration of the gateway.
  */
 import type { KvClient } from '@kvstore/cluster-client';
 import { type Failure, isFailure, type RestoreState } from '@kvstore/contract';
@@ -41,7 +41,7 @@ export class RestoreAccess {
     return isFailure(state) ? state : this.withLockoutWarning(state);
   }
 
-  /** Adds a warning if the restore has brought users back, for as long as no administrator can log in here. */
+  /** Adds a warning if users were restored but no administrator can log in at this gateway. */
   async withLockoutWarning(state: RestoreState): Promise<RestoreState> {
     const { access, authenticator } = this.#parts;
     const { logins, hasToken = false } = authenticator;

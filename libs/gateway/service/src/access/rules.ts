@@ -1,7 +1,8 @@
 /**
  * The access rules of the store, prepared for authorizing requests. Immutable.
  *
- * Invariant: what no role allows is refused. A document that this build cannot read allows nothing.
+ * Invariant: a request is refused unless a role allows it. A document that this build cannot read
+ * allows nothing.
  */
 import type { Claims } from '@kvstore/identity';
 import { foldUsername } from '@kvstore/std';
@@ -70,19 +71,23 @@ export class Rules {
   }
 
   /**
-   * Whether a stored user has this name in any spelling. That user takes precedence over groups.
+   * Whether a stored user has this name, compared after `foldUsername`. A stored user takes
+   * precedence over group mappings.
    */
   hasNameLike(name: string): boolean {
     this.#foldedNames ??= new Set(Array.from(this.#users.keys(), foldUsername));
     return this.#foldedNames.has(foldUsername(name));
   }
 
-  /** Whether a stored user takes precedence over this mapped one. */
+  /** Whether a stored user takes precedence over this user, whose roles come from group mappings. */
   overrides({ sourceName, username }: MappedUser): boolean {
     return this.hasNameLike(sourceName) || this.hasNameLike(username);
   }
 
-  /** Returns undefined if the login's user does not exist, or is a mapped one that is overridden. */
+  /**
+   * Returns undefined if the login's user does not exist, or is a group-mapped user that a stored
+   * user overrides.
+   */
   resolve(login: Login): KnownUser | undefined {
     const cached = this.#resolved.get(login);
     if (cached !== undefined) return cached;
@@ -138,7 +143,7 @@ export function rangesOf(
     .map(({ keys }) => keys);
 }
 
-/** Whether the need is about an index that covers none of the user's keys. */
+/** Whether `need` refers to an index that covers none of the user's keys. */
 export function isForeignIndex(user: KnownUser, need: KeyNeed): boolean {
   const { indexKeys } = need;
   if (indexKeys === undefined) return false;

@@ -1,4 +1,4 @@
-/** Finds the settings of a gateway that have no effect with the rules that the store has. */
+/** Finds gateway settings that have no effect, given the access rules in the store. */
 import { isDeepStrictEqual } from 'node:util';
 import type { AccessDocument, Role, User } from './access-document.ts';
 import { rolesOf } from './group-roles.ts';
@@ -49,7 +49,10 @@ function differs(configured: Role | User, stored: Role | User | undefined): bool
   return stored === undefined || !isDeepStrictEqual(unordered(configured), unordered(stored));
 }
 
-/** Leaves out the hash of a password: it is salted, and users are meant to change their first password. */
+/**
+ * Normalizes a role or user for comparison: list order is ignored. So is the password hash, because
+ * it is salted and users are expected to change their initial password.
+ */
 function unordered(item: Role | User): ReadonlyMap<string, unknown> {
   return new Map(
     Object.entries({ ...item, password_hash: undefined }).map(([name, value]) => [

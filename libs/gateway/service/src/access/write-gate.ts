@@ -1,6 +1,7 @@
 /**
- * The port through which a caller's write reaches the cluster after its access check. `allowedBy` is the revision
- * of the rules that allowed it. A client of the cluster is a gate that lets every write pass.
+ * The port through which a caller's write reaches the cluster after its access check. `allowedBy`
+ * is the revision of the rules that allowed the write. A plain `KvClient` implements this port and
+ * lets every write through.
  */
 import type { WriteResult } from '@kvstore/cluster-client';
 import type { WriteRequest } from '@kvstore/state-machine';
@@ -8,8 +9,8 @@ import type { WriteRequest } from '@kvstore/state-machine';
 export interface WriteGate {
   write(request: WriteRequest, timeoutMs: number, allowedBy: number): Promise<WriteResult>;
   /**
-   * Called with each result of `write`. Returns undefined if that result is final, which saves most
-   * writes a promise. `endMs` is the deadline on the `performance.now()` clock.
+   * Called with each result of `write`. Returns undefined if that result is final, so that most
+   * writes allocate no extra promise. `endMs` is the deadline on the `performance.now()` clock.
    */
   retry?(
     request: WriteRequest,

@@ -1,4 +1,7 @@
-/** Converts between a role as administrators write it, with one list of permissions, and the stored one (ADR 38). */
+/**
+ * Converts between a role as administrators write it, with one list of permissions, and the stored
+ * form, which lists claim-based permissions separately (ADR 38).
+ */
 import type { Role } from './access-document.ts';
 import {
   escapeClaims,

@@ -5,7 +5,7 @@
  * Invariants
  *   1. A rule skips any node that did not report the figures that it needs.
  *   2. `value` uses the syntax of its option, and differs from the current value.
- *   3. A node that lacks memory is not advised to use more of it.
+ *   3. A node that is short of memory is not advised to use more of it.
  */
 import { type NodeStatus, workLimitView } from '@kvstore/cluster-client';
 import type { StorageMemory } from '@kvstore/contract';
@@ -48,7 +48,7 @@ const SLOW_SYNC_US = 100_000;
 const WRITES_MIN = 100;
 /** The disk space that a revision takes in addition to its key and value. */
 const REVISION_BYTES = 150;
-/** History is large if it reaches both this multiple of the live data and this part of the disk. */
+/** History is large if it reaches both this multiple of the live data and this fraction of the disk. */
 const HISTORY_LARGE = { ofLive: 3, ofDisk: 0.1 };
 /** The "last minute" window covers 55 to 60 seconds, so a fully busy thread may show only 92 %. */
 const SATURATED_PERCENT = 80;
@@ -108,8 +108,8 @@ function otherStore({ consensus }: NodeStatus): Advice | undefined {
 }
 
 /**
- * Finds nodes that could found a second store after losing their data. If all members are founders
- * there is no such risk, because the first store is then lost too.
+ * Finds nodes that could bootstrap a second store after losing their data. If all members are
+ * founders there is no such risk, because the first store is then lost too.
  */
 function secondStore({ nodes }: Observed): readonly Advice[] {
   return nodes.flatMap(({ node, consensus }) => {
@@ -118,7 +118,8 @@ function secondStore({ nodes }: Observed): readonly Advice[] {
     const members = nodes.map((each) => each.node);
     const others = members.filter((name) => !founders.includes(name));
     if (others.length === 0) return [];
-    // Founding requires every founder that the options name, even one that has since been removed.
+    // Bootstrapping requires every founder that the options name, even one that has since been
+    // removed.
     const named = founders.map((name) => (members.includes(name) ? name : `${name} (removed)`));
     return {
       node,
@@ -229,7 +230,7 @@ function moreMemory(bytes: number): Omit<Advice, 'evidence'> {
   };
 }
 
-/** Every storage has the same history, so it is reported once. */
+/** Every storage node has the same history, so the finding is reported only once. */
 function largeHistory({ nodes }: Observed): readonly Advice[] {
   const writes = Math.max(0, ...nodes.map(({ storage }) => storage?.usage?.writes ?? 0));
   for (const { node, storage } of nodes) {
@@ -242,7 +243,8 @@ function largeHistory({ nodes }: Observed): readonly Advice[] {
     if (bytes < HISTORY_LARGE.ofDisk * disk.limit) continue;
     const kept = revision - history.oldest;
     const wanted = Math.ceil(kept / 4);
-    // A lower retention frees neither what a sink holds back, nor the last two minutes.
+    // Lowering the retention does not free history that a sink still needs, or the history of the
+    // last two minutes.
     const isHeld = history.revisions !== 0 && kept > 1.5 * history.revisions;
     const isWithinTwoMinutes = wanted <= 2 * writes;
     if (isHeld || isWithinTwoMinutes) continue;

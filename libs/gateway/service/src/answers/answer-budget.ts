@@ -1,11 +1,14 @@
 /**
- * The memory that all answers of a gateway share, from their first read until the socket has taken them.
+ * The memory budget that all answers (responses) of a gateway share. An answer counts from its
+ * first read until it is written to the socket.
  *
- * An answer learns its size as it is read, so it waits for more memory while it holds some. To
- * avoid a deadlock, growing answers share only a third of the budget. One answer at a time has
- * priority, and may use the rest. The answer that has waited longest gets priority next.
+ * The size of an answer is not known in advance, so an answer may wait for more memory while
+ * already holding some. To avoid a deadlock, growing answers share only a third of the budget. One
+ * answer at a time has priority, and may use the rest. The answer that has waited longest gets
+ * priority next.
  *
- * Each gateway thread of a node has an equal part of the third, and the priority passes between them.
+ * Each gateway thread of a node has an equal part of that shared third, and the priority passes
+ * between them.
  *
  * Invariants
  *   1. No grant raises `heldBytes`, summed over the threads, above the size of the budget.
@@ -46,10 +49,13 @@ const MIB = 1024 ** 2;
 const BYTES_DEFAULT = 1024 * MIB;
 /** The size limit of a small answer. The buffer of an idle socket accepts this much immediately. */
 const SMALL_BYTES_MAX = 64 * 1024;
-/** An answer of this size takes no more memory than a request that waits. */
+/** An answer of this size takes no more memory than a waiting request. */
 const TINY_BYTES_MAX = 2 * 1024;
 const WAITERS_MAX = 16_384;
-/** How often waiters are checked for their deadline, their connection, and memory that other threads have freed. */
+/**
+ * The interval of the sweep, which drops expired or disconnected waiters and grants memory that
+ * other threads have freed.
+ */
 const SWEEP_MS = 10;
 
 const BUSY = failure(
@@ -120,8 +126,8 @@ export class AnswerBudget {
     const heldBytes = this.#heldBytes + (account.isCounted ? bytes : total);
     if (!this.#fitsNode(heldBytes)) return false;
     if (!this.#fitsShared(account, heldBytes) && !this.#claimPriority(account)) return false;
-    // Check again: the thread that had priority may have taken more memory just before releasing
-    // it.
+    // Check again: the thread that had priority may have taken more memory just before giving up
+    // priority.
     if (this.#priority === account && !this.#fitsNode(heldBytes)) return false;
     this.#count(account, total);
     return true;
@@ -200,7 +206,7 @@ export class AnswerBudget {
         this.#waiters.delete(waiter);
         waiter.resolve(undefined);
       } else if (!waiter.account.isClosed) {
-        // Otherwise smaller answers could overtake a large one forever.
+        // Claim priority, or smaller answers could starve a large one.
         this.#claimPriority(waiter.account);
       }
     }

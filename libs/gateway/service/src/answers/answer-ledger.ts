@@ -1,6 +1,7 @@
 /**
- * The part of an `AnswerBudget` that the gateway threads of a node share: how much each one holds,
- * and which one has the answer with priority. Loaded only if there are several threads.
+ * The part of an `AnswerBudget` that the gateway threads of a node share: how much memory each
+ * thread holds, and which thread has the answer with priority. Loaded only if there are several
+ * threads.
  *
  * Invariants
  *   1. At most one thread has the priority.
@@ -12,7 +13,7 @@ export class AnswerLedger {
   /** The number of threads, including the main thread, whose sinks need memory too. */
   readonly threads: number;
   readonly #index: number;
-  /** Each of the following arrays has a cell for each thread, which only that thread writes. */
+  /** This array and the next two have one cell per thread, which only that thread writes. */
   readonly #heldBytes: BigInt64Array;
   readonly #waiting: BigInt64Array;
   /** Each thread's position in the queue for priority, or 0 if it is not queued. */
@@ -37,8 +38,8 @@ export class AnswerLedger {
   }
 
   /**
-   * The bytes held by the other threads. Each counts as at least `leastBytes`, which it may take at
-   * any time.
+   * The bytes held by the other threads. Each thread counts as at least `leastBytes`, because it
+   * may reserve that much at any time.
    */
   othersBytes(leastBytes: number): number {
     return this.#ofOthers(this.#heldBytes).reduce(

@@ -1,6 +1,7 @@
 /**
- * The part of the `AnswerBudget` that one answer holds. Its owner reserves memory as the answer grows, calls
- * `settle` before it waits for the client, and `close` when the socket has taken the answer.
+ * The part of the `AnswerBudget` that one answer holds. Its owner reserves memory as the answer
+ * grows, calls `settle` before it waits for the client, and `close` when the answer has been
+ * written to the socket.
  */
 import { type Failure, isFailure } from '@kvstore/contract';
 import type { Account, AnswerBudget, Recipient } from './answer-budget.ts';
@@ -82,7 +83,10 @@ export class AnswerMemory {
     this.budget.resize(this.#account, this.bytes + bytes);
   }
 
-  /** Counts at least `bytes` in total: the size of the encoded answer, which replaces what was read. */
+  /**
+   * Raises the counted total to at least `bytes`. Call it with the size of the encoded answer,
+   * which replaces the data that was read.
+   */
   cover(bytes: number): void {
     if (bytes > this.bytes) this.add(bytes - this.bytes);
   }

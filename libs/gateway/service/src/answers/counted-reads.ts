@@ -47,14 +47,14 @@ function getAgain(
   return memory.readAgain<Found>(bytes, get, ({ entry }) => entryFootprint(entry), timeoutMs);
 }
 
-/** The reads of a batch or a transaction, whose values have at most `Limits.answerBytesMax` together. */
+/** The reads of a batch or a transaction, whose values may total at most `Limits.answerBytesMax`. */
 export class EntryReads {
   readonly #context: OperationContext;
   readonly #time: TimeLeft;
   readonly #tooLarge: Failure;
   #valueBytes: number;
 
-  /** `valueBytes`: the size of the values that the answer has already. */
+  /** `valueBytes`: the size of the values that the answer already contains. */
   constructor(context: OperationContext, time: TimeLeft, tooLarge: Failure, valueBytes = 0) {
     this.#context = context;
     this.#time = time;

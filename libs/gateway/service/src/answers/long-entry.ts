@@ -12,7 +12,10 @@ import {
 
 const ENTRY = operationOf('List').reply.byName.get('entries')?.type as MessageSchema<Entry>;
 
-/** Yields the writer's content whenever that fills a piece, and leaves the rest in the writer. */
+/**
+ * Yields the writer's content whenever it reaches `PIECE_BYTES_MIN`, and leaves the remainder in
+ * the writer.
+ */
 export function* writeLongEntry(
   json: JsonWriter,
   entry: Draft<Entry>,

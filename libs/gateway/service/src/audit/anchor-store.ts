@@ -1,4 +1,7 @@
-/** The anchors of the audit log as stored definitions, one for each gateway, and `AuditAnchors`, which lists them. */
+/**
+ * Stores the anchors of the audit log (checkpoints of its hash chain) in the cluster, as one
+ * definition per gateway. The `AuditAnchors` operation lists them.
+ */
 import type { Anchor, AnchorStore } from '@kvstore/audit';
 import { Definitions, type KvClient } from '@kvstore/cluster-client';
 import { isFailure, orThrow } from '@kvstore/contract';

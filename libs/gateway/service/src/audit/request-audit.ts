@@ -2,7 +2,8 @@
  * Turns calls, watches and refusals of every protocol into entries of the audit log.
  *
  * Invariants
- *   1. A request has one entry, with its result. An administrative change has another one before it runs.
+ *   1. A request has one entry, with its result. An administrative change gets an additional entry
+ *      before it runs.
  *   2. An entry contains no credentials, no URL query string, and only the request fields that
  *      `subject.ts` selects.
  */
@@ -259,8 +260,8 @@ class AuditedRequest {
   }
 
   /**
-   * Who the sender claimed to be. A typed name is recorded only if that user exists, because people
-   * type passwords and tokens in place of a name.
+   * Who the sender claimed to be. A username from a password login is recorded only if that user
+   * exists, because people sometimes type a password or token into the name field.
    */
   #claimedIdentity(): { readonly auth_method: string; readonly user?: string } {
     const { credentials } = this.#sender;

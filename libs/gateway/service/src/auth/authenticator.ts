@@ -16,7 +16,7 @@ import type { LdapSessionStore } from './verifiers.ts';
  */
 export type Credentials = string | undefined;
 
-/** All requests with the same credentials have the same object, unless `verify` is set. */
+/** All requests with the same credentials share one `Caller` object, unless `verify` is set. */
 export interface Caller {
   readonly kind: 'caller';
   /** Recorded in every command, and so in the log of the store. */
@@ -27,7 +27,10 @@ export interface Caller {
   readonly isKnown?: boolean;
   /** Set if the caller is not a user of the store, and gets its roles from its groups, or as a guest. */
   readonly mapped?: MappedUser | undefined;
-  /** The claims that permissions may name. The token of the store and guests have none. */
+  /**
+   * The claims that permissions may refer to. Undefined for guests and for callers that use the
+   * store's token.
+   */
   readonly claims?: Claims | undefined;
   /**
    * Set if the store holds the caller's password. The id changes with the password, and does not
@@ -54,7 +57,7 @@ export interface Authenticator {
   readonly hasToken?: boolean;
   /** The configured login methods. If undefined, all are assumed to work. */
   readonly logins?: Logins | undefined;
-  /** Undefined if the configuration names no directory. */
+  /** Undefined if no LDAP directory is configured. */
   readonly ldapSessions?: LdapSessionStore | undefined;
   /**
    * Does the slow part of authentication, after which `admit` has the result. Returns undefined if

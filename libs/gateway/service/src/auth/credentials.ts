@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto';
 
 /** Only this process knows the prefix, so a client cannot pass off a header as a certificate. */
 const CERTIFICATE = `certificate ${randomUUID()} `;
-/** An equally secret prefix for a login that this process has read from a token of its cluster. */
+/** Another secret prefix, for a login that this process has read from a token of its cluster. */
 const LOGIN = `login ${randomUUID()} `;
 const LDAP_SESSION = `ldap-session ${randomUUID()} `;
 const SCHEME = /^(basic|bearer) +/i;
@@ -16,7 +16,7 @@ const ADDRESS_SEPARATOR = '\0';
 export interface LdapSession {
   readonly id: string;
   readonly username: string;
-  /** The user's mapped groups at login time. A user of the store has none. */
+  /** The user's mapped groups at login time. Undefined for a user defined in the store. */
   readonly groups: readonly string[] | undefined;
 }
 
@@ -44,15 +44,15 @@ export function earlierLoginOf(username: string, passwordId: string): string {
   return `${LOGIN}${passwordId} ${username}`;
 }
 
-/** The credentials of a user who has logged in earlier through the directory. */
+/** The credentials of a user who has logged in earlier through LDAP. */
 export function ldapLoginOf(session: LdapSession): string {
   return LDAP_SESSION + JSON.stringify(session);
 }
 
 /**
  * Appends the client's address to a password, so that its cached check is valid for that address
- * only. Otherwise the cache entry of a logged-in user would confirm a right guess, however many
- * wrong ones came before.
+ * only. Otherwise the cache entry of a logged-in user would confirm a correct password guess, no
+ * matter how many wrong guesses preceded it.
  */
 export function sentFrom(address: string | undefined, authorization: string): string {
   return BASIC.test(authorization)

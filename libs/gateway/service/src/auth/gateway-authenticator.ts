@@ -1,7 +1,7 @@
 /**
- * The authenticator of a gateway. A token of `auth_token_file` may do everything. Other callers are
- * users of the access rules, members of mapped groups, or guests. While there are none of these,
- * every request is served.
+ * The authenticator of a gateway. A token from `auth_token_file` grants full access. Other callers
+ * are users of the access rules, members of mapped groups, or guests. If none of these is
+ * configured, every request is served.
  */
 import { type Failure, isFailure } from '@kvstore/contract';
 import type { Access } from '../access/access.ts';

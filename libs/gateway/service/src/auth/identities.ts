@@ -1,12 +1,12 @@
 /**
- * Finds the user of the access rules that a request comes from. A check may be slow, so its result
- * is cached: for a password until it changes, for a JWT until it expires.
+ * Resolves the credentials of a request to a user in the access rules. A check may be slow, so its
+ * result is cached: for a password until it changes, for a JWT until it expires.
  *
  * Invariants
  *   1. The rules are read again before a refusal, and the check is repeated if they have changed.
  *      A refusal is reused for `REFUSAL_MS`, or until this gateway sees new rules.
  *   2. A caller is revoked as soon as its password or method of authentication changes, its JWT
- *      expires, or its groups give it other roles.
+ *      expires, or its groups map to different roles.
  *   3. At most `ENTRIES_MAX` callers are cached, plus those that open watches have pinned. Evicting
  *      one revokes it.
  *   4. Wrong credentials never evict a caller, however many are sent.
@@ -190,7 +190,10 @@ export class Identities {
     this.#cacheUser(credentials, user, found);
   }
 
-  /** A check of a password is slow, so the user may be created or changed while it runs. */
+  /**
+   * Repeats a failed check if the rules have changed. A password check is slow, so the user may be
+   * created or changed while it runs.
+   */
   async #checkWithCurrentRules(
     parsed: ParsedCredentials,
     wasRight: boolean,
@@ -425,13 +428,19 @@ function claimsOf({ user, claims }: Authenticated): Claims {
   return claimsOfName(user.auth_method, user.username);
 }
 
-/** Changes with the password, the method or the mappings that match, which invalidates earlier logins. */
+/**
+ * The fingerprint changes with the password, the authentication method or the matching group
+ * mappings. A change invalidates earlier logins.
+ */
 function fingerprintOf(user: StoredUser | MappedUser): string {
   if ('sourceName' in user) return hash('sha256', JSON.stringify(user), 'base64url');
   return `${user.auth_method} ${user.password_hash ?? ''}`;
 }
 
-/** A digest of the stored hash. It lacks the salt, so guesses cannot be tested against it. */
+/**
+ * A digest of the stored hash. The digest does not reveal the salt, so password guesses cannot be
+ * tested against it.
+ */
 function passwordIdOf(user: StoredUser | MappedUser): string | undefined {
   return user.auth_method === 'password'
     ? hash('sha256', fingerprintOf(user), 'base64url')

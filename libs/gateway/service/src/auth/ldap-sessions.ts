@@ -1,10 +1,10 @@
 /**
- * LDAP logins that a token can name without holding the password.
+ * LDAP sessions, which let a token refer to a login without containing the password.
  *
  * Querying the directory requires the password. So the gateway that accepted the login (the issuer)
  * keeps the password in memory and rechecks it every minute. Gateways cannot call each other, so
- * they signal through leases without keys, which take no revision: the issuer confirms each minute,
- * and other gateways report that they see the token.
+ * they signal through leases without keys, which do not advance the revision: the issuer confirms
+ * each minute, and other gateways report that the token is still in use.
  *
  * Invariants
  *   1. The password is sent to the directory and nowhere else.
@@ -20,7 +20,7 @@ import type { LdapSession } from './credentials.ts';
 export interface LdapCredentials {
   readonly username: string;
   readonly password: string;
-  /** Whether the user has its roles from its groups. */
+  /** Whether the user's roles come from group mappings. */
   readonly isMapped: boolean;
 }
 
@@ -40,7 +40,7 @@ const MINUTE_MS = 60_000;
 const CONFIRMATION_MS = 3 * MINUTE_MS;
 /** A token lives for an hour after its last use, and a use is noticed once a minute. */
 const IDLE_MS = 62 * MINUTE_MS;
-/** A confirmation that has failed is tried again within its minute. */
+/** Less than a minute, so that a failed confirmation is retried within the same minute. */
 const TICK_MS = 15_000;
 const TIMEOUT_MS = 2_000;
 /** Above this limit, the least recently used session is evicted. */

@@ -1,7 +1,8 @@
 /**
- * Finds gateways that serve anyone while others of their cluster ask for credentials, as after a
- * restart without `auth_token_file`. It reports them in the log, the status, `/readyz?verbose` and a
- * metric. It stops nothing: a token is added or removed one gateway at a time.
+ * Finds "open" gateways, which accept unauthenticated requests while other gateways in the cluster
+ * require credentials, for example after a restart without `auth_token_file`. They are reported in
+ * the log, the status, `/readyz?verbose` and a metric. Nothing is blocked, because a token is added
+ * or removed one gateway at a time.
  *
  * Users are kept in the store and apply at every gateway, so a store with users has no open
  * gateway.
@@ -13,7 +14,10 @@ import type { HealthRegistry } from '@kvstore/process';
 import { Backoff, crash } from '@kvstore/std';
 import type { Access } from '../access/access.ts';
 
-/** `ClusterClient.exchangeProtection`. Never rejects. */
+/**
+ * Reports whether this gateway requires credentials, and returns the reports of all gateways
+ * (`ClusterClient.exchangeProtection`). Never rejects.
+ */
 export type ExchangeProtection = (
   own: Protection,
   timeoutMs: number,
@@ -29,7 +33,7 @@ interface Parts {
 }
 
 const ANSWER_MS = 1_000;
-/** The pause between reports starts short, because the first ones may reach no consensus yet. */
+/** The pause between reports starts short, because no consensus node may be reachable at first. */
 const CHECKS = { pauseMsMin: 250, pauseMsMax: 10_000 };
 const REMEDY =
   'give every gateway the same auth_token_file, tls.client_auth and group_roles, and restart the open ones';

@@ -1,6 +1,6 @@
 /**
- * Warns at the start and in `/readyz?verbose` if other machines can reach a store that asks for no
- * credentials.
+ * Warns at startup and in `/readyz?verbose` if other machines can reach a store that does not
+ * require credentials.
  */
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import type { HealthRegistry } from '@kvstore/process';

@@ -43,7 +43,7 @@ export async function openVerifiers(
   };
 }
 
-/** Loaded on demand: most stores have no users, and loading costs start time. */
+/** Loaded on demand: most stores have no users, and loading slows down startup. */
 const loadIdentity = (): Promise<typeof Identity> => import('@kvstore/identity');
 
 async function ldapOf(

@@ -1,4 +1,4 @@
-/** The file that `auth_token_file` names. */
+/** Reads the tokens from `auth_token_file`. */
 import { readFile } from 'node:fs/promises';
 import { errorCode, StartError } from '@kvstore/lifecycle';
 import { DecodeError, tokensIn } from '@kvstore/std';

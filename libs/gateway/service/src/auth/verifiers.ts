@@ -36,7 +36,7 @@ export interface Verifiers {
     wasRight: boolean,
     sender?: string,
   ) => Promise<readonly string[] | false | Failure>;
-  /** Undefined if the configuration names no directory. */
+  /** Undefined if no LDAP directory is configured. */
   readonly ldapSessions?: LdapSessionStore | undefined;
   /** Undefined if no JWT issuer is configured. */
   readonly jwt: ((token: string) => Promise<Proven | Failure>) | undefined;

@@ -91,7 +91,7 @@ function checkKind(request: ClientWrite): Failure | undefined {
     case 'delete-range':
       return checkBound(request.from) ?? checkBound(request.to);
     case 'lease-grant':
-      // The state machine checks the TTL of a wide lease.
+      // The state machine checks the TTL of a wide (etcd-style) lease.
       return request.wide === undefined ? checkLeaseTtl(request.ttlMs) : undefined;
     case 'delete':
     case 'lease-import':

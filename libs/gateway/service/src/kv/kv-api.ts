@@ -1,5 +1,5 @@
 /**
- * The key-value API without a protocol. It validates a request, asks the cluster, and converts
+ * The protocol-independent key-value API. It validates a request, asks the cluster, and converts
  * every outcome to a result or a `Failure`. REST, gRPC and GraphQL only decode and encode, so they
  * cannot behave differently. It knows no header, status code or framework.
  *
@@ -136,8 +136,8 @@ export class KvApi {
   }
 
   /**
-   * Like `write`, but each value may have up to 16 MiB. The largest ones are uploaded until the
-   * command fits, and the time limit then applies to each step.
+   * Like `write`, but each value may be up to 16 MiB. The largest values are uploaded separately
+   * until the command fits, and the time limit then applies to each step.
    */
   transact<Request extends TransactionRequest>(
     request: Request,
@@ -150,7 +150,7 @@ export class KvApi {
     return this.values.transact(request, refusal, this.#steps, send, timeoutMs);
   }
 
-  /** The value may have up to 16 MiB. A large one is written in chunks. */
+  /** The value may be up to 16 MiB. A large value is written in chunks. */
   put(request: PutRequest, timeoutMs: number): Promise<PutOutcome | Failure> {
     if (request.value.length <= Limits.inlineBytesMax) return this.write(request, timeoutMs);
     const { value, ...attributes } = request;
@@ -191,7 +191,7 @@ export class KvApi {
     return result.kind === 'not-found' ? keyNotFound(result.revision) : result;
   }
 
-  /** Whether the key was written after revision `after`. Waits for that up to `waitMs`. */
+  /** Whether the key was written after revision `after`. Waits up to `waitMs` for such a write. */
   async hasChanged(key: GetRequest, after: Revision, waitMs: number): Promise<boolean | Failure> {
     const change = await keyChange(this.#client, key, after, waitMs);
     return typeof change === 'string' ? change === 'changed' : change;

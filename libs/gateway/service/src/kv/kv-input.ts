@@ -23,7 +23,7 @@ export function checkKey(key: Uint8Array): Failure | undefined {
   return invalid('The key is not UTF-8.');
 }
 
-/** For a key, a loop is faster than a call into the runtime. */
+/** For input as short as a key, a loop is faster than a native call. */
 function isAscii(key: Uint8Array): boolean {
   let bits = 0;
   for (let i = 0; i < key.length; i++) bits |= key[i] as number;

@@ -1,9 +1,10 @@
-/** A member that is only busy should not be reported as down. */
+/** The minimum wait, if the timeout allows. A member that is merely busy should not be reported as down. */
 const PATIENCE_MS = 5_000;
 
 /**
- * How long a report waits for the members. A frozen member takes all of that time, and a first login without a quorum adds
- * about a second. So a long timeout is not used up, or the caller would give up just before the answer.
+ * How long a status report waits for the members to answer. A frozen member uses up the whole wait,
+ * and a first login without a quorum adds about a second. So only part of a long timeout is used.
+ * Otherwise the caller would give up just before the answer arrives.
  */
 export function memberWaitMs(timeoutMs: number): number {
   if (timeoutMs <= PATIENCE_MS) return timeoutMs;

@@ -1,8 +1,11 @@
-/** The requests of the last minute, by operation and by second. */
+/** Aggregates the request durations of the last minute, by operation and by second. */
 import { Durations, MINUTE_SECONDS, type MinuteHistogram, secondOf } from '@kvstore/metrics';
 import { ADMINISTRATIVE } from './operation-kinds.ts';
 
-/** The last minute of one operation. Each request is in one of the histograms, which are made on first use. */
+/**
+ * The last minute of one operation. Requests from the web console and from other clients have
+ * separate histograms, which are created on first use.
+ */
 export interface RecentRequests {
   readonly isLongRunning: boolean;
   ofConsoles?: MinuteHistogram;
@@ -19,7 +22,7 @@ export interface LastMinute {
   readonly operations: Map<string, Durations>;
   /** All requests but the administrative and long-running ones. */
   readonly total: Durations;
-  /** The same requests in each completed second, oldest first. */
+  /** The requests of `total`, split by completed second, oldest first. */
   readonly seconds: readonly Durations[];
 }
 

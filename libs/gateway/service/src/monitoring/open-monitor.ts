@@ -1,4 +1,4 @@
-/** Traces and the request log of a gateway, as they are configured. */
+/** Sets up a gateway's tracing and request log from the configuration. */
 import type { MetricRegistry } from '@kvstore/metrics';
 import { type ServiceStart, version } from '@kvstore/process';
 import { type Span, SpanExport, Tracer } from '@kvstore/tracing';
@@ -26,7 +26,8 @@ export function openRequestMonitor(
       : new SpanExport({ endpoint, protocol, version, cluster, gateway }, sdkVariables, log);
   if (spans !== undefined) shutdown.add('traces', () => spans.stop());
   const isParentBased = config.tracingParentBased === 'true';
-  // The main thread exports the spans of all threads. The limit of traces bounds these messages.
+  // The main thread exports the spans of all threads. The trace rate limit bounds the traffic on
+  // this channel.
   const toMain = thread?.channel<Span>('spans', spans?.add);
   const emit = spans?.add ?? ((span: Span) => toMain?.post(0, span));
   const tracer =

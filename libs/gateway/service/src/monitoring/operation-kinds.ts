@@ -1,4 +1,4 @@
-/** Operations whose durations do not reflect the speed of the store, by their names in metrics. */
+/** The metric labels of operations whose durations do not reflect the speed of the store. */
 import { operationNames, operationOf } from '@kvstore/api';
 
 /** A GET with `?wait=`. */

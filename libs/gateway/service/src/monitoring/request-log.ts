@@ -1,5 +1,5 @@
 /**
- * A line in the log for each request, or for each that is slow or has failed.
+ * Logs one line per request, either for all requests or only for slow and failed ones.
  *
  * Invariant: a line contains no value, credentials or query string. For REST it contains the path,
  * and so the key.
@@ -15,11 +15,11 @@ export type Protocol = 'rest' | 'grpc' | 'graphql' | 'etcd';
 export interface RequestFacts {
   readonly requestId: string;
   readonly socket?: Duplex | undefined;
-  /** The address of the client, if a trusted proxy has named it. */
+  /** The address of the client, if a trusted proxy has forwarded it. */
   readonly forwardedFor?: string | undefined;
   /** Path and query. */
   readonly target?: string | undefined;
-  /** The attributes that the protocol adds to the span of a traced request, once that is answered. */
+  /** The attributes that the protocol adds to the span of a traced request, once the request is answered. */
   spanAttributes?(): SpanAttributes;
 }
 
@@ -42,7 +42,7 @@ interface Answered {
 export interface RequestLogOptions {
   readonly which: 'slow_and_failed' | 'all';
   readonly slowMs: number;
-  /** The threads of a gateway divide its limit of lines among them. */
+  /** The number of gateway threads. The limit on lines per second is split among them. */
   readonly threads?: number;
 }
 
@@ -61,7 +61,10 @@ export class RequestLog {
   readonly #options: RequestLogOptions;
   readonly #log: EventLog;
   readonly #linesMax: number;
-  /** Slow and failed requests in the current second, which begins with the first of them. */
+  /**
+   * The number of slow and failed requests in the current one-second window. The first such request
+   * starts the window.
+   */
   #lines = 0;
 
   constructor(options: RequestLogOptions, log: EventLog) {

@@ -21,7 +21,7 @@ import {
 import { WAIT } from './operation-kinds.ts';
 import type { Protocol, RequestFacts, RequestLog } from './request-log.ts';
 
-/** The field of an answer that names its trace (W3C Trace Context, level 2). */
+/** The response header that identifies the trace (W3C Trace Context, level 2). */
 export const TRACE_RESPONSE = 'traceresponse';
 
 export interface RequestMonitorOptions {
@@ -72,8 +72,8 @@ export class RequestMonitor {
   ): OperationMonitor {
     const isLongRunning = traits.isLongRunning === true || op === WAIT;
     const metrics = new OperationMetrics(this.#metrics, protocol, op);
-    // Only these protocols are checked, because gRPC generates a request id only when the id is
-    // read.
+    // Only REST and GraphQL are checked for console requests. gRPC generates request ids lazily,
+    // and the check would force one.
     const servesConsole = protocol === 'rest' || protocol === 'graphql';
     let recent: RecentRequests | undefined;
     return {

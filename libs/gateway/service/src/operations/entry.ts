@@ -9,7 +9,8 @@ const NO_TAGS: Readonly<Record<string, string>> = Object.freeze({});
 /**
  * Omits a large value, because an answer with several entries could not hold it.
  *
- * Entries have the same properties in the same order, set or not, because a codec reads those faster.
+ * Entries have the same properties in the same order, set or not, because codecs read objects of a
+ * single shape faster.
  */
 export function entryOf(namespace: string, key: string, entry: KvEntry): Draft<Entry> {
   const { chunks } = entry;
@@ -32,7 +33,7 @@ export function entryOf(namespace: string, key: string, entry: KvEntry): Draft<E
   };
 }
 
-/** Needs none of the chunks of a large value: its record has the checksum. */
+/** Does not read the chunks of a large value, because its record stores the checksum. */
 export function storedChecksumOf({ value, chunks, checksum = 0 }: KvEntry): string {
   return chunks === undefined ? checksumOf(value) : formatChecksum(checksum);
 }

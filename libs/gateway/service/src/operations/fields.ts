@@ -36,7 +36,7 @@ export function namespaceOf({ namespace }: { readonly namespace: string }): stri
   return namespace || DEFAULT_NAMESPACE;
 }
 
-/** Also checks that the namespace is valid. */
+/** Like `namespaceOf`, but also validates the namespace. */
 export function knownNamespace(request: { readonly namespace: string }): string {
   const namespace = namespaceOf(request);
   orThrow(checkNamespace(namespace));

@@ -1,7 +1,7 @@
 /**
  * A public operation: it takes the request of its method, asks the cluster, and returns the reply.
- * All protocols call the same operations, so these know no header or status code. A protocol decodes
- * before the operation and encodes after it.
+ * All protocols call the same operations, so operations know nothing about headers or status codes.
+ * A protocol decodes before the operation and encodes after it.
  */
 import type { OperationName, ReplyOf, RequestOf, ValueForm } from '@kvstore/api';
 import type {
@@ -40,7 +40,10 @@ export interface Call extends RequestFacts, Recipient {
   readonly retryAge?: string | undefined;
   /** Set if the call is part of a larger answer, whose owner closes this memory. */
   readonly memory?: AnswerMemory;
-  /** Closes the memory when the socket has taken the answer. Without this method, `Codec.encode` waits for that. */
+  /**
+   * Closes `memory` once the answer has been written to the socket. If this method is absent,
+   * `Codec.encode` waits for the write itself.
+   */
   holdUntilSent?(memory: AnswerMemory): void;
   /**
    * Adds a header field to the answer, if the protocol supports headers. The value is a number, so
@@ -49,12 +52,12 @@ export interface Call extends RequestFacts, Recipient {
   setHeader?(name: `kv-${string}`, value: number): void;
 }
 
-/** The value of a put is whole, or comes in parts. */
+/** The value of a put is either a single buffer or a stream of parts. */
 export type PutInput = PutRequest | (PutAttributes & { readonly value: IncomingValue });
 
 export interface GetInput {
   readonly read: GetRequest;
-  /** Waits up to `ms` for a change, if the client already has the present mod revision. */
+  /** Waits up to `ms` for a change, if the client already has the current mod revision. */
   readonly wait?: { readonly ms: number; isKnown(modRevision: Revision): boolean } | undefined;
 }
 
@@ -82,7 +85,10 @@ export interface GatewayContext {
   readonly stopping: AbortSignal;
 }
 
-/** `kv` has the operations on one key, with all checks of the contract. */
+/**
+ * Everything that a handler needs for one call. The inherited `kv` provides the single-key
+ * operations, with full input validation.
+ */
 export interface OperationContext extends Store {
   readonly call: Call;
   /** Holds what the handler has read, until the answer is sent. */
@@ -104,7 +110,7 @@ export interface OperationContext extends Store {
 }
 
 /**
- * Returns the reply or a `Failure`. Missing fields of the reply are unset. It may also throw
+ * Returns the reply or a `Failure`. Missing fields of the reply are unset. A handler may also throw
  * `FailureException`. Any other exception is a bug: it is logged, and the client gets INTERNAL.
  */
 export type Handler<Name extends HandlerName> = (
@@ -126,7 +132,10 @@ export type Endpoint<C extends Call, Answer = void> = (call: C) => Promise<Answe
 
 export type Handlers = { readonly [Name in HandlerName]: Handler<Name> };
 
-/** Input and output of handlers that do not use the declared messages. All others do. */
+/**
+ * The input and output types of the handlers that bypass the declared proto messages. All other
+ * handlers use those messages.
+ */
 interface Signatures {
   readonly Put: [PutInput, PutOutcome];
   readonly Get: [GetInput, Found];

@@ -1,7 +1,7 @@
 /**
  * Runs several queries within the time limit of one request. The first one reads with the requested
  * consistency. The others read the same state and need no consensus round. A failure is thrown,
- * because a part of an answer is useless.
+ * because a partial answer is useless.
  */
 import { followUp, type KvClient, type QueryOptions } from '@kvstore/cluster-client';
 import { failure, FailureException, orThrow } from '@kvstore/contract';
@@ -27,7 +27,7 @@ export class QueryRun {
     this.extend();
   }
 
-  /** Starts the time limit again. */
+  /** Restarts the timeout. */
   extend(): void {
     this.#endMs = performance.now() + this.#timeoutMs;
   }

@@ -11,7 +11,10 @@ export interface OperationTraits {
    * slow, nor counted in the overall latency.
    */
   readonly isLongRunning?: boolean;
-  /** The handler reserves its reply in `OperationContext.memory` while it reads. For other reads, the pipeline reserves the finished reply. */
+  /**
+   * The handler reserves memory for its reply in `OperationContext.memory` while it reads. For
+   * other reads, the pipeline does so once the reply is complete.
+   */
   readonly reservesMemory?: boolean;
   readonly audit?: AuditTraits;
 }

@@ -30,7 +30,7 @@ export interface GatewayIdentity {
   readonly openGateways?: (timeoutMs: number) => Promise<readonly string[]>;
   /** Returns a warning while an import from etcd is not finished. Absent if there is no etcd port. */
   readonly unfinishedImport?: (timeoutMs: number) => Promise<string | undefined>;
-  /** Absent if the nodes are not joined directly. */
+  /** Absent unless the nodes connect to each other directly. */
   readonly addresses?: () => Promise<NodeAddresses>;
   /** Absent if this process cannot admit new nodes. */
   readonly invite?: () => Promise<Invitation | Failure>;
@@ -51,7 +51,7 @@ export interface BackupDuties {
 /** The address on which each node accepts links from the others, as `host:port`. */
 export type NodeAddresses = ReadonlyMap<string, string>;
 
-/** What a new node needs to be joined with the others. */
+/** What a new node needs to join the cluster. */
 export interface Invitation {
   readonly node: NodeId;
   readonly inviter: NodeId;
@@ -84,7 +84,7 @@ export function clusterStatus(
   };
 }
 
-/** Reported by the storage that has applied most. */
+/** Uses the report of the storage with the highest applied index. */
 function historyStatus(nodes: readonly NodeStatus[]): ClusterStatus['history'] {
   const storages = nodes.flatMap(({ storage }) => (storage?.history ? [storage] : []));
   const [newest] = storages.sort((a, b) => b.appliedIndex - a.appliedIndex);
@@ -93,7 +93,7 @@ function historyStatus(nodes: readonly NodeStatus[]): ClusterStatus['history'] {
   return { oldest, oldest_at: oldestAt || null, age_seconds: ageMs / 1_000, revisions };
 }
 
-/** Reported by the member with the highest term. */
+/** Uses the report of the member with the highest term. */
 function clusterId(nodes: readonly NodeStatus[]): string | undefined {
   const known = nodes.flatMap(({ consensus }) => (consensus?.clusterId ? [consensus] : []));
   known.sort((a, b) => b.term - a.term);
@@ -109,7 +109,8 @@ function groupStatus(
   const current = nodes.filter((node) => node.consensus?.term === term);
   const leader = current.find((node) => node.consensus?.leader !== undefined)?.consensus?.leader;
   const leading = nodes.find((node) => node.node === leader)?.consensus;
-  // A member without a majority remembers its last leader, because it cannot begin another term.
+  // A member that is cut off from the majority cannot start a new term, so it still reports its
+  // last leader.
   const isGone = leading === undefined && 2 * current.length < nodes.length;
   return {
     group,

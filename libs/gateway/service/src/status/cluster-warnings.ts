@@ -1,4 +1,7 @@
-/** The warnings about keys and certificates of all members that answer, and of this gateway. */
+/**
+ * Collects the key and certificate warnings from this gateway and all responding members, and
+ * merges duplicates.
+ */
 import type { NodeStatus } from '@kvstore/cluster-client';
 import type { ProcessWarning } from '@kvstore/contract';
 import type { GatewayIdentity } from './cluster-status.ts';

@@ -1,4 +1,7 @@
-/** Logs when the members have different master keys. It stops nothing: keys are changed one member at a time. */
+/**
+ * Logs a warning when the members have different master keys. A mismatch blocks nothing, because
+ * keys are rotated one member at a time.
+ */
 import type { KvClient } from '@kvstore/cluster-client';
 import { isFailure } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/lifecycle/logs';
@@ -7,7 +10,7 @@ import { Backoff, crash } from '@kvstore/std';
 import { keyMismatch } from './encryption-status.ts';
 
 const ANSWER_MS = 1_000;
-/** The pause between checks starts short, because the first ones may reach no member yet. */
+/** The pause between checks starts short, because no member may be reachable at first. */
 const CHECKS = { pauseMsMin: 1_000, pauseMsMax: 30_000 };
 
 /** Returns a function that stops the monitor. */

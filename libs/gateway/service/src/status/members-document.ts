@@ -1,4 +1,7 @@
-/** The members as REST and gRPC show them. Null in a document is unset in a message. */
+/**
+ * Converts the member list to the document that REST and gRPC return. A null field is left unset in
+ * protobuf.
+ */
 import type { MemberList, MembersDocument } from '@kvstore/contract';
 import type { NodeAddresses } from './cluster-status.ts';
 

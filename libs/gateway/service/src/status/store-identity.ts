@@ -2,8 +2,8 @@
  * Which store this gateway serves, for clients that must not mix up two stores (`KV-Store-Id`).
  * The id of a store is the first 13 hex digits of its `cluster_id`, as in the status of mirrors.
  *
- * Invariant: a request that names stores is served only by one of them. The protocols check this
- * before authentication, because another store has other users.
+ * Invariant: a request that lists store ids is served only by one of those stores. The protocols
+ * check this before authentication, because another store has different users.
  *
  * The gateway only reports the ids of related stores. The client decides whether it accepts them,
  * and so learns the id of each region that it uses.
@@ -28,7 +28,10 @@ export interface Relatives {
 export class StoreIdentity {
   readonly #cluster: Cluster;
   readonly #relatives: Relatives | undefined;
-  /** The last accepted header. Clients repeat theirs, so most requests cost two comparisons. */
+  /**
+   * The last accepted header. Clients send the same header every time, so most requests cost two
+   * comparisons.
+   */
   #accepted: { readonly expected: string; readonly clusterTag: number } | undefined;
   /** The cached id, because watches read it for each change. */
   #own: { readonly id: string; readonly clusterTag: number } | undefined;

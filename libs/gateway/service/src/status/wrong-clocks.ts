@@ -1,4 +1,7 @@
-/** Describes the clocks that the leader has found wrong, and a log time that is ahead of them. */
+/**
+ * Builds warnings for the clocks that the leader has found to be skewed, and for a log time that is
+ * ahead of the clocks.
+ */
 import type { NodeStatus } from '@kvstore/cluster-client';
 import { roughDuration } from '@kvstore/std';
 

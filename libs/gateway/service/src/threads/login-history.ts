@@ -3,7 +3,7 @@
  * without this a client's next connection would count as another attempt. A lockout would then
  * refuse clients that are logged in, and one typing error could use up all attempts.
  *
- * Invariant: wrong passwords never evict a right one.
+ * Invariant: wrong passwords never evict a correct one.
  */
 import { hash } from 'node:crypto';
 import { isFailure } from '@kvstore/contract';
@@ -17,7 +17,10 @@ export class LoginHistory {
   readonly #right = new Map<string, number>();
   readonly #wrong = new Map<string, number>();
 
-  /** `login` has everything that the answer depends on, and the sender. `false` means a wrong password. */
+  /**
+   * `login` contains everything that the result depends on, plus the sender's address. Returns
+   * `false` for a wrong password.
+   */
   async check<Answer extends boolean | object>(
     login: readonly (string | undefined)[],
     ask: (wasRight: boolean) => Promise<Answer>,

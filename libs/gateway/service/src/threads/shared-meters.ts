@@ -1,12 +1,13 @@
 /**
- * The meters of users and namespaces in shared memory, so that a limit holds for all threads
- * together and costs no message. `performance.now()` has the same origin in all threads.
+ * Keeps the rate-limit meters of users and namespaces in shared memory, so that a limit holds for
+ * all threads together without messages between them. `performance.now()` has the same origin in
+ * all threads.
  *
- * The table is set-associative: the hash of a name selects a set, and the name takes any slot of it.
- * The hash is salted, so a client cannot force hash collisions.
+ * The table is set-associative: the hash of a name selects a set, and the name takes any slot in
+ * that set. The hash is salted, so a client cannot force hash collisions.
  *
  * Invariants
- *   1. A set is read and written only under its lock, and nothing waits while it holds one.
+ *   1. A set is read and written only under its lock, and no thread blocks while holding a lock.
  *   2. A name has at most one slot, and loses it only while its meter is idle.
  *   3. A name that finds no slot is refused, so a full table never lifts a limit.
  */
@@ -16,7 +17,7 @@ import { CellMeter, type Meter, METER_CELLS, type OpenMeter, type Rate } from '.
 
 const SETS = 4_096;
 const SLOTS_PER_SET = 32;
-/** A slot has the tag of its name, and then a meter. */
+/** A slot holds a tag (part of the name's hash), followed by a meter. */
 const SLOT_CELLS = 1 + METER_CELLS;
 const NEVER_USED = 0;
 const SALT_BYTES = 16;

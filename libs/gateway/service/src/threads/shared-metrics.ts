@@ -1,5 +1,5 @@
 /**
- * One page of metrics for all threads of a gateway, which are asked at each scrape.
+ * Merges the metrics of all gateway threads into one page. The threads are queried on each scrape.
  *
  * Invariant: no counter decreases. If a thread is late or has exited, its last answer is used.
  */

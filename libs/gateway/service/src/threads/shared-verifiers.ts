@@ -1,7 +1,7 @@
 /**
  * The main thread checks the credentials of all threads. So a gateway has one count of wrong
  * passwords, one set of an issuer's keys, and one list of LDAP sessions. Each thread caches the
- * results, so a login costs a message, and a request does not.
+ * results, so only a login needs a message to the main thread, and later requests do not.
  */
 import type { Failure } from '@kvstore/contract';
 import type { Proven } from '@kvstore/identity';
@@ -61,7 +61,10 @@ export async function shareVerifiers(
   };
 }
 
-/** A stored hash is checked once. The directory is asked each time, because its answer may change. */
+/**
+ * Adds a cache of recent results. A correct password is checked against its stored hash only once.
+ * LDAP is queried each time, because its answer may change.
+ */
 function withHistory(verifiers: Verifiers): Verifiers {
   const { ldap, ldapGroups } = verifiers;
   const history = new LoginHistory();

@@ -4,14 +4,16 @@
  * The limit grows slowly and shrinks quickly, so it settles where one window in ten is too slow.
  *
  * The small writes are measured instead of the chunks, because in every process and on every disk
- * of the cluster a small write waits behind the chunk before it, and only its own time shows how
- * long.
+ * of the cluster a small write waits behind the chunk before it, and only the small write's own
+ * latency reveals that delay.
  *
  * Invariants
- *   1. Chunks have at least a quarter of the time, so an upload always makes progress.
+ *   1. Chunks may be in flight for at least a quarter of the time, so an upload always makes
+ *      progress.
  *   2. Without small writes there is no limit but `max`.
  *
- * Has no clock: all times come from its callers, by one monotonic clock.
+ * The limit is called the width. Callers pass in all times, which must come from one monotonic
+ * clock.
  */
 import type { KvClient } from '@kvstore/cluster-client';
 import type { WriteRequest } from '@kvstore/state-machine';

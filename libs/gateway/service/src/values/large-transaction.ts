@@ -1,6 +1,7 @@
 /**
- * A transaction whose values do not fit one command. The largest ones are uploaded first, and its puts name
- * the uploads. Nothing of them is visible before the transaction is applied.
+ * Runs a transaction whose values do not fit in one command. The largest values are uploaded first,
+ * and the puts then refer to those uploads. Uploaded values are not visible until the transaction
+ * is applied.
  */
 import { type Failure, failure, FailureException, isFailure, Limits } from '@kvstore/contract';
 import {
@@ -23,7 +24,7 @@ type Put = NestedPut | Extract<Operation, { readonly kind: 'put' }>;
 const UPLOADS_MAX = 512;
 /** The number of values that are uploaded concurrently. */
 const PARALLEL_UPLOADS = 4;
-/** The size of the count of uploads, which is encoded only if a transaction has some. */
+/** The size of the upload count field, which is encoded only if a transaction has uploads. */
 const HEADER_BYTES = 2;
 const NOTHING = new Uint8Array(0);
 

@@ -4,10 +4,11 @@
  * Small writes queue behind chunks. So several chunks are sent at once only while that makes none
  * of them slower, which shows that the path has spare capacity (as in TCP Vegas, Brakmo and
  * Peterson 1995). A `ChunkShare` limits them further, down to one chunk with pauses. After a pause,
- * the next chunk starts when a small write has just been answered: it then competes with no write
- * in flight, and a client that writes at intervals is furthest from its next one.
+ * the next chunk starts when a small write has just been answered: at that moment no write is in
+ * flight, and a client that writes periodically has the most time until its next write.
  *
- * Invariant: the share delays no upload beyond one chunk in `TURN_MS`, on average.
+ * Invariant: on average, the `ChunkShare` never slows an upload to less than one chunk per
+ * `TURN_MS`.
  */
 import { systemClock, systemTimers } from '@kvstore/lifecycle';
 import type { Clock, Timers } from '@kvstore/std';
@@ -87,7 +88,7 @@ export class Slots {
     const end = (): void => {
       share.onWrite = undefined;
       for (const timer of timers) timer.cancel();
-      // Wait for the end of the turn, so that the small writes are answered first.
+      // Wait for the end of the event-loop turn, so that the small writes are answered first.
       this.#timers.endOfTurn(() => this.#release());
     };
     const timers = [

@@ -1,7 +1,7 @@
 /**
  * Writes a value that is too large for one command. One command begins the upload, one stores each
  * chunk, and a final one makes the chunks the value of the key. Only the final command carries the
- * attributes and decides the conditions.
+ * attributes and makes the authoritative check of the conditions.
  *
  * The chunks of all uploads take turns (`Slots`). A lone upload keeps several chunks in flight.
  * When there are many uploads, each has one chunk in flight while it reads the next from its
@@ -104,7 +104,7 @@ export function mayBeUnused(
   return idempotencyKey !== undefined;
 }
 
-/** Stores the chunks of a value. Throws `FailureException` if that fails after it has begun. */
+/** Stores the chunks of a value. Throws `FailureException` on a failure after the upload has begun. */
 export async function stage(
   { steps, slots, window, timeoutMs }: Uploading,
   { namespace, principal, key, conditions, isFollowUp }: UploadTarget,

@@ -1,4 +1,4 @@
-/** Values that are not in memory as a whole. */
+/** Types and helpers for values that are streamed in parts instead of being held in memory whole. */
 import type { KvEntry } from '@kvstore/cluster-client';
 
 /** A value streamed from a client to the store. */
@@ -25,7 +25,7 @@ export interface OutgoingValue {
   readonly parts: AsyncIterable<Uint8Array>;
 }
 
-/** Whether the value is stored in chunks outside the entry. `Values` reads those. */
+/** Whether the value is stored in chunks outside the entry. `Values` reads the chunks. */
 export function isChunked({ chunks }: KvEntry): boolean {
   return chunks !== undefined;
 }

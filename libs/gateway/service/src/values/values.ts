@@ -1,6 +1,6 @@
 /**
- * Values of any size. Up to 320 KiB, a value is one command and one record. A larger one is written
- * and read in chunks, so a gateway never needs the whole of it.
+ * Reads and writes values of any size. Up to 320 KiB, a value is one command and one record. A
+ * larger one is written and read in chunks, so a gateway does not have to hold it all in memory.
  *
  * Bounds: four chunks in flight to the store (fewer while there are small writes) and four from it,
  * 128 uploads, and 256 reads of large values. Further chunks wait, and further requests are
@@ -150,8 +150,8 @@ export class Values {
   }
 
   /**
-   * The value of an entry that was read. Chunks stay as long as the history that has the entry. The
-   * first part is read at once, so most failures come before an answer has begun.
+   * Streams the value of an entry. Its chunks are kept for as long as the entry is in the history.
+   * The first part is read at once, so most failures come before an answer has begun.
    */
   async read(entry: KvEntry, timeoutMs: number): Promise<OutgoingValue | Failure> {
     const parts = this.#parts(entry, timeoutMs);

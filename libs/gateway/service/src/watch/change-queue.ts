@@ -1,13 +1,14 @@
 /**
- * Passes the revisions of one watch to its output, within the memory of all watches. A small revision goes straight through.
- * Any other waits here until its message has memory and the output has room.
+ * Passes the revisions of one watch to its output, within the memory budget that all watches share.
+ * A small revision goes straight through. Any other revision waits here until memory is reserved
+ * for its message and the output has room.
  *
  * Invariants
  *   1. Revisions are passed on in order, each once and whole.
  *   2. Every queued revision has reserved memory, except one tiny revision. A revision without
  *      memory is declined: the watch keeps only its position, and reads it again from history once
  *      the memory is granted.
- *   3. A message is reserved from before it is built until the client has read it.
+ *   3. A message's memory is reserved from before it is built until the client has read it.
  */
 import {
   type Delivered,
@@ -148,7 +149,7 @@ export class ChangeQueue {
     const isRepeated = declined !== undefined && declined.key === key;
     if (!isRepeated) declined?.hold.release();
     const hold = isRepeated ? declined.hold : this.#memory.revisions.hold(heapBytes, key);
-    // A page of a snapshot may end elsewhere when it is read again.
+    // A snapshot page may have a different size when it is read again.
     if (isRepeated) hold.resize(heapBytes);
     if (hold.isGranted) return { watched: hold.share(() => watched.as(detached)), hold };
     this.#declined = { key, hold };

@@ -1,15 +1,16 @@
 /**
- * A watch with `current`: a snapshot of the range in pages, then the changes after it. Whenever history
- * lacks what comes next, it sends a new snapshot instead of ending.
+ * A watch with `current`: a snapshot of the range in pages, then the changes after it. If the next
+ * changes are no longer in the history, the watch sends a new snapshot instead of ending.
  *
  * Invariants
  *   1. All pages of a snapshot show one revision, and the changes that follow begin right after it.
  *   2. The position is 0 until the last page, and a watch from 0 begins with a snapshot. So a
  *      client that resumes from the last revision it received never mistakes a partial snapshot for
  *      a complete one.
- *   3. A page is read only when the sink has room, and none is held here: one that the sink declines is read again.
- *   4. A watch of the store is open during a snapshot too. It counts for the limits on watches, and ends
- *      when the caller loses a permission.
+ *   3. A page is read only when the sink has room, and is not buffered here: a declined page is
+ *      read again.
+ *   4. An underlying watch stays open during a snapshot too. It counts toward the watch limits, and
+ *      ends when the caller loses a permission.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
@@ -61,7 +62,8 @@ export class CurrentWatch implements Watch {
     this.#request = request;
     this.#sink = sink;
     const { after = INCOMPLETE } = request;
-    // An index can be replaced without a new revision, so a view of that revision may be of the former index.
+    // An index can be replaced without a new revision, so a client at that revision may have seen
+    // the former index.
     const isAmbiguous = after === matchOf(request.range)?.index.build.readyAt;
     if (after === INCOMPLETE || isAmbiguous) this.#beginSnapshot();
     else this.#follow(after);
@@ -149,7 +151,8 @@ export class CurrentWatch implements Watch {
     }
     // Copy the key, because a view would keep the whole page alive.
     const next = page.resumeAt === undefined ? 'done' : new Uint8Array(page.resumeAt);
-    // The number of empty pages would reveal how many rows of an index lie outside the prefix.
+    // Skip empty pages, because their number would reveal how many rows of an index lie outside the
+    // prefix.
     if (page.changes.length === 0 && next !== 'done') return next;
     const marks = { first: this.#isFirstPage, last: page.resumeAt === undefined };
     const position = marks.last ? revision : INCOMPLETE;

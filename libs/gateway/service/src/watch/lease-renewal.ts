@@ -7,7 +7,7 @@
 import { errorRow, type Failure, failure, FailureException, isFailure } from '@kvstore/contract';
 import type { Store } from '../access/stores.ts';
 
-/** Renewals within one time to live, so that two may fail. */
+/** The number of renewals per TTL, chosen so that two may fail. */
 const RENEWALS = 3;
 const PAUSE_MS_MAX = 3_600_000;
 const RETRY_MS = 250;

@@ -1,6 +1,7 @@
 /**
- * A watch in one of two regions. The watch delays an expiry until the region knows whether the
- * expiry may be reported, and ends if it may not.
+ * Wraps a watch in a two-region setup, where a key that expires in a demoted region may still exist
+ * in the primary. Expiry events are held back until this region knows whether it may report them.
+ * If it may not, the watch ends.
  *
  * Invariant: a revision that is held back does not count as delivered.
  */

@@ -1,6 +1,7 @@
 /**
- * One revision as a message for all watches of one range and format. The previous entries are read once for all of them,
- * a few at a time. Previous values that do not fit are left out, like values above 320 KiB: the entry has their size.
+ * Builds the message for one revision, shared by all watches with the same range and format. The
+ * previous entries are read once for all of them, a few at a time. Previous values that do not fit
+ * are left out, like values above 320 KiB: the entry reports only their size.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { followUp, type KvClient, type KvEntry, WatchedRevision } from '@kvstore/cluster-client';
@@ -24,7 +25,10 @@ interface Reader {
 
 const TIMEOUT_MS = 5_000;
 const RETRY_MS = 200;
-/** The share of a message's free room that previous values may take. The rest is for tags, whose size is not known before. */
+/**
+ * The share of a message's free room that previous values may take. The rest is for tags, whose
+ * size is not known in advance.
+ */
 const VALUES_SHARE = 0.75;
 const NO_VALUE = new Uint8Array(0);
 

@@ -1,7 +1,4 @@
-/**
- * A revision in the form of each watch protocol. Each form is built once for all watchers of a
- * range.
- */
+/** Encodes a revision for each watch protocol. Each encoding is built once for all watchers of a range. */
 import {
   type Change as ShownChange,
   type Draft,
@@ -59,7 +56,10 @@ export function asJson(watched: WatchedRevision): Buffer {
   return jsonOf(watched, 'text');
 }
 
-/** For each form of values, the encoder of a revision and the format by which its watches share messages. */
+/**
+ * For each `ValueForm`: the revision encoder, and the format under which watches share the encoded
+ * messages.
+ */
 export const JSON_FORMS = {
   text: { format: JSON_FORMAT, encode: asJson },
   json: {

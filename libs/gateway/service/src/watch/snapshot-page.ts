@@ -50,7 +50,8 @@ export async function readSnapshotPage(
     give: 'entries',
     limit: KEYS_MAX,
     bytesMax: BYTES_MAX,
-    // No log time is given, because a key belongs to the view until the change that removes it.
+    // No log time is given, because an expired key must stay in the snapshot until a change removes
+    // it.
     at: { revision, logTime: undefined },
     resumeAt,
   };

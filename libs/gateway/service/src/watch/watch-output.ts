@@ -18,7 +18,10 @@ export interface WatchOutput {
   readonly connection: WatchConnection;
   /** Undefined if the output queues revisions, and reserves the memory of its messages by itself. */
   readonly format: MessageFormat | undefined;
-  /** The first call. Changes after `revision` follow. All revisions are of the store with this id. */
+  /**
+   * The first call. Changes after `revision` follow. All revisions belong to the store whose id is
+   * `store`.
+   */
   open(revision: Revision, store?: string): void;
   /** Receives the changes of a revision. Returns false to pause delivery until `resume` is called. */
   changes(revision: WatchedRevision): boolean;

@@ -1,4 +1,4 @@
-/** Checks what a `Watch` request asks for. Throws `FailureException`. */
+/** Validates a `Watch` request and converts it to a `WatchTarget`. Throws `FailureException`. */
 import type { StreamRequestOf } from '@kvstore/api';
 import type { KvClient, WatchRange } from '@kvstore/cluster-client';
 import { Limits, orThrow, refuse } from '@kvstore/contract';
@@ -96,7 +96,7 @@ function rangeOf(request: StreamRequestOf<'Watch'>): WatchRange {
   return { namespace, kind: 'key', key: bytes };
 }
 
-/** No key is empty, so this range never changes. */
+/** Returns a range that matches only the empty key. That key cannot exist, so the watch gets no changes. */
 function noKeys(request: WatchCall): WatchRange {
   if (request.lease === undefined) refuseField('lease_only needs lease');
   const selectors = ['key', 'prefix', 'start', 'end', 'index', 'current', 'previous'] as const;

@@ -1,7 +1,7 @@
 /**
  * Opens watches for all protocols, counts them, and ends them when the gateway stops.
  *
- * Invariant: a watch ends at most `VERIFY_MS` after its credentials are not valid any more.
+ * Invariant: a watch ends at most `VERIFY_MS` after its credentials become invalid.
  */
 import { type KvClient, tooManyWatchers, WATCHERS_MAX } from '@kvstore/cluster-client';
 import {
@@ -105,11 +105,12 @@ export class Watches {
       if (isFailure(caller)) throw new FailureException(caller);
       const { client } = this.#parts.stores.of(caller);
       audited?.decoded(request, client);
-      // GraphQL clients take every error of a subscription as final.
+      // GraphQL clients treat every subscription error as final.
       const waitsForStore = protocol === 'graphql';
       const target = { ...watchTargetOf(request), waitsForStore, store: this.#parts.identity };
       orThrow(checkTimeout(timeoutMs));
-      // The hub does not count the watches that still wait for their index or lease.
+      // Check the limit here too, because the cluster client's watch hub does not count watches
+      // that are still waiting for their index or lease.
       if (this.#open[protocol].size >= WATCHERS_MAX) throw new FailureException(tooManyWatchers());
       const opener = { caller, credentials, client, timeoutMs, requestId: sender.requestId };
       return this.#start(protocol, opener, target, audited?.watching(output) ?? output);

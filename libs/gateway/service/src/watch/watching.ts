@@ -1,11 +1,12 @@
 /**
- * One watch of a client, in any protocol: opening, changes, progress, end. The edge provides an
- * output that writes to its connection, and calls `resume` when that has room again.
+ * One watch of a client, in any protocol: opening, changes, progress, end. The protocol provides an
+ * output that writes to its connection, and calls `resume` when the connection has room again.
  *
  * Invariants
  *   1. A client that reads gets a message at most `progressMs` after the last one.
- *   2. All its revisions are of the store that `open` has named.
- *   3. An exception of its output ends this watch, and reaches neither the hub nor other watches.
+ *   2. All revisions belong to the store whose id was passed to the output's `open`.
+ *   3. An exception in the output ends only this watch. It does not reach the watch hub or other
+ *      watches.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Failure, failure, FailureException } from '@kvstore/contract';
@@ -35,7 +36,7 @@ export interface WatchingParts {
   readonly renewal?: LeaseRenewal | undefined;
   /** Logs an exception, and converts it for the client. */
   failureOf(error: unknown): Failure;
-  /** Called after the end or after `close`, perhaps twice. */
+  /** Called after `end` or `close`. May be called twice. */
   onClosed(): void;
 }
 
@@ -115,7 +116,10 @@ export class Watching implements WatchSink {
     }
   }
 
-  /** Waiting changes are dropped. The end names the last revision before them, so the next watch repeats them. */
+  /**
+   * Queued changes are dropped. The output is told the last revision before them, so a resumed
+   * watch receives them.
+   */
   end(why: Failure, delivered: Revision | undefined): void {
     if (this.#queue.isClosed) return;
     const sent = this.#queue.isEmpty ? delivered : this.#queue.lastSent;
@@ -133,7 +137,10 @@ export class Watching implements WatchSink {
     if (!this.#queue.isClosed) this.#watch = this.#watchAfter(this.#target.after);
   }
 
-  /** Looks up the index and renews the lease. Returns false in an outage that the watch waits through. */
+  /**
+   * Looks up the index and renews the lease. Returns false if there is an outage and the watch
+   * should retry.
+   */
   async #prepare(): Promise<boolean> {
     const { client, timeoutMs, resolveLiveQuery, renewal } = this.#parts;
     const { liveQuery, waitsForStore = false } = this.#target;
@@ -183,7 +190,7 @@ export class Watching implements WatchSink {
     };
   }
 
-  /** Runs code of the output. An exception ends this watch. */
+  /** Runs code that calls the output. An exception ends this watch. */
   guarded(work: () => void): void {
     try {
       work();
@@ -196,7 +203,10 @@ export class Watching implements WatchSink {
     this.end(this.#parts.failureOf(error), this.#queue.lastSent);
   }
 
-  /** To the client this is a gap in history, from which it recovers in the same way. */
+  /**
+   * Handles a revision that is too large for one message. The client sees a gap in history, and
+   * recovers as it would after a compaction.
+   */
   #tooLarge({ revision, snapshot }: WatchedRevision, limit: number): void {
     const { lastSent } = this.#queue;
     const cause = `more than ${limit} bytes, which is this node's limit for one message of a watch`;
@@ -226,7 +236,10 @@ export class Watching implements WatchSink {
     this.end(failure('REVISION_COMPACTED', detail), undefined);
   }
 
-  /** The client then reconnects, and learns the id of the new store. */
+  /**
+   * Ends the watch if the gateway now serves a different store. The client then reconnects, and
+   * learns the new store's id.
+   */
   #endIfReplaced(): boolean {
     if (this.#target.store?.id === this.#storeId) return false;
     this.end(

@@ -26,7 +26,8 @@ async function ask(
 
 export const backupHandlers = {
   BackupList: async ({ restore_ticket: ticket }, context) => {
-    // Invariant: with a ticket the caller is not authenticated, and gets nothing but this restore.
+    // Invariant: a caller with a ticket is not authenticated, and sees only the state of that
+    // ticket's restore.
     if (!ticket) return ask({ kind: 'list' }, context);
     const state = await context.restoreAccess.stateOf(ticket, context.timeoutMs);
     return isFailure(state) ? state : { backups: { restore: restoreDocument(state) } };

@@ -1,12 +1,12 @@
 /**
- * The operations for encryption at rest. A reseal continues in the background, and the status shows
- * its progress.
+ * The operations for encryption at rest. A reseal (re-encryption with the current key) continues in
+ * the background, and the status shows its progress.
  */
 import { failure, isFailure } from '@kvstore/contract';
 import { encryptionStatus, keyMismatch } from '../../status/encryption-status.ts';
 import type { Handlers } from '../operation.ts';
 
-/** A member that is down must not use up the time of the request. */
+/** A member that is down must not use up the request's timeout. */
 const ANSWER_MS = 2_000;
 
 export const encryptionHandlers = {

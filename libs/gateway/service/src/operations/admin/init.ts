@@ -1,4 +1,4 @@
-/** Founds a store on nodes that wait for it. */
+/** `Init`: bootstraps a new store on nodes that are waiting to be initialized. */
 import { isFailure } from '@kvstore/contract';
 import type { Handler } from '../operation.ts';
 

@@ -1,4 +1,4 @@
-/** Lets a new node into a cluster whose nodes are joined directly. */
+/** `Invite`: admits a new node to a cluster whose nodes connect to each other directly. */
 import type { RequestOf } from '@kvstore/api';
 import { failure, type Failure, isFailure } from '@kvstore/contract';
 import { sealSecret } from '@kvstore/process';

@@ -1,6 +1,6 @@
 /**
- * The member methods. Each names a wanted state, and returns the members after it was reached.
- * `KvApi` checks the names.
+ * The membership operations. Each requests a desired state, and returns the member list once that
+ * state is reached. `KvApi` validates the node names.
  */
 import type { Draft, Members } from '@kvstore/api';
 import { type Failure, isFailure, type MemberRequest } from '@kvstore/contract';
@@ -31,7 +31,7 @@ const onNode = (kind: 'add' | 'remove' | 'promote' | 'transfer'): MemberHandler 
   memberHandler(({ node }) => ({ kind, node: node as NodeId }));
 
 const remove: Handler<'MemberRemove'> = async (request, context) => {
-  // Ask for the backup duties first, because a removed node can no longer be asked.
+  // Look up which nodes make backups first, because a removed node can no longer be queried.
   const duties = await context.identity.backups?.();
   const reply = await onNode('remove')(request, context);
   if (isFailure(reply) || duties === undefined) return reply;

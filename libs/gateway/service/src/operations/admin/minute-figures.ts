@@ -1,4 +1,7 @@
-/** The last hour of the whole cluster, from the minutes that each node keeps in memory. */
+/**
+ * Combines the per-minute metrics that each node keeps in memory into cluster-wide figures for the
+ * last hour.
+ */
 import type { ConsensusUsage, StorageUsage } from '@kvstore/contract';
 import { HOUR_MINUTES, MINUTE_MS } from '@kvstore/metrics';
 

@@ -64,7 +64,10 @@ export function backupIdOf(id: string, field: string): string {
     : refuseField(`${field} is "${id}", which is not a valid backup id`);
 }
 
-/** Any other reason is a conflict with the state of the cluster or of the backups. */
+/**
+ * Maps refusal reasons to error codes. Any other reason is a conflict with the state of the cluster
+ * or of the backups.
+ */
 const CODES: Readonly<Record<string, ErrorCode>> = {
   OUT_OF_RANGE: 'INVALID_ARGUMENT',
   NOT_FOUND: 'INVALID_ARGUMENT',

@@ -1,4 +1,4 @@
-/** The lease operations. The keys of a lease expire together unless a client keeps it alive. */
+/** The lease operations. The keys of a lease expire together unless a client keeps the lease alive. */
 import { followUp, type KvClient } from '@kvstore/cluster-client';
 import { type Failure, isFailure } from '@kvstore/contract';
 import { isCount, type Revision } from '@kvstore/std';
@@ -65,7 +65,7 @@ export const leaseHandlers = {
   },
 } satisfies Partial<Handlers>;
 
-/** Returns LEASE_NOT_FOUND if the lease did not exist at `revision` or at a later one. */
+/** Returns LEASE_NOT_FOUND if a read at `revision` or later finds that the lease does not exist. */
 export async function leaseEnded(
   namespace: string,
   lease: number,

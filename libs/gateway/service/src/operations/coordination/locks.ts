@@ -34,8 +34,8 @@ export const lockHandlers = {
       const { holder, revision } = found;
       assert(holder !== undefined, 'a lock that could not be taken has no holder');
       if (holder.lease === lease) return { name, revision: holder.createRevision };
-      // Check the lease before waiting. Otherwise the client would learn that it has expired only
-      // when the lock becomes free.
+      // Check the lease before waiting. Otherwise the client would learn that its lease has expired
+      // only when the lock becomes free.
       const ended = await leaseEnded(lock.namespace, lease, context.client, revision, time.ms);
       if (ended !== undefined) return ended;
       const mayWait = request.wait && time.ms > reservedMs;

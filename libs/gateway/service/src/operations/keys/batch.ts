@@ -23,7 +23,7 @@ import { partKey } from './idempotency.ts';
 import type { Handler } from '../operation.ts';
 import { TimeLeft } from '../time-left.ts';
 
-/** Number of keys that are read at a time, because their values are in memory. */
+/** The number of keys that are read concurrently. Limits how many values are loaded into memory at once. */
 const READS_AT_ONCE = 64;
 const TOO_LARGE = failure(
   'INVALID_ARGUMENT',
@@ -187,8 +187,8 @@ class BatchSummary {
   }
 
   /**
-   * Fails the whole batch if an outage let no item succeed, because clients and proxies decide by
-   * the status whether to retry.
+   * Fails the whole batch if there was an outage and no item succeeded, because clients and proxies
+   * decide by the status whether to retry.
    */
   reply<Result>(results: readonly Result[]) {
     if (!this.#isAnyDone && this.#outage !== undefined) return this.#outage;

@@ -1,7 +1,7 @@
 /**
- * `DeleteRange`: deletes the keys that a range had at the beginning, in commands of at most 1,000
- * keys. Each command is one revision. Later commands skip keys that were written after the first
- * command.
+ * `DeleteRange`: deletes the keys that were in a range when the request started, in commands of at
+ * most 1,000 keys. Each command is one revision. Later commands skip keys that were written after
+ * the first command.
  */
 import type { DeleteRangeRequest, ReplyOf } from '@kvstore/api';
 import { type Failure, failure, isFailure, refuse } from '@kvstore/contract';

@@ -1,6 +1,6 @@
 /**
  * Idempotency keys for requests that consist of several writes. Each write is remembered with its
- * own key, so that a retry repeats none.
+ * own key, so that a retry does not repeat any write.
  */
 import { createHash } from 'node:crypto';
 import { idempotencyLife } from '@kvstore/state-machine';

@@ -1,8 +1,8 @@
 /**
  * Cursors: the position at which the next page of a listing begins, as text that only this API
  * reads. A digest ties a cursor to its listing. A cursor of another listing, or a modified one, is
- * CURSOR_INVALID and never gives a wrong page. The digest has no secret, so a position is still
- * input that its reader must check.
+ * CURSOR_INVALID and never gives a wrong page. The digest is not keyed, so a decoded position is
+ * still untrusted input and must be validated.
  *
  *   8 bytes digest of the listing and the position · the position, as base64url
  */

@@ -1,6 +1,6 @@
 /**
- * A whole listing of one revision, in parts. A part is read only when the previous one has been
- * consumed. Each part has the time limit of a request.
+ * `ListAll`: streams a complete listing at one revision, in parts. A part is read only when the
+ * previous one has been consumed. The request timeout applies to each part separately.
  */
 import { type ListRequest, PIECE_BYTES_MAX, type ValueForm } from '@kvstore/api';
 import { Limits, orThrow } from '@kvstore/contract';

@@ -1,4 +1,4 @@
-/** `List`: one page of a range of keys. It may need several answers of a storage. */
+/** `List`: one page of a range of keys. A page may require several storage queries. */
 import type { ListRequest, ReplyOf } from '@kvstore/api';
 import { failure, FailureException, Limits } from '@kvstore/contract';
 import { RangeItems, type RangeQuery, type RangeResult } from '@kvstore/state-machine';
@@ -24,7 +24,10 @@ import { cursorAfterPoint, splitPoints } from './split-points.ts';
 /** The maximum number of entries in one storage answer. A storage may return fewer. */
 const PART_MAX = 1_000;
 const PART_BYTES_MAX = 1024 * 1024;
-/** Limit for one answer to a count, which needs no room for entries. */
+/**
+ * The maximum number of keys that one storage query counts. It can be high because no entries are
+ * returned.
+ */
 const COUNTED_MAX = 1_000_000;
 
 export const list: Handler<'List'> = async (request, { client, memory, timeoutMs }) => {
@@ -45,8 +48,8 @@ export const list: Handler<'List'> = async (request, { client, memory, timeoutMs
 };
 
 /**
- * If the revision of a listing was compacted between two pages, adds a cursor with which it can
- * continue at the present revision.
+ * If the revision of a listing was compacted between two pages, adds a cursor to the error, so that
+ * the client can continue at the current revision.
  */
 function withResumeCursor(error: unknown, listing: Listing, resumeAt: Uint8Array): unknown {
   if (!(error instanceof FailureException)) return error;
@@ -103,7 +106,7 @@ async function pageOf(
 export function cursorBehind(request: ListRequest, reply: ReplyOf<'List'>, key: string): string {
   const { reverse, every } = request;
   const listing = listingOf(request);
-  // A descending page begins before a key.
+  // In reverse order `resumeAt` is exclusive, so the key itself is used.
   const resumeAt = bytesOf(reverse ? key : `${key}\0`);
   if (every > 0) return cursorAfterPoint(listing, every, reply, resumeAt);
   const { next_cursor: next, revision } = reply;

@@ -1,4 +1,7 @@
-/** `Namespaces`: storages count the namespaces in slices, and the sums are computed here. */
+/**
+ * `Namespaces`: lists the namespaces with their key and byte counts. A storage counts one slice of
+ * the keys per query, and this handler sums the slices.
+ */
 import type { NamespacesQuery, NamespacesResult } from '@kvstore/state-machine';
 import { readOptionsOf } from '../fields.ts';
 import type { Handler } from '../operation.ts';

@@ -1,4 +1,4 @@
-/** The remaining room of a page that is collected from several answers of a storage. */
+/** Tracks how many more entries and bytes fit in a page that is assembled from several storage responses. */
 import type { KvEntry } from '@kvstore/cluster-client';
 import { refuseField } from '../fields.ts';
 

@@ -2,10 +2,11 @@
  * `List` with `every`: the keys that split a range into parts of equal size, for parallel readers. It
  * needs only range queries, so storages of any version answer it.
  *
- * Invariant: all pages together have keys number 0, N, 2N … of one state, wherever a page ends.
- * Keys that are not UTF-8 are left out: no request can name them as the bound of a part.
+ * Invariant: together, the pages contain the keys at positions 0, N, 2N … (N = `every`) of one
+ * revision, wherever the page breaks fall. Keys that are not UTF-8 are left out: no request can
+ * name them as the bound of a part.
  *
- *   position: u64 revision (0: the present) · u64 log time (0: none) · u32 keys to skip · u16+key to resume at
+ *   position: u64 revision (0: current) · u64 log time (0: none) · u32 keys to skip · u16+key to resume at
  */
 import { isUtf8 } from 'node:buffer';
 import type { ListRequest, ReplyOf } from '@kvstore/api';
@@ -37,7 +38,7 @@ export async function splitPoints(
   if (query.give !== 'keys') refuseField('every needs keys_only');
   if (query.delimiter !== undefined) refuseField('every cannot be combined with delimiter');
   const listing = [...range, every];
-  // A thousand keys always fit into the bytes of a page.
+  // Only the entry limit matters, because a thousand keys always fit within a page's byte limit.
   const { limit: pointsMax } = new PageRoom(limit);
   const points: RangeResult[] = [];
   let { at, skip, resumeAt } =

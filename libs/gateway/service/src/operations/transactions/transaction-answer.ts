@@ -1,6 +1,6 @@
 /**
  * The answer to `Transaction`. It is written as JSON or protobuf from the results that the storage
- * sent, without a message for each of them.
+ * sent, without building a message object for each result.
  *
  * Invariant: both encodings equal what the general codecs produce from `message()`.
  */

@@ -1,6 +1,7 @@
 /**
- * Finds the values that the gets of a transaction have read. Every replica stores the outcome, so it
- * has only the small values, and the revisions of the others. These are read here at their revision.
+ * Collects the values that the gets of a transaction have read. Every replica stores the outcome,
+ * so the outcome contains only small values, and just the revision of each large one. Large values
+ * are read here, at that revision.
  */
 import type { TransactionOperation } from '@kvstore/api';
 import { followUp } from '@kvstore/cluster-client';
@@ -41,7 +42,7 @@ export function unreadAt({ result }: DoneOperation): Revision {
 
 /**
  * Reads the large values and adds them to `done`. Throws `FailureException` if one cannot be read.
- * The writes of the transaction are applied all the same.
+ * The writes of the transaction have still been applied in that case.
  */
 export async function readLargeValues(
   done: readonly DoneOperation[],

@@ -1,7 +1,7 @@
 /**
- * `Transaction`: applies all of its changes or none. The conditions of `operations` must hold,
- * otherwise the transaction fails. `compare` decides between `success` and `failure`, and both are
- * successful answers.
+ * `Transaction`: applies all of its changes or none. It has two forms. With `operations`, the
+ * request fails unless all their conditions hold. With `compare`, either the `success` or the
+ * `failure` branch runs, and the request succeeds in both cases.
  */
 import type { Compare as CompareMessage, TransactionOperation } from '@kvstore/api';
 import { failure, type Failure, isFailure } from '@kvstore/contract';
@@ -81,7 +81,7 @@ const CONDITIONS = [
   ['if_value_match', 'value'],
 ] as const;
 
-/** The conditions that failed, with the present state of their keys. */
+/** Builds the failure that lists the violated conditions, with the current state of their keys. */
 function conflict(
   { failed, revision }: TransactionOutcome,
   conditions: readonly Condition[],

@@ -5,17 +5,17 @@
  * Invariant: while anything waits for memory, a connection that stays backed up is closed: after
  * `STALLED_MS_MAX`, plus the same time for each `BACKLOG_STEP_BYTES` that it has to read.
  *
- * Many stalled clients would take the memory one after another, each for that long. So each round of disconnects halves
- * the time, until nothing waits.
+ * Many stalled clients could hold the memory one after another, each for the full timeout. So each
+ * round of disconnects halves the timeout, until nothing is waiting for memory.
  */
 import type { WatchConnection } from '../watch-output.ts';
 import type { Hold } from './memory-pool.ts';
 
 /** A connection may have this much unsent without holding a reservation. */
 export const UNSENT_BYTES_FREE = 64 * 1024;
-/** A connection with less than this never pauses a watch. */
+/** A connection with fewer unsent bytes than this never pauses a watch. */
 const BACKED_UP_BYTES = 16 * 1024;
-/** Below the default timeout of a request, which may be waiting for this memory. */
+/** Shorter than the default request timeout, because a request may be waiting for this memory. */
 const STALLED_MS_MAX = 3_000;
 const STALLED_MS_MIN = 200;
 /** A socket does not show how much of one write was read, so a large message gets more time. */

@@ -40,7 +40,10 @@ export class EventSizes {
 
 /** How a protocol encodes events. */
 export interface MessageFormat {
-  /** Watches of one range and one format name share their messages. Undefined if this watch shares none. */
+  /**
+   * Watches of one range and one format name share their messages. Undefined if this watch does not
+   * share messages.
+   */
   readonly name: string | undefined;
   /** The protocol's own limit on a message. */
   readonly bytesMax?: number;
