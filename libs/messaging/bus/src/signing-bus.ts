@@ -1,5 +1,6 @@
 /**
- * The boundary of a process whose services exchange unsigned frames (`frame.ts` of `contract`).
+ * Signs frames as they leave the process. Services within a process exchange frames unsigned (see
+ * `frame.ts` in `contract`).
  *
  * Invariant: every message, request and answer passes `sign` before it reaches the underlying bus.
  */

@@ -1,9 +1,11 @@
 /**
- * Tracks which master key each stream of the archive needs, and deletes streams that are plain text
- * or under another master key than the current one. Only the leader reports and deletes them.
+ * Tracks which master key each JetStream stream of the log archive needs, and deletes streams that
+ * are plain text or under another master key than the current one. Only the leader reports and
+ * deletes them.
  *
- * The first message stands for its whole stream: the archiver begins an epoch when the name of the master
- * key changes, and a master key that is replaced under its name loses the oldest messages.
+ * Checking the first message of a stream is enough. The archiver starts a new stream (an epoch)
+ * whenever the master key's name changes. If a master key is replaced under the same name, the
+ * oldest messages are the ones that become unreadable.
  */
 import type { FrameCodec } from '@kvstore/contract';
 import { KeyUnavailableError } from '@kvstore/encryption';
@@ -109,8 +111,9 @@ export class ArchiveKeys {
   }
 
   /**
-   * Whether the archiver leaves a stale stream by itself. It waits for a key that it cannot open, and
-   * does not notice a new master key of the same name. It begins an epoch when such a stream is deleted.
+   * Whether the archiver will leave this stale stream by itself. It will not if it cannot open the
+   * stream's key (it keeps waiting), or if the master key was replaced under the same name (it does
+   * not notice). In those cases, deleting the stream makes it start a new epoch.
    */
   async #archiverMovesOn(key: WrappedKey | undefined): Promise<boolean> {
     const { keyring } = this.#options;

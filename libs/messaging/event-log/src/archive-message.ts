@@ -1,12 +1,13 @@
 /**
- * A message of the stream: consecutive committed entries in one authenticated frame.
+ * A message in the log archive's JetStream stream: consecutive committed entries in one
+ * authenticated frame.
  *
  *   frame of kind `archive`, body: u64 index of the last entry · u16 entries × entry
  *
  * With a key, that body is encrypted (`encrypted-message.ts`).
  *
  * Invariants
- *   1. A message holds at least one entry, and its entries follow each other.
+ *   1. A message holds at least one entry, and its entries are consecutive.
  *   2. A message with a single entry, however large, fits in `Limits.frameBytesMax`.
  */
 import {

@@ -8,20 +8,20 @@ export interface ArchiverConfig {
   readonly idlePauseMs: number;
   /** Limit for the entries of one message. */
   readonly messageBytesMax: number;
-  /** If the next message could exceed this size, the next epoch begins with a new stream. */
+  /** If the next message could take the stream above this size, a new stream (the next epoch) is started. */
   readonly streamBytesMax: number;
-  /** Limit for catching up, to spare this process and the server. */
+  /** Rate limit while catching up, to avoid overloading this process and the server. */
   readonly bytesPerSecondMax: number;
   readonly callTimeoutMs: number;
   /** Retries use full jitter, with a bound that doubles from `retryMsMin` to `retryMsMax`. */
   readonly retryMsMin: number;
   readonly retryMsMax: number;
   /**
-   * Delay before a loss is confirmed. Longer than two election timeouts, so that a deposed leader
-   * has noticed by then.
+   * Delay before the loss of a stream is confirmed. Longer than two election timeouts, so that a
+   * deposed leader has noticed by then.
    */
   readonly confirmLossMs: number;
-  /** How often the stream is inspected without a particular reason. */
+  /** Interval between routine inspections of the stream. */
   readonly inspectPeriodMs: number;
   readonly epochPauseMsMin: number;
   readonly epochPauseMsMax: number;

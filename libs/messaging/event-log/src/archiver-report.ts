@@ -1,4 +1,7 @@
-/** The archiver's events and status, for log lines, metrics and health. */
+/**
+ * The archiver's events and status, for log lines, metrics and health. The archiver writes the
+ * committed log to JetStream, with one stream for each epoch.
+ */
 import type { LogIndex } from '@kvstore/std';
 import type { Loss } from './inspection.ts';
 import type { StreamErrorKind } from './stream-error.ts';
@@ -20,14 +23,14 @@ export type ArchiverEvent =
    * success.
    */
   | { readonly kind: 'streams-stay'; readonly error: StreamErrorKind; readonly detail: string }
-  /** The log is archived again, in the stream of the next epoch. */
+  /** The stream was lost, so the log is archived again in the stream of the next epoch. */
   | { readonly kind: 'stream-lost'; readonly epoch: number; readonly loss: Loss }
   | { readonly kind: 'unavailable'; readonly error: StreamErrorKind; readonly detail: string }
   | { readonly kind: 'available' };
 
 export const ArchiverPhase = {
   stopped: 'stopped',
-  /** This node does not lead. */
+  /** This node is not the leader. */
   idle: 'idle',
   /** Beginning an epoch, or inspecting the end of its stream. */
   opening: 'opening',
@@ -58,7 +61,7 @@ export interface ArchiverCounters {
   /** Size of the frames. */
   bytes: number;
   inspections: number;
-  /** Appends that were not at the stream's end. */
+  /** Appends that did not land at the expected end of the stream. */
   misplaced: number;
   losses: number;
   epochsBegun: number;

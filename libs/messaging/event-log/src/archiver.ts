@@ -1,9 +1,10 @@
 /**
- * Appends the committed log to the stream of its epoch while this node leads.
+ * Appends the committed log to JetStream while this node is the leader. An epoch is one generation
+ * of the archive, and has its own stream.
  *
  * There is one loop, with one message in flight. Nothing waits for the archiver: if JetStream is
  * slow, full, off or unreachable, the archive lags and reports that. From the leader it needs only
- * the committed entries and the beginning of an epoch.
+ * the committed entries and a way to start an epoch.
  *
  * Invariants
  *   1. A message is appended only right after the message before it, whose last entry is known to
@@ -13,7 +14,7 @@
  *   3. A damaged stream is never repaired or emptied. The next epoch gets a new stream, with as
  *      much of the log as a stream may hold.
  *   4. Damage counts only if it is seen again after `confirmLossMs`, while this node still leads in
- *      the same term. So neither a deposed leader nor a server that is starting causes an epoch. A
+ *      the same term. So neither a deposed leader nor a server that is starting starts an epoch. A
  *      budget limits such epochs.
  *   5. When a stream is full, the next epoch begins, and its stream continues the log. Only these
  *      two streams are kept.
@@ -57,11 +58,11 @@ import {
 
 export interface ArchiverOptions {
   readonly source: ArchiveSource;
-  /** Belongs to the caller, which closes it after `stop`. */
+  /** Owned by the caller, which closes it after `stop`. */
   readonly connection: NatsConnection;
   readonly cluster: string;
   readonly group: string;
-  /** Seals frames in the name of this consensus process. */
+  /** Signs frames as this consensus process. */
   readonly frames: FrameCodec;
   readonly keyring?: Keyring | undefined;
   /** Whether new messages are encrypted, if there is a keyring. While it returns undefined, the archiver waits. */
@@ -104,7 +105,7 @@ export class Archiver {
   readonly #budget: EpochBudget;
   #phase: ArchiverPhase = ArchiverPhase.stopped;
   #tenure: Tenure | undefined;
-  /** Failures since the last success. They bound the pause before the next attempt. */
+  /** Consecutive failures, which determine the backoff. */
   #failures = 0;
   #running: Promise<void> | undefined;
   #stopped = false;
@@ -146,7 +147,7 @@ export class Archiver {
     timer?.cancel();
   }
 
-  /** Ends a pause, so that a change of the master key is noticed without new entries. */
+  /** Interrupts the current pause, so that a change of the master key is noticed without new entries. */
   wake(): void {
     this.#wake?.();
   }
@@ -207,7 +208,7 @@ export class Archiver {
 
   // --- epochs and their streams -------------------------------------------------------------------
 
-  /** Begins no epoch if there is no JetStream. */
+  /** Starts the first epoch, once JetStream is available. */
   async #beginFirst(tenure: Tenure): Promise<number> {
     const waitMs = this.#budget.nextAtMs - this.#nowMs();
     if (waitMs > 0) return Math.min(waitMs, this.#config.retryMsMax);
@@ -216,10 +217,7 @@ export class Archiver {
     return probed.kind === 'unavailable' ? this.#backOff(probed) : this.#beginNextEpoch(tenure, 0);
   }
 
-  /**
-   * The stream of the next epoch begins with the oldest entry with which the log still fits into
-   * one stream.
-   */
+  /** Starts an epoch whose stream holds as much of the log's tail as fits into one stream. */
   #beginNextEpoch(tenure: Tenure, epoch: number): number {
     this.#budget.begun(this.#nowMs());
     const begins = this.#options.source.beginningOf(this.#config.streamBytesMax);
@@ -345,8 +343,8 @@ export class Archiver {
     const bytes = stream.bytes + frame.length + MESSAGE_OVERHEAD_BYTES;
     tenure.stream = { ...stream, sequence: sequence + 1, next, bytes, masterKey };
     source.archived(next);
-    // Compare with the commit index from before the append: under load, entries that came meanwhile
-    // should fill a message first.
+    // Continue only if there was a backlog before the append. Otherwise linger, so that under load
+    // new entries fill a whole message.
     return last.index < state.commitIndex ? this.#pace(frame.length, beganAtMs) : lingerMs;
   }
 
@@ -375,7 +373,7 @@ export class Archiver {
     return !this.#stopped && this.#options.source.state?.term === tenure.term;
   }
 
-  /** The server has answered: streams can be used. */
+  /** Records that the server has answered: enters `phase` and resets the backoff. */
   #reached(phase: ArchiverPhase): void {
     if (this.#stopped) return;
     if (this.#phase === ArchiverPhase.unavailable) this.#emit({ kind: 'available' });
@@ -414,8 +412,8 @@ export class Archiver {
   }
 
   /**
-   * Waits until more than `seen` is committed, then gathers further entries for a while. Ends
-   * earlier if an inspection is due.
+   * Waits until the commit index passes `seen` or an inspection is due, then pauses briefly to
+   * batch further entries.
    */
   async #idle(seen: LogIndex | undefined): Promise<void> {
     const { source } = this.#options;

@@ -36,7 +36,7 @@ export function encryptBody({ wrapped, secret }: DataKey, plain: Uint8Array): Ui
   return new ByteWriter().bytes16(encodeWrappedKey(wrapped)).raw(salt).raw(encrypted).finish();
 }
 
-/** Undefined if the message is not an encrypted one of this cluster. */
+/** Returns undefined unless the message is an encrypted frame from this cluster. */
 export function encryptedBodyOf(
   frames: FrameCodec,
   message: Uint8Array,
@@ -49,7 +49,10 @@ export function encryptedBodyOf(
   })?.body;
 }
 
-/** Undefined if the tag is wrong, which `frames` counts. Rejects with `KeyUnavailableError`. */
+/**
+ * Returns undefined if the authentication tag is wrong, and counts that in `frames`. Rejects with
+ * `KeyUnavailableError`.
+ */
 export async function decryptBody(
   frames: FrameCodec,
   keyring: Keyring | undefined,

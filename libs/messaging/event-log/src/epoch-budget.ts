@@ -1,8 +1,8 @@
 /**
- * Decides how soon another epoch may begin. An epoch archives the log again from its beginning. If
- * something destroys streams over and over, the leader must not do that without end.
+ * Rate-limits new epochs. Each new epoch archives the log again into a new stream, so the leader
+ * must back off if something keeps destroying streams.
  *
- * The pause doubles with every epoch, and is short again after a long quiet time. Pure.
+ * The pause doubles with every epoch and resets after a long quiet period. Does no IO.
  */
 import { Backoff } from '@kvstore/std';
 

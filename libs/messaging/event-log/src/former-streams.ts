@@ -1,13 +1,13 @@
 /**
- * Deletes the streams of former epochs. The newest of them stays, unless it is larger than a stream
- * may be. All older ones are deleted, including those that a crash has left.
+ * Deletes the archive streams of earlier epochs. The previous epoch's stream is kept unless it
+ * exceeds the size limit. All older streams are deleted, including any left behind by a crash.
  *
- * No storage loses entries that it needs: consensus keeps what the archive does not have yet. Data
- * that consensus has truncated is on the disks of a majority of the storages, which send it as a
- * snapshot.
+ * No storage loses entries that it needs: consensus keeps every entry that is not yet archived.
+ * Data that consensus has truncated is on the disks of a majority of the storages, which send it as
+ * a snapshot.
  *
- * Even a deposed leader may safely do this: epochs only grow, so streams that are old for it are
- * older still for its successor.
+ * Deleting is safe even on a deposed leader: epochs only grow, so a stream that is obsolete for
+ * that leader is also obsolete for its successor.
  */
 import type { ArchiverCounters, ArchiverEvent } from './archiver-report.ts';
 import type { LogStreams, Unavailable } from './log-streams.ts';
@@ -29,9 +29,9 @@ export class FormerStreams {
   }
 
   /**
-   * Deletes the streams that are not kept while `epoch` is in effect. If this process may not delete
-   * them, that is reported once, and archiving continues. It tries again with the next epoch, with
-   * the next leader, or when the server lacks space.
+   * Deletes the streams that are obsolete in `epoch`. If the server refuses, the refusal is
+   * reported once and archiving continues. Deletion is retried with the next epoch, with the next
+   * leader, or when the server runs out of space.
    */
   async deleteBefore(epoch: number): Promise<'done' | Unavailable> {
     const { counters, emit } = this.#options;

@@ -1,7 +1,8 @@
 /**
- * event-log: the committed log in JetStream. On the node that leads, `Archiver` appends to it. A
- * storage reads it with `StreamArchive` when no consensus process has the entries that it needs.
- * Nothing is decided, acknowledged or elected here. A lost stream is written again.
+ * event-log: an archive of the committed log in JetStream. `Archiver` appends to the archive on the
+ * leader. A storage reads the archive with `StreamArchive` when no consensus process has the
+ * entries it needs. The archive plays no part in commits, acknowledgements or elections. A lost
+ * stream is rewritten.
  */
 export { ArchiveKeys } from './archive-keys.ts';
 export { Archiver } from './archiver.ts';

@@ -1,9 +1,9 @@
 /**
- * Says whether a stream is complete, and where it continues.
+ * Checks whether an archive stream is complete, and finds the position for the next append.
  *
  * A stream is complete if its sequences begin at 1 without a hole, and the last entry of its last
- * message is in our own log with the same chain. Earlier messages need no check: the server refused
- * each append that did not come right after the message before.
+ * message is in our own log with the same chain checksum. Earlier messages need no check: the
+ * server refused each append that did not come right after the message before.
  *
  * Everything else counts as a loss. An unavailable server or key is not a loss, because it says
  * nothing about the stream.
@@ -35,7 +35,7 @@ export const Loss = {
   ahead: 'ahead',
   /** The stream holds the history of another cluster with the same name. */
   otherChain: 'other-chain',
-  /** Our log was compacted above the end of the stream. */
+  /** Our log was compacted past the end of the stream. */
   overtaken: 'overtaken',
 } as const;
 export type Loss = (typeof Loss)[keyof typeof Loss];

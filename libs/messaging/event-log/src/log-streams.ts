@@ -20,7 +20,7 @@ import { logStreamName, Subjects } from '@kvstore/contract';
 import type { LogIndex } from '@kvstore/std';
 import { apiCodeOf, hadNoResponders, StreamErrorKind, streamErrorKind } from './stream-error.ts';
 
-/** It is not known whether the call was carried out. */
+/** The call failed, but may still have taken effect. */
 export interface Unavailable {
   readonly kind: 'unavailable';
   readonly error: StreamErrorKind;
@@ -78,8 +78,8 @@ export type Fetched =
       readonly kind: 'message';
       readonly data: Uint8Array;
       /**
-       * Creation time of the stream that the archiver meant to append to. '' if the message lacks
-       * that header.
+       * Creation time of the stream that the archiver meant to append to. '' if the message has no
+       * such header.
        */
       readonly streamCreated: string;
     }
@@ -94,15 +94,15 @@ export interface LogStreamsOptions {
 }
 
 /**
- * Protects against a stream that was created again and has as many messages as the old one. The
- * expected sequence does not notice that. The archiver itself does at its next inspection; its
- * successor does not know the old stream and needs this header.
+ * Detects a stream that was recreated and has as many messages as the old one, which the
+ * expected-sequence check misses. The current archiver notices at its next inspection, but a
+ * successor never saw the old stream and needs this header.
  */
 const STREAM_CREATED_HEADER = 'Kv-Stream-Created';
 
 /**
  * The deduplication window for retries after a lost acknowledgement. After this time only the
- * expected sequence protects.
+ * expected-sequence check prevents duplicates.
  */
 const DUPLICATE_WINDOW_NS = 120e9;
 
@@ -134,7 +134,7 @@ export class LogStreams {
     return logStreamName(this.#options.cluster, this.#options.group, epoch);
   }
 
-  /** Whether the server has a JetStream. */
+  /** Checks whether JetStream is enabled and reachable. */
   async probe(): Promise<{ readonly kind: 'available' } | Unavailable> {
     return this.#call(async ({ manager }) => {
       await manager.getAccountInfo();

@@ -2,12 +2,13 @@
  * Reads committed entries from the stream of an epoch, and earlier ones from the stream of the
  * epoch before. A storage uses this when no consensus process has the entries that it needs.
  *
- * Entries are found by their index, never by a stream's sequence. To continue the last read takes
+ * Entries are found by their index, never by a stream's sequence. Continuing the last read takes
  * one request per message. Any other position is found by a binary search over the messages.
  *
- * A read ends at a frame that is not authentic or does not continue the one before. The reader
- * verifies the chains, because only the reader knows its own chain. The former stream may have been
- * given up as damaged, so it is read only if its chain leads to the first entry of the later one.
+ * A read ends at a frame that is not authentic or does not continue the one before. The caller
+ * verifies the chain checksums, because only the caller knows its own. The previous epoch's stream
+ * may have been abandoned as damaged, so it is read only if its chain leads to the first entry of
+ * the current stream.
  */
 import type { NatsConnection } from 'nats';
 import type { FrameCodec, LogEntry } from '@kvstore/contract';
@@ -19,13 +20,13 @@ import { LogStreams, type Unavailable } from './log-streams.ts';
 import type { StreamErrorKind } from './stream-error.ts';
 
 export interface StreamArchiveOptions {
-  /** Belongs to the caller. */
+  /** Owned by the caller. */
   readonly connection: NatsConnection;
   readonly cluster: string;
   readonly group: string;
   /** Opens frames for this storage, and counts refused ones by reason. */
   readonly frames: FrameCodec;
-  /** Without the key of an encrypted message, a read ends there. */
+  /** A read stops at the first encrypted message whose key is unavailable. */
   readonly keyring?: Keyring | undefined;
   readonly callTimeoutMs?: number;
 }
@@ -72,7 +73,7 @@ export class StreamArchive implements EntryArchive {
   readonly #streams: LogStreams;
   /** The last message of the last read. */
   #latest: Message | undefined;
-  /** The newest stream of which the first message was read. */
+  /** The first entry of the newest stream whose first message has been read. */
   #beginning: Beginning | undefined;
 
   constructor(options: StreamArchiveOptions) {
@@ -146,7 +147,10 @@ export class StreamArchive implements EntryArchive {
     return following?.first === message.last + 1 ? following : undefined;
   }
 
-  /** If `knownEnd` is still the stream's last sequence, the stream does not hold `from`. */
+  /**
+   * Binary-searches for the message that holds `from`. Skipped if the stream still ends at sequence
+   * `knownEnd`.
+   */
   async #search(
     epoch: number,
     from: LogIndex,

@@ -24,8 +24,8 @@ export const StreamErrorKind = {
   /** This process's NATS user lacks the permission. */
   denied: 'denied',
   /**
-   * The server refused: its disk or the account's limits are full, or a foreign stream is in the
-   * way.
+   * The server refused: its disk is full, an account limit is reached, or another stream conflicts
+   * with ours.
    */
   refused: 'refused',
   /** A message is encrypted, and this process cannot open its key. */

@@ -8,8 +8,8 @@ export interface Tenure {
   /** The epoch that this leader has requested. 0: none. */
   asked: number;
   /**
-   * The first entry for the stream of that epoch. If the log is compacted above it, the stream begins
-   * later.
+   * The first entry for the requested epoch's stream. If the log is compacted past this index, the
+   * stream starts later.
    */
   begins: LogIndex;
   stream: OpenStream | undefined;
@@ -35,7 +35,7 @@ export function newTenure(term: Term): Tenure {
   };
 }
 
-/** The stream of the epoch in effect, if it is known. */
+/** The current epoch's stream, if known. */
 export function streamInForce(
   tenure: Tenure | undefined,
   state: ArchiveState,

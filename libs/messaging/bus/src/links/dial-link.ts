@@ -1,4 +1,7 @@
-/** Opens a link to one peer: connection, TLS with certificates if the cluster has some, and the handshake. */
+/**
+ * Opens a link (a direct connection) to one peer: connects, sets up TLS if the cluster uses
+ * certificates, and performs the handshake.
+ */
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { connect as secure, TLSSocket } from 'node:tls';

@@ -1,7 +1,8 @@
 /**
- * The handshake of a link. Both sides prove that they know the cluster secret with a MAC over the
- * transcript: both nonces, the cluster, the group, the lane, both names, and the TLS channel
- * binding, if any. So nothing can be replayed, reflected or relayed by a third process.
+ * The handshake of a link (a direct connection between two processes). Both sides prove that they
+ * know the cluster secret with a MAC over the transcript: both nonces, the cluster, the group, the
+ * lane (traffic class), both names, and the TLS channel binding, if any. So nothing can be
+ * replayed, reflected or relayed by a third process.
  *
  * A link without certificates is then encrypted (`link-encryption.ts`) if both nonces offer it.
  * Version 0.1 treats the offer as random bytes, and makes no offer itself.
@@ -56,9 +57,12 @@ export interface LinkIdentity {
   readonly localTag?: Uint8Array | undefined;
   /** If set, both sides need a certificate. */
   readonly tls: ReadTls | undefined;
-  /** Whether a peer that cannot encrypt is refused: true once no member can be that old. */
+  /** Whether a peer that cannot encrypt is refused: true once every member runs a version that can. */
   readonly refusesPlain: () => boolean;
-  /** While true, a wrong proof gets no answer: the dialer would take this process for another store. */
+  /**
+   * While true, a wrong proof gets no answer. Otherwise the dialer would mistake this process,
+   * which has no store yet, for a member of another store.
+   */
   readonly hasNoStore?: () => boolean;
 }
 

@@ -25,7 +25,7 @@ export async function encryptDialled(
   const secure = connect({
     ...OPTIONS,
     socket,
-    // No authority is trusted, so a peer that shows a certificate in place of the key is refused.
+    // No CA is trusted, so a peer that presents a certificate in place of the key is refused.
     ca: [],
     checkServerIdentity: () => undefined,
     pskCallback: () => ({ psk, identity: 'kvstore' }),

@@ -2,7 +2,7 @@
 export type LinkFault =
   /** Nothing answered at the address in time. */
   | 'unreachable'
-  /** The other side closed the connection. If it refused this one, its log says why. */
+  /** The peer closed the connection. If it refused the link, its log says why. */
   | 'hung-up'
   /** The peer violated the protocol. */
   | 'malformed'
@@ -12,11 +12,11 @@ export type LinkFault =
   | 'name'
   | 'secret'
   | 'certificate'
-  /** A certificate or an authority of either side is not valid at this time. */
+  /** A certificate or CA certificate on either side has expired or is not valid yet. */
   | 'expired'
   /** The peer cannot encrypt, but encryption is required. */
   | 'plain'
-  /** The peer has a link to another process with this one's name. */
+  /** The peer already has a link to another process with the same name as this process. */
   | 'taken'
   /** The peer did not acknowledge messages in time. */
   | 'silent';

@@ -1,8 +1,10 @@
 /**
  * Authenticates the frames on one link (ADR 35).
  *
- * If the handshake has agreed on a link tag, a frame of this process travels with that tag in place
- * of a MAC, and the receiver replaces it with its own local tag. On any other link the frame is signed.
+ * A tag is a secret value that stands in for a frame's MAC. Frames created in this process end with
+ * its local tag. If the handshake has agreed on a link tag, the sender replaces the local tag with
+ * the link tag, and the receiver replaces that with its own local tag. On any other link the frame
+ * is signed.
  *
  * Invariants
  *   1. The local tag never leaves the process, and the link tag never leaves its TLS session.

@@ -1,5 +1,5 @@
 /**
- * Accepts links from other processes, for all lanes.
+ * Accepts links (direct connections) from other processes, for all lanes (traffic classes).
  *
  * Invariants
  *   1. No message is accepted before the peer has authenticated (`handshake.ts`).

@@ -32,7 +32,7 @@ export function linkTlsOptions({ ca, own }: NatsTls) {
 
 /**
  * The dialer's certificate check. Throws `LinkError` unless a CA in `ca` has signed the peer's
- * certificate, and all are valid now.
+ * certificate, and every certificate involved is currently valid.
  */
 export function checkDialled(socket: TLSSocket, { ca }: NatsTls): void {
   const authorities = Array.from(ca.matchAll(CERTIFICATES), ([pem]) => new X509Certificate(pem));

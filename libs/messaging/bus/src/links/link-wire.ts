@@ -1,17 +1,19 @@
 /**
- * The wire format of a link, in pieces of `u32 length · bytes`:
+ * The wire format of a link: a stream of length-prefixed pieces, `u32 length · bytes`.
  *
- *   from the side that dials   greeting · proof · messages
- *   from the other side        challenge · proof · receipts
+ *   dialer sends     greeting · proof · messages
+ *   listener sends   challenge · proof · receipts
  *
  *   greeting    u8 version · 32 bytes nonce · u8+cluster · u8+group · u8+lane · u8+from · u8+to
  *   challenge   32 bytes nonce
- *   nonce       8 bytes that offer encryption · 8 bytes that offer a link tag · 16 random bytes; an offer that is
- *               not made is random too; with two offers of encryption TLS begins after the proofs
+ *   nonce       8 bytes encryption offer · 8 bytes link tag offer · 16 random bytes
  *   proof       32 bytes MAC (`handshake.ts`)
  *   message     u8+subject · payload
- *   receipt     u32: count of newly received message bytes, including length prefixes; all ones: another process has
- *               the name of the sender, and the link ends
+ *   receipt     u32: count of newly received message bytes, including length prefixes
+ *
+ * `u8+x` is `x` prefixed with its length. An offer that is not made is filled with random bytes. If
+ * both sides offer encryption, TLS starts after the proofs. The receipt `NAME_TAKEN` means that
+ * another process has the sender's name, and closes the link.
  */
 import { Limits } from '@kvstore/contract';
 import { assert, ByteReader, ByteWriter, DecodeError, decodeUtf8, encodeUtf8 } from '@kvstore/std';
@@ -72,7 +74,10 @@ export function encodePiece(bytes: Uint8Array): Uint8Array {
   return new ByteWriter(LENGTH_BYTES + bytes.length).bytes32(bytes).finish();
 }
 
-/** The whole piece, in up to three buffers. `tag` is sent in place of the payload's last bytes. */
+/**
+ * Encodes a message as one piece, in up to three buffers. `tag` is sent in place of the payload's
+ * last bytes.
+ */
 export function encodeMessage(
   { subject, payload }: LinkMessage,
   tag?: Uint8Array,
@@ -83,7 +88,7 @@ export function encodeMessage(
   const head = Buffer.allocUnsafe(headBytes + (isJoined ? payload.length : 0));
   head.writeUInt32BE(headBytes - LENGTH_BYTES + payload.length, 0);
   head[LENGTH_BYTES] = subject.length;
-  // Tokens of subjects are ASCII.
+  // Subjects are ASCII.
   for (let i = 0; i < subject.length; i++) head[LENGTH_BYTES + 1 + i] = subject.charCodeAt(i);
   if (!isJoined) return tag ? [head, payload.subarray(0, -tag.length), tag] : [head, payload];
   head.set(payload, headBytes);

@@ -6,7 +6,7 @@
  *   1. A link carries messages only while the peer acknowledges earlier ones. Messages that a link
  *      may have lost are republished on the fallback bus, so they can arrive twice.
  *   2. Links open and close transparently: `status` is that of the fallback bus.
- *   3. An idle lane does not use its links (`hasBeats`).
+ *   3. A lane (traffic class) that carries only idle heartbeats does not use links (`hasBeats`).
  *
  * Messages of one subject stay in order as long as they take the same path. A change of path can
  * reorder them, and requests always take the fallback bus.
@@ -61,7 +61,7 @@ export interface LinkCounters {
 
 type Handler = (message: BusMessage) => void;
 
-/** Shorter than the heartbeat interval of a resting leader, longer than that of an active one. */
+/** Shorter than the heartbeat interval of an idle leader, longer than that of an active one. */
 const REST_MS = 500;
 /** A follower campaigns after 200 to 300 ms without a heartbeat, and one is sent every 100 ms. */
 const HEARTBEAT_ACK_TIMEOUT_MS = 75;

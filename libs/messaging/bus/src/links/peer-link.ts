@@ -46,7 +46,7 @@ const STABLE_MS = 10_000;
 const STRANGER_MS = 30_000;
 
 export class PeerLink {
-  /** When there was something to send last. */
+  /** The last time there was something to send. */
   usedAtMs = Number.NEGATIVE_INFINITY;
   readonly #peer: string;
   readonly #options: PeerLinkOptions;

@@ -4,7 +4,7 @@
  * Invariants
  *   1. At most `ROOM_BYTES` are unacknowledged. Beyond that `send` returns false.
  *   2. A message that is not acknowledged within `ackTimeoutMs` makes the link suspect until the
- *      next receipt, and after `DEAD_MS` closes it. Messages that may be lost are handed back, up
+ *      next receipt, and after `DEAD_MS` closes it. Messages that may be lost go to `onDoubt`, up
  *      to `KEPT_BYTES`.
  *   3. A link without unacknowledged messages has no timer: it never wakes an idle process.
  */
@@ -59,7 +59,7 @@ export class SendingLink {
   #waitsSinceMs = 0;
   #timer: NodeJS.Timeout | undefined;
   #isInDoubt = false;
-  /** The buffers of this turn of the event loop, which leave in one write. */
+  /** Buffers queued in this turn of the event loop, which are sent in one write. */
   #unwritten: Uint8Array[] = [];
   #isFinished = false;
   #why: LinkFault = 'hung-up';

@@ -1,5 +1,5 @@
 /**
- * The bus within one thread. It needs no server, and promises the same as NATS core.
+ * The bus within one thread. It needs no server, and gives the same guarantees as NATS core.
  *
  * Payloads are neither copied nor encoded: the `Bus` port requires that they never change once they
  * are handed over.

@@ -1,9 +1,9 @@
 /**
  * A bus between processes connected in a full mesh, without a server.
  *
- * Each process announces its subscriptions to the others, and receives nothing else. It sends over
- * links that it has dialled and receives over those of the others, so two processes have two
- * connections per lane.
+ * Each process announces its subscriptions to the others, and receives only those subjects. It
+ * sends over links that it has dialled and receives over those of the others, so two processes have
+ * two connections per lane (traffic class).
  *
  * Invariants
  *   1. A process does not receive its own messages.
@@ -50,7 +50,7 @@ type Handler = (message: BusMessage) => void;
 
 const NOTHING = new Uint8Array(0);
 /**
- * After this long without a receipt a link is suspect, and after two seconds closed: see
+ * After this long without a receipt a link is suspect, and after two seconds it is closed. See
  * `SendingLink`.
  */
 const ACK_TIMEOUT_MS = 1_000;
@@ -96,7 +96,7 @@ export class MeshBus implements Bus {
     return 2 * (reached + 1) > counted.length + 1 ? 'connected' : 'disconnected';
   }
 
-  /** Processes that this one can send to. */
+  /** The number of processes that this process can send to. */
   get links(): number {
     return [...this.#links.keys()].filter((peer) => this.reaches(peer)).length;
   }
@@ -290,8 +290,8 @@ export class MeshBus implements Bus {
     const { peers } = this.#options;
     const known = this.#processes.get(from);
     if (known !== undefined && known !== process && this.reaches(from)) {
-      // If the first process is dead, its link does not acknowledge this and is closed. The second
-      // one retries.
+      // Probe the process that holds the name. If it is dead, the probe is not acknowledged and its
+      // link closes, so the new process succeeds when it retries.
       this.#send(from, meshName(MeshKind.interest), this.#interest);
       return 'name-taken';
     }

@@ -1,5 +1,6 @@
 /**
- * The processes of a mesh and their link addresses. Both lanes of a process share one list.
+ * The processes of a mesh and their link addresses. Both lanes (traffic classes) of a process share
+ * one list.
  *
  * Invariant: a process that has left permanently is not dialled, whatever others still report about
  * it. It is dialled back only after it connects by itself, to notify it of its removal.
@@ -12,7 +13,7 @@ export const VISIT_MS = 10_000;
 
 export class MeshPeers {
   readonly own: string;
-  /** Identifies this start of this process. */
+  /** A random id that changes each time the process starts. */
   readonly process = randomBytes(8).toString('hex');
   readonly #endpoints = new Map<string, LinkEndpoint>();
   /**
@@ -43,7 +44,10 @@ export class MeshPeers {
     if (!this.#gone.has(name)) this.#record(name, endpoint);
   }
 
-  /** Records an address that the process itself announced. Answers need a link to it, also if it has left. */
+  /**
+   * Records an address that the process itself announced. The address is kept even if the process
+   * has left, because replies need a link back to it.
+   */
   visit(name: string, endpoint: LinkEndpoint, nowMs = performance.now()): void {
     this.#visitsUntilMs.set(name, nowMs + VISIT_MS);
     this.#record(name, endpoint);
@@ -74,7 +78,10 @@ export class MeshPeers {
     return this.#triesReported ? elsewhere : this.#endpoints.get(name);
   }
 
-  /** Forgets the address. That has no effect shortly after a visit, while the link back may not be open yet. */
+  /**
+   * Marks a process as departed, and forgets its address. Has no effect within `VISIT_MS` after the
+   * process has connected, because the link back to it may not be open yet.
+   */
   leave(name: string, nowMs = performance.now()): void {
     if (nowMs < (this.#visitsUntilMs.get(name) ?? nowMs)) return;
     this.#visitsUntilMs.delete(name);
@@ -83,7 +90,10 @@ export class MeshPeers {
     if (this.#endpoints.delete(name)) this.#notify();
   }
 
-  /** Sets the members that count for `status`. Until then, all processes count. */
+  /**
+   * Sets the members that count towards the majority in `MeshBus.status`. Until it is called, all
+   * processes count.
+   */
   count(members: Iterable<string>): void {
     const next = new Set(members);
     const before = this.#members;

@@ -1,11 +1,12 @@
 /**
- * What the processes of a mesh send each other, as messages of links. The name of a link message says what it is:
+ * The wire format of the mesh bus, on top of link messages. The subject of a link message encodes
+ * its type:
  *
  *   p:SUBJECT      a published message
  *   r<id>:SUBJECT  a request; `id` is a number in base 36 that its sender has chosen
  *   a<id>:         the answer
- *   n<id>:         nothing listens there
- *   i:             the interest of the sender: its subscriptions, its link address, and which processes it knows
+ *   n<id>:         the request had no subscriber
+ *   i:             the sender's interest: its subscriptions, link address and known peers
  *
  *   interest: u8+process · endpoint · u8 peers × (u8+name · endpoint) · u16 subjects × u8+subject
  *   endpoint: u8+host · u16 port

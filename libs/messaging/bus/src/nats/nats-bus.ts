@@ -1,12 +1,12 @@
 /**
- * The bus over NATS core: one connection to a nats-server. If it is lost, it is dialled again
- * without limit.
+ * The bus over NATS core: one connection to a nats-server. If the connection is lost, the bus keeps
+ * reconnecting indefinitely.
  *
  * Invariants
  *   1. `publish` returns true only while the connection is up. When a connection ends, the library
  *      drops its buffers. So nothing that was published before a disconnect is sent after the
  *      reconnect.
- *   2. At most 64 MiB wait for the socket. Beyond that `publish` returns false.
+ *   2. At most 64 MiB are buffered for the socket. Beyond that `publish` returns false.
  *   3. If the connection ends, requests in flight fail with TIMEOUT, because they may have been
  *      handled.
  *   4. A handler that throws has a bug, and ends the process.
@@ -75,8 +75,8 @@ export type BusEvent =
 
 export interface NatsBusOptions extends NatsConnectOptions {
   /**
-   * Whether this connection sends regular messages even when the process is idle. Then sending does
-   * not count as use.
+   * Whether this connection sends regular messages even when the process is idle. If so, sending
+   * does not make liveness checks more frequent.
    */
   readonly hasBeats?: boolean;
   readonly onEvent?: (event: BusEvent) => void;
@@ -126,7 +126,7 @@ export class NatsBus implements Bus {
   readonly #publisher: NatsPublisher;
   readonly #liveness: Liveness;
   readonly #hasBeats: boolean;
-  /** Subscriptions that the server refused. They are repeated with the next connection. */
+  /** Subscriptions that the server refused. They are retried on the next connection. */
   readonly #forbidden = new Set<Subscribed>();
   #server: NatsServerInfo;
   /**
@@ -175,7 +175,7 @@ export class NatsBus implements Bus {
     return this.#counters;
   }
 
-  /** Bytes that wait for the socket. */
+  /** Bytes buffered for the socket. */
   get waitingBytes(): number {
     return this.#socket?.writableLength ?? 0;
   }
@@ -214,7 +214,7 @@ export class NatsBus implements Bus {
     socket.destroy();
   }
 
-  /** Returns a new probe for each configured server. `name` is that of their connections. */
+  /** Returns a new probe for each configured server. `name` is the probes' connection name. */
   serverProbes(name: string): readonly NatsProbe[] {
     const options = { ...this.#options, name };
     return options.servers.map((server) => new NatsProbe(server, this, options));
@@ -224,7 +224,7 @@ export class NatsBus implements Bus {
     this.#liveness.wake();
   }
 
-  /** Sends what was published before, for half a second at most, and closes the connection. */
+  /** Flushes pending messages for up to half a second, and closes the connection. */
   close(): Promise<void> {
     this.#closing ??= this.#close();
     return this.#closing;

@@ -1,8 +1,8 @@
 /**
  * Makes the first connection to a nats-server, and checks whether that server can be used.
  *
- * The options suit the inner network of a cluster: a lost connection is dialled again every 50 to
- * 250 ms without limit, even after a refused password or a failed look-up. The library's heartbeat
+ * The options suit a cluster's internal network: a lost connection is dialled again every 50 to 250
+ * ms without limit, even after a refused password or a failed DNS lookup. The library's heartbeat
  * is off, and `Liveness` replaces it (DESIGN.md).
  */
 import type { Socket } from 'node:net';
@@ -162,8 +162,8 @@ export async function tlsFaultOf({
 }
 
 /**
- * A refusal counts only if the next dial is refused, too. When members come or go, the server gets
- * another list of users, and refuses connections that are just authenticating.
+ * A refusal counts only if the next dial is refused, too. When membership changes, the server
+ * reloads its users, and refuses connections that are authenticating at that moment.
  */
 async function dialUntil(options: NatsConnectOptions, deadline: number): Promise<Connected> {
   let cause: unknown;

@@ -1,6 +1,6 @@
 /**
- * Decides whether the server still answers, by the bytes that arrive. It checks every 500 ms. If
- * hardly anything arrives and the connection is not used, it checks every 5 s, so that an idle
+ * Detects a dead connection to a nats-server, by monitoring incoming bytes. It checks every 500 ms.
+ * If hardly anything arrives and the connection is not used, it checks every 5 s, so that an idle
  * process can sleep.
  *
  * A ping is sent if nothing arrived since the last check, and every 2 s in any case. The connection
@@ -19,8 +19,8 @@ import type { NatsConnection } from 'nats';
 const TICK_MS = 500;
 const IDLE_TICK_MS = 5_000;
 /**
- * Traffic threshold for idleness: more than the marks, beacons and heartbeats of an idle cluster,
- * less than those of a busy one.
+ * Traffic threshold for idleness: above the heartbeat and status traffic of an idle cluster, and
+ * below that of a busy cluster.
  */
 const IDLE_BYTES_PER_TICK = 1_024;
 const SILENT_TICKS_MAX = 2;
@@ -47,7 +47,7 @@ export class Liveness {
     this.#onDead = onDead;
   }
 
-  /** Checks this socket from now on, instead of the one before. */
+  /** Starts monitoring this socket instead of the previous one. */
   watch(socket: Socket): void {
     this.stop();
     this.#socket = socket;

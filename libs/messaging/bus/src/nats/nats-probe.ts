@@ -1,6 +1,7 @@
 /**
- * Checks one nats-server, whichever one the bus uses: a new connection to it sends a message that the bus has to receive.
- * So a server also fails if it refuses this process, or has no route to the others.
+ * Checks one nats-server, which need not be the server that the bus is connected to. The probe
+ * opens a new connection and publishes a message that the bus must receive. So the check also fails
+ * if the server refuses this process, or has no route to the other servers.
  */
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
@@ -23,7 +24,10 @@ export class NatsProbe {
   readonly #subject: string;
   #onArrival: (() => void) | undefined;
 
-  /** `options` are those of `bus`. Its user needs the permission to publish to its own inbox. */
+  /**
+   * `options` must be the connection options of `bus`. The NATS user needs permission to publish to
+   * its own inbox.
+   */
   constructor(server: string, bus: Bus, options: NatsConnectOptions) {
     const { host, port } = addressOf(server);
     this.address = hostPort(host, port);
@@ -34,7 +38,10 @@ export class NatsProbe {
     bus.subscribe(this.#subject, () => this.#onArrival?.());
   }
 
-  /** Resolves with the words that follow the server's name in a warning, or with undefined if it works. One call at a time. */
+  /**
+   * Resolves to a description of the fault, to follow the server's name in a warning, or to
+   * undefined if the server works. Must not be called concurrently.
+   */
   async fault(): Promise<string | undefined> {
     let connection: NatsConnection | undefined;
     try {
@@ -46,7 +53,7 @@ export class NatsProbe {
         onSocket: (socket) => this.#noteCertificate(socket),
       });
       connection.publish(this.#subject);
-      // A bus without a connection hears no server, which is not the fault of this one.
+      // A disconnected bus receives nothing from any server, so do not blame the probed server.
       if ((await this.#arrives()) || this.#bus.status !== 'connected') return undefined;
       return 'does not route messages to the server in use';
     } catch (error) {

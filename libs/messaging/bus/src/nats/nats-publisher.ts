@@ -1,10 +1,10 @@
 /**
  * Writes PUB lines directly to the socket, so that payloads are not copied again. The library would
  * copy what is published into its own buffer. At tens of megabytes a second, this memory outside
- * the heap causes one whole-heap collection after another.
+ * the heap causes constant full garbage collections.
  *
- * What is published in one turn of the event loop leaves in one write (`cork`). Changes of subscriptions
- * that the library has buffered are sent first, so the order is kept.
+ * Everything published in one turn of the event loop is sent in one write (`cork`). Changes of
+ * subscriptions that the library has buffered are sent first, so the order is kept.
  */
 import type { Socket } from 'node:net';
 import type { NatsConnection } from 'nats';
@@ -25,7 +25,7 @@ export class NatsPublisher {
     this.#connection = connection;
   }
 
-  /** The library has been given a SUB or UNSUB, which it would send in a microtask. */
+  /** Call after giving the library a SUB or UNSUB, which it would send in a microtask. */
   subscriptionsChanged(): void {
     this.#mayHaveBuffered = true;
   }

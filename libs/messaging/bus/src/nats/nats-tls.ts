@@ -18,7 +18,7 @@ import type { ServerInfo } from 'nats';
 
 /** TLS certificates and key, in PEM format. */
 export interface NatsTls {
-  /** Authorities whose nats-servers are trusted. */
+  /** The CA certificates used to verify nats-servers. */
   readonly ca: string;
   /** The client certificate and key, used if the server requests a certificate. */
   readonly own: { readonly cert: string; readonly key: string } | undefined;
@@ -30,9 +30,9 @@ export type TlsFaultCode =
   /** The server requires TLS, but this process has no CA configured. */
   | 'TLS_REQUIRED'
   | 'SERVER_NOT_TRUSTED'
-  /** A certificate or an authority of either side is not valid at this time. */
+  /** A certificate or CA certificate on either side has expired or is not valid yet. */
   | 'EXPIRED'
-  /** The certificate is that of another server. */
+  /** The certificate was issued for another server. */
   | 'OTHER_SERVER'
   | 'CERTIFICATE_REQUIRED'
   | 'CERTIFICATE_REFUSED';

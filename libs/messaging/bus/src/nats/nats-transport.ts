@@ -16,7 +16,7 @@ import { greeting, secure } from './nats-tls.ts';
 /** The client passes the options of a connection to each of its transports. */
 export interface TransportOptions extends ConnectionOptions {
   readonly servers: string[];
-  /** A certificate may name any of these. Default: `servers`. */
+  /** The server's certificate may name any of these servers. Default: `servers`. */
   readonly certifiedServers?: readonly string[];
   readonly readTls?: ReadTls | undefined;
   /** Resolves the names of servers. By default no address is refused. */

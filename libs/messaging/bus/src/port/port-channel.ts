@@ -1,5 +1,6 @@
 /**
- * Two threads of one process, joined by a MessagePort. Each end sends operations with bytes, and they arrive in order.
+ * A channel between two threads of one process, over a MessagePort. Each end sends operations with
+ * binary payloads, which arrive in order.
  *
  * All operations of one event loop turn travel in one message, whose buffer is transferred without
  * a copy.
@@ -79,7 +80,7 @@ export class PortChannel {
     return ((this.#sentBytes - Atomics.load(this.#shared, 1 - this.#side)) | 0) + this.#queueBytes;
   }
 
-  /** The payload must not change afterwards. False when it was certainly not sent. */
+  /** The payload must not change afterwards. Returns false if the channel is closed or full. */
   send(kind: number, id: number, detail: number, subject: string, payload: Uint8Array): boolean {
     const bytes = HEADER_BYTES + subject.length + payload.length;
     if (this.#isClosed || this.waitingBytes + bytes > WAITING_BYTES_MAX) return false;

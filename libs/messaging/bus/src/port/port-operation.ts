@@ -12,7 +12,7 @@ export const PortOperation = {
   respond: 5,
   reconnect: 6,
   probe: 7,
-  /** `id` is the subscription, `detail` the token, or 0. */
+  /** `id` is the subscription, and `detail` is the token for `respond`, or 0 if no answer is expected. */
   message: 8,
   answer: 9,
   /** `detail` is the index of the code in `FAILURES`. */

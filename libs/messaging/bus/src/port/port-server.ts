@@ -1,4 +1,4 @@
-/** Serves a bus of this thread to another one, which has a `PortBus`. */
+/** Exposes a bus of this thread to a `PortBus` in another thread. */
 import {
   type Bus,
   BusError,
