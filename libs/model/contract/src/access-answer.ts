@@ -1,7 +1,7 @@
 /**
- * Answers of storages to reads. While the store has access rules, an answer names their revision in
- * front of its body: the gateway has to know these rules before it passes on what it has read. A
- * gateway that knows no access rules does not know these frames either, and so gets no answer.
+ * Encodes a storage's replies to reads. If the store has access rules, a reply is prefixed with
+ * their revision, because the gateway must load those rules before it returns the data. A gateway
+ * too old to support access rules cannot decode these frames, and so receives no data.
  *
  *   u64 revision of the access rules · body of the plain answer
  */
@@ -45,7 +45,7 @@ export function unwrapReadReply(
   return frames.unwrap(payload, isPlain ? READ_REPLY : READ_REPLY_UNDER_RULES)?.body;
 }
 
-/** A page is written as bytes, into a buffer that is reused. So it is sealed at once, which copies it. */
+/** Seals the reply immediately, which copies it, because `body` is in a buffer that is reused. */
 export function sealQueryReply(frames: FrameCodec, access: number, body: Uint8Array): Uint8Array {
   if (access === 0) return frames.seal(FrameKind.queryReply, term(0), body);
   return frames.seal(FrameKind.queryReplyUnderRules, term(0), encodeUnderRules(access, body));

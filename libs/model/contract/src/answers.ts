@@ -86,7 +86,7 @@ export interface ClusterStatus {
 export interface MembersDocument {
   readonly term: number;
   readonly leader: string | null;
-  /** Index of the entry that has this configuration. 0: the configuration of the founders. */
+  /** Index of the entry that holds this configuration, or 0 for the cluster's initial configuration. */
   readonly configuration_index: number;
   readonly members: readonly {
     readonly node: string;

@@ -24,7 +24,7 @@ export type AddressedBackupRequest = BackupRequest & {
 /** `other-store`: the service backs up another cluster than the request names, and has done nothing. */
 export type BackupAnswer = BackupReport | { readonly kind: 'other-store' };
 
-/** Makes a range of the cluster equal to what it was at a point. */
+/** Restores a range of keys to its state at an earlier point. */
 export interface RestoreRequest {
   readonly kind: 'restore';
   /**
@@ -39,7 +39,7 @@ export interface RestoreRequest {
   readonly namespace?: string | undefined;
   /** Requires `namespace`. */
   readonly prefix?: string | undefined;
-  /** Id or name of the cluster that the backup is of. */
+  /** Id or name of the cluster that was backed up. */
   readonly from?: string | undefined;
   /**
    * If true, removes the range's existing keys, except those of live leases. Otherwise the range
@@ -51,7 +51,7 @@ export interface RestoreRequest {
    * the gateway is too old to report it.
    */
   readonly isProtected?: boolean | undefined;
-  /** SHA-256 of the ticket with which a caller without credentials follows the restore. */
+  /** SHA-256 of the ticket with which a caller without credentials can check the restore's progress. */
   readonly ticketHash?: string | undefined;
 }
 
@@ -97,7 +97,7 @@ export interface RestoreState {
   /** Keys of the cluster that stayed, because they belong to live leases. */
   readonly keptKeys?: number | undefined;
   readonly settings?: RestoredSettings | undefined;
-  /** Sentences for the operator. */
+  /** Warnings for the operator, as full sentences. */
   readonly warnings?: readonly string[] | undefined;
   /**
    * The first key that differs (CHANGED) or was refused (REFUSED). Kept out of the message, because
@@ -151,7 +151,7 @@ export interface BackupTrouble {
   readonly remedy: string;
 }
 
-/** A node's trouble with one of its backup destinations. */
+/** A problem that a node has with one of its backup destinations. */
 export interface DestinationTrouble extends BackupTrouble {
   /** The node cannot make backups, so another one should. */
   readonly blocksBackups: boolean;
@@ -196,7 +196,7 @@ export interface BackupReport {
   readonly kind: 'backups';
   /** The folder, or `s3://bucket/prefix`. */
   readonly target: string;
-  /** The newest first. */
+  /** Sorted newest first. */
   readonly backups: readonly BackupEntry[];
   readonly running: { readonly job: string; readonly since: string } | undefined;
   /** Time of the next scheduled backup, in ISO 8601. */
@@ -211,11 +211,11 @@ export interface BackupReport {
   readonly refused?: BackupTrouble | undefined;
   /** Absent if backups are not copied to a second target. */
   readonly copy?: BackupCopy | undefined;
-  /** Absent if verification is off, or the service is of version 0.2 or older. */
+  /** Absent if verification is off, or the service is version 0.2 or older. */
   readonly health?: BackupHealth | undefined;
   /**
    * The restorable ranges, oldest first. Absent if the target cannot be read now, or the service is
-   * of version 0.3 or older.
+   * version 0.3 or older.
    */
   readonly ranges?: readonly RestoreRange[] | undefined;
   /** True while a `verify-all` request is running. */

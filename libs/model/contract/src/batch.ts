@@ -4,10 +4,11 @@
  *   batch: u8 format · u64 session · u64 batch number · u64 done-below · u16 commands × (u32+command)
  *   entry body: u8 format · u64 stamp ms · u32 epoch · u16 batches × (u32+batch) [· u16+configuration]
  *
- * The leader never looks below a batch's header: it concatenates whole batches by `cutEntries`.
- * An entry without batches carries only its stamp and epoch: the opening of a term, a clock entry, or
- * the beginning of an epoch. Bodies of format 1, from before there were epochs, lack the epoch; those of
- * format 3 end with a configuration of consensus, which is of no concern to storages.
+ * The leader never decodes commands: it concatenates as many whole batches as `cutEntry` allows. An
+ * entry without batches carries only its timestamp and epoch (the number of the stream that
+ * archives the log). Such an entry opens a term, advances the clock, or starts an epoch. Format 1
+ * predates epochs, and has no epoch field. Format 3 ends with a Raft configuration, which storages
+ * ignore.
  */
 import { ByteReader, ByteWriter, DecodeError, logTimeMs, type LogTimeMs } from '@kvstore/std';
 import { type Batch, type Command, decodeCommand } from '@kvstore/state-machine';
@@ -27,7 +28,7 @@ export interface BatchHeader {
   readonly commands: number;
 }
 
-/** Starts a batch in `writer`; the commands follow, each by `appendCommand`. */
+/** Starts a batch in `writer`; add each command with `appendCommand`. */
 export function beginBatch(writer: ByteWriter, header: BatchHeader): void {
   writer
     .u8(FORMAT)
@@ -45,8 +46,8 @@ export function appendCommand(writer: ByteWriter, encode: (writer: ByteWriter) =
 }
 
 /**
- * True when the batch is well-formed down to its command lengths and within the cut rules, so that
- * a leader may put it into an entry. Commands stay opaque.
+ * True when the batch is well-formed down to its command lengths and within the size limits, so
+ * that a leader may put it into an entry. Commands stay opaque.
  */
 export function isProposableBatch(batch: Uint8Array): boolean {
   if (batch.length > Limits.entryBytesMax - ENTRY_HEADER_BYTES - 4) return false;
@@ -123,7 +124,7 @@ export function encodeConfigurationBody(
     .finish();
 }
 
-/** Throws `DecodeError`; the batches are views. */
+/** Throws `DecodeError`. The returned batches are views into `body`. */
 export function decodeEntryBody(body: Uint8Array): EntryBody {
   return decodeBody(body).entry;
 }

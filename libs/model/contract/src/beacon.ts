@@ -1,6 +1,8 @@
 /**
- * The beacon, published regularly by every storage: what it has applied, what is durable, and whether it serves. Gateways choose
- * their home by it. The leader uses it for back-pressure, clock entries and the cut point.
+ * The beacon is a status message that every storage publishes regularly: what it has applied, what
+ * is durable, and whether it is serving. Gateways use beacons to choose their preferred storage.
+ * The leader uses them for back-pressure, for clock entries, and to decide how far the log may be
+ * compacted.
  *
  *   u64 cluster tag · u64 applied · u64 durable · u64 chain at applied · u64 next due ms (0: nothing expires) · u8 healthy
  *   · u64 wall clock ms · u64 needs (0: nothing)
@@ -16,11 +18,17 @@ import {
   type LogTimeMs,
 } from '@kvstore/std';
 
-/** A storage without a beacon for this time counts as gone. An idle storage sends two within it. */
+/**
+ * A storage without a beacon for this time counts as gone. An idle storage sends two beacons in
+ * this time.
+ */
 export const STORAGE_SILENT_MS = 6_500;
 
 export interface Beacon {
-  /** The founded cluster to which the data belongs. A storage that does not know it yet sends no beacon. */
+  /**
+   * Identifies the cluster to which the data belongs. A storage sends no beacon until it knows its
+   * cluster.
+   */
   readonly clusterTag: number;
   readonly applied: LogIndex;
   readonly durable: LogIndex;
@@ -31,8 +39,8 @@ export interface Beacon {
   /** The node's wall clock. Log time follows the clocks of a majority. */
   readonly wallMs: number;
   /**
-   * Set while this storage receives a snapshot: the first entry that it will pull afterwards. For a while logs keep all entries
-   * from there on.
+   * Set while this storage receives a snapshot: the first entry that it will pull afterwards. The
+   * consensus logs retain entries from this index on, for a limited time.
    */
   readonly needs?: LogIndex | undefined;
 }

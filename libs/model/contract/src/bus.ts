@@ -1,9 +1,8 @@
 /**
- * The port between services, which carries bytes or values (`payload.ts`).
- * It guarantees no more than core NATS. Messages may be lost, delayed, and
- * reordered between subjects; all but requests may be duplicated. A request arrives at most once, so after a refusal no copy
- * of it exists elsewhere.
- * Adapters: `memory` and `nats`. Both pass one contract suite.
+ * The messaging interface between services, which carries bytes or values (`payload.ts`). It
+ * guarantees no more than core NATS. Messages may be lost, delayed, and reordered between subjects;
+ * all but requests may be duplicated. A request arrives at most once, so after a refusal no copy of
+ * it exists elsewhere. Adapters: `memory` and `nats`. Both pass one contract suite.
  */
 import type { Payload } from './payload.ts';
 
@@ -48,25 +47,25 @@ export interface Bus {
    */
   reconnect(): void;
   /**
-   * Called when messages of this process are missed elsewhere. Checks within two seconds whether the connection still works,
-   * even if it is idle. Cheap.
+   * Call when other processes seem not to be receiving this process's messages. Checks within two
+   * seconds whether the connection still works, even if it is idle. Cheap.
    */
   probe(): void;
   close(): Promise<void>;
 }
 
 /**
- * A service's two connections to the bus. Votes, heartbeats, marks and beacons travel on `control`,
- * so that no bulk of entries, batches and answers ever holds them up; on NATS they are two
- * connections, in one process they are the same bus. Between nodes without nats-servers they are
- * separate, so a subject is always sent and received on the same lane.
+ * A service's two connections (lanes) to the bus. Votes, heartbeats and periodic status messages
+ * use `control`, so that bulk traffic on `data` never delays them. On NATS the lanes are two
+ * connections, and within one process they are the same bus. In a mesh without nats-servers,
+ * messages do not cross lanes, so a subject must be sent and received on the same lane.
  */
 export interface Lanes {
   readonly data: Bus;
   readonly control: Bus;
 }
 
-/** The routes from a consensus to storages, when one of the storages is in the same process. */
+/** The routes from a consensus service to storages, when one of the storages is in the same process. */
 export interface StorageLanes {
   readonly near: Pick<Bus, 'publish'>;
   /** The route to the storages of other processes. */

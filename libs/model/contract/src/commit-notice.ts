@@ -20,7 +20,10 @@ export interface CommitNotice {
   readonly firstIndex: LogIndex;
   readonly lastIndex: LogIndex;
   readonly lastTerm: Term;
-  /** The routes of the last entry. An entry with a route to the receiver always ends a notice. */
+  /**
+   * Where to send the outcomes of the last entry's batches. An entry with a route to the receiver
+   * is always the last entry of a notice.
+   */
   readonly routes: readonly OutcomeRoute[];
 }
 

@@ -4,7 +4,7 @@
  * sums differ. Sent only when the feature level of the state is 5 or higher.
  *
  *   request: u8 1 · u64 cluster tag · u64 index · u64 revision · u64 oldest revision · u32 pairs · u32 bytes · u16+from     sum
- *            u8 2 · u64 cluster tag · u64 revision · u16+from                        look: published, no answer
+ *            u8 2 · u64 cluster tag · u64 revision · u16+from                        look (check your data): no reply
  *   reply:   u8 1 · u32 pairs · u32 hash                                             the sum
  *            u8 2                                                                  unavailable
  *            u8 3 · u64 ms since                                                   no majority
@@ -36,7 +36,10 @@ export interface SumRequest extends SumPoint, SumLimits {
   readonly from: Uint8Array;
 }
 
-/** The slice at `from` differs between storages. Each of them finds out whether it is the one that is wrong. */
+/**
+ * Announces that the slice at `from` differs between storages, so that each checks whether its own
+ * copy is wrong.
+ */
 export interface LookRequest {
   readonly kind: 'look';
   readonly clusterTag: number;
@@ -49,7 +52,10 @@ export type CompareRequest = SumRequest | LookRequest;
 
 export type CompareReply =
   | { readonly kind: 'sum'; readonly pairs: number; readonly hash: number }
-  /** This storage does not serve, is behind, or has moved on. That says nothing about its data. */
+  /**
+   * This storage is not serving, or is behind or past the requested point. That says nothing about
+   * its data.
+   */
   | { readonly kind: 'unavailable' }
   /** This storage stopped serving `sinceMs` ago, because no majority had the same data. */
   | { readonly kind: 'no-majority'; readonly sinceMs: number };

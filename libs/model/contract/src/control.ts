@@ -1,6 +1,7 @@
 /**
- * The control plane: rare questions between processes, asked and answered in JSON inside frames, so
- * that people can read them. Served through Nest's message patterns; asked by `askControl`.
+ * The control plane: infrequent requests between processes. Requests and replies are JSON inside
+ * frames, so that people can read them. They are served through Nest's message patterns, and sent
+ * with `askControl`.
  */
 import { createHash } from 'node:crypto';
 import { type NodeId, decodeUtf8, DecodeError, encodeUtf8, term } from '@kvstore/std';
@@ -8,7 +9,8 @@ import { type Bus, BusError } from './bus.ts';
 import { type FrameCodec, FrameKind } from './frame.ts';
 
 /**
- * The id of a cluster, in the form of a UUID: a hash of its founders' disks, so all founders compute the same.
+ * The id of a cluster, in the form of a UUID: a hash of the disk ids of its initial members, so
+ * they all compute the same id.
  */
 export function clusterIdOf(founders: Readonly<Record<NodeId, string>>): string {
   const disks = Object.entries(founders)
@@ -19,7 +21,7 @@ export function clusterIdOf(founders: Readonly<Record<NodeId, string>>): string 
   return [...parts, hex.slice(20, 32)].join('-');
 }
 
-/** A number that a cluster's id determines, for frames: its first 52 bits. */
+/** The short form of a cluster's id that frames carry: its first 52 bits. */
 export function clusterTagOf(clusterId: string): number {
   return Number.parseInt(clusterId.replaceAll('-', '').slice(0, 13), 16);
 }
@@ -45,8 +47,8 @@ function parse(text: string): unknown {
 }
 
 /**
- * Asks one process over the control plane. Undefined when no answer comes in time. The answer is authenticated, so its shape is
- * that of the build that sent it.
+ * Asks one process over the control plane. Undefined when no answer comes in time. The answer is
+ * authenticated, but its fields are not validated, and depend on the sender's version.
  */
 export async function askControl<Answer>(
   bus: Bus,
@@ -60,8 +62,9 @@ export async function askControl<Answer>(
 }
 
 /**
- * 'not-sent': certainly no process has seen the question. 'no-answer': it may have been carried out. An answer that `decode`
- * refuses counts as 'no-answer'. Without `decode` the answer has the shape of the build that sent it.
+ * Sends a control request. Resolves to 'not-sent' if no process can have seen it, or to 'no-answer'
+ * if it may have been carried out. A reply that `decode` rejects counts as 'no-answer'. Without
+ * `decode`, the reply's fields are not validated.
  */
 export async function requestControl<Answer>(
   bus: Bus,

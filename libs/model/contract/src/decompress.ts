@@ -8,7 +8,7 @@ interface DecompressOptions {
   readonly afterFrame: (rest: Uint8Array) => void;
 }
 
-/** Throws if the bytes are not of this coding. Only zstd has more than one frame. */
+/** Throws if the bytes are not valid in this coding. Only zstd has more than one frame. */
 export async function* decompressParts(
   coding: string,
   stored: Uint8Array,

@@ -1,18 +1,18 @@
 /**
  * Records each start of a member on its disk, so that other members can recognise an outdated copy
- * of the disk. A participating disk knows its last start. A disk that lacks a start which another
- * member remembers has been rolled back.
+ * of the disk. A disk in use always records its latest start. If another member remembers a start
+ * that the disk does not, the disk has been rolled back.
  */
 import { DecodeError, isNodeId, type NodeId } from '@kvstore/std';
 
-/** Names one start; `token` is random. */
+/** Identifies one start of a member's process; `token` is random. */
 export interface StartMark {
   /** Increases with each start on the same disk. */
   readonly at: number;
   readonly token: string;
 }
 
-/** What a disk knows of its own starts. */
+/** The starts that a disk has recorded about itself. */
 export interface OwnStart {
   readonly mark: StartMark;
   /** The last start in which this disk took part, if it knows of one. */

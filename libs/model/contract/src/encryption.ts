@@ -4,9 +4,9 @@
  */
 
 /**
- * `reseal` starts a reseal and returns at once. `check` returns the status to a caller that may
- * reseal, and precedes each reseal. `discard-unarchived`, sent between the two, lets the reseal
- * remove log entries that no backup has; 0.3.0 treats it as `status`.
+ * `reseal` starts re-encrypting the stored data, and returns at once. `check` returns the status to
+ * a caller that may reseal, and precedes each reseal. `discard-unarchived`, sent between the two,
+ * lets the reseal remove log entries that no backup has; 0.3.0 treats it as `status`.
  */
 export type EncryptionRequest = 'status' | 'check' | 'discard-unarchived' | 'reseal';
 
@@ -23,7 +23,10 @@ export interface EncryptionState {
   readonly bytesByMasterKey: Readonly<Record<string, number>>;
   /** Folders that were set aside, and may hold plain text. */
   readonly plainLeftovers: readonly string[];
-  /** Files with a cluster secret in its data directory. Only a consensus reports them, from 0.3.0 on. */
+  /**
+   * Files with a cluster secret in the process's data directory. Only a consensus process reports
+   * them, from 0.3.0 on.
+   */
   readonly plainSecrets?: readonly string[];
   readonly isResealing: boolean;
   /** Why the last reseal failed. */

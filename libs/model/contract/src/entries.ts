@@ -96,7 +96,7 @@ export function decodePull(body: Uint8Array): Pull {
   return pull;
 }
 
-/** Committed entries that follow one another. */
+/** Consecutive committed entries. */
 export interface Archived {
   readonly commitIndex: LogIndex;
   readonly entries: readonly LogEntry[];

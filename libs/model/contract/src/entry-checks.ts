@@ -1,6 +1,6 @@
 /**
- * Validators for keys and the attributes of values. The gateway checks each write with these, and
- * `kvstore import` a whole file before its first write. Each check returns a `Failure`, or
+ * Validators for keys and the attributes of values. The gateway checks each write with them, and
+ * `kvstore import` checks a whole file before its first write. Each check returns a `Failure`, or
  * undefined if the input is valid.
  */
 import type { Tag } from '@kvstore/state-machine';
@@ -65,7 +65,7 @@ export function checkTtl(ttlMs: number | 'keep' | undefined): Failure | undefine
   return invalid('A time to live must be from 1 ms to 36500 days.');
 }
 
-/** Encodes only a text that may be too long: a UTF-16 unit takes up to three bytes. */
+/** Encodes the text only if it might be too long: a UTF-16 code unit takes up to three bytes in UTF-8. */
 function isLonger(text: string, bytes: number): boolean {
   return 3 * text.length > bytes && encodeUtf8(text).length > bytes;
 }

@@ -1,6 +1,6 @@
 /**
- * The one table of public errors: code → HTTP, gRPC and GraphQL. Every protocol edge maps through
- * it and the reference page is generated from it.
+ * The one table of public errors: code → HTTP, gRPC and GraphQL. Every protocol handler maps
+ * through it and the reference page is generated from it.
  */
 import { assert } from '@kvstore/std';
 
@@ -261,7 +261,7 @@ export function errorRow(code: ErrorCode): ErrorRow {
 export type JsonValue =
   string | number | boolean | null | readonly JsonValue[] | { readonly [name: string]: JsonValue };
 
-/** An expected failure, returned as a value to a protocol edge. Cores never throw it. */
+/** An expected failure, returned as a value to a protocol handler. Core logic never throws it. */
 export interface Failure {
   readonly kind: 'failure';
   readonly code: ErrorCode;
@@ -289,7 +289,7 @@ export function isFailure(answer: object | undefined): answer is Failure {
   return answer !== undefined && 'kind' in answer && answer.kind === 'failure';
 }
 
-/** Carries a `Failure` out of a decoder or handler of the public API. Cores never throw it. */
+/** Carries a `Failure` out of a decoder or handler of the public API. Core logic never throws it. */
 export class FailureException extends Error {
   override readonly name = 'FailureException';
   readonly failure: Failure;

@@ -1,12 +1,15 @@
 import type { StorageStatus } from './status.ts';
 
-/** The gateway's own writes for etcd's API go to this namespace. A restore does not count them as use of a store. */
+/**
+ * The gateway's own writes for etcd's API go to this namespace. A restore ignores these writes when
+ * it checks whether a store is unused.
+ */
 export const ETCD_PORT_NAMESPACE = 'etcd-port';
 
-/** The etcd port puts and deletes one key by itself. */
+/** An unused store can reach this revision, because the etcd API listener itself puts and deletes one key. */
 const UNUSED_REVISION_MAX = 2;
 
-/** Whether a store holds nothing that a user would miss, as far as its figures show. */
+/** Whether a store holds nothing that a user would miss, judging by its revision and key count. */
 export function isUnusedStore({
   revision,
   keys,

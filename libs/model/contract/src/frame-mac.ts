@@ -1,10 +1,10 @@
 /**
- * The MAC of frames: HMAC-SHA-256 (RFC 2104, FIPS 180-4), cut to 128 bits.
+ * The MAC of frames: HMAC-SHA-256 (RFC 2104, FIPS 180-4), truncated to 128 bits.
  *
  * Small frames are hashed in JavaScript, because `createHmac` makes a stream, a native context and
  * a buffer for each, which costs several times as much as the hash. Here the key's two blocks are
- * hashed once, and a frame allocates nothing. No branch and no address depends on the key or the
- * MAC.
+ * hashed once, and a frame allocates nothing. No branch and no memory access depends on the key or
+ * the MAC.
  */
 import { createHash, createHmac, createSecretKey, type KeyObject } from 'node:crypto';
 import { assert } from '@kvstore/std';

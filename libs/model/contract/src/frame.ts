@@ -4,10 +4,10 @@
  *   u8 version · u8 kind · u64 incarnation · u64 term · u8+cluster · u8+group · u8+sender
  *   · u32+body · 16 bytes MAC
  *
- * The MAC is HMAC-SHA-256 over all that precedes it under the cluster's secret, cut to 128 bits.
- * During a secret rotation, a second secret is also accepted, but never used to sign. A receiver
- * refuses another version, cluster or group, a sender whose role may not send this kind, and a
- * wrong MAC; a refused frame is counted by reason and otherwise ignored.
+ * The MAC is HMAC-SHA-256 over all that precedes it under the cluster's secret, truncated to 128
+ * bits. During a secret rotation, a second secret is also accepted, but never used to sign. A
+ * receiver refuses another version, cluster or group, a sender whose role may not send this kind,
+ * and a wrong MAC; a refused frame is counted by reason and otherwise ignored.
  *
  * Between the services of one process a frame ends with the process's local tag in place of a MAC. The tag is random and never
  * leaves the process: `frameSigner` replaces it at the boundary. So a frame from outside needs a valid MAC, unless it
@@ -170,7 +170,10 @@ export interface FrameIdentity {
   readonly group: string;
   readonly sender: Sender;
   readonly secret: FrameSecret;
-  /** Shared by the services and links of a process. Its other buses to other processes must apply `frameSigner`. */
+  /**
+   * Shared by the services and links of a process. Any other bus that leaves the process must apply
+   * `frameSigner`.
+   */
   readonly localTag?: Uint8Array | undefined;
 }
 
@@ -178,7 +181,10 @@ export function newLocalTag(): Uint8Array {
   return new Uint8Array(randomBytes(MAC_BYTES));
 }
 
-/** For frames that leave the process: returns a signed copy of one with the local tag, and any other as it is. */
+/**
+ * Returns a function for frames that leave the process. If a frame ends with the local tag, the
+ * function returns a signed copy. Other frames are returned unchanged.
+ */
 export function frameSigner(
   secret: FrameSecret,
   localTag: Uint8Array,
@@ -366,7 +372,7 @@ interface SenderNames {
   readonly name: string;
 }
 
-/** A frame whose body is still a value. */
+/** A frame whose body has not been encoded yet. */
 class ValueFrame<Body> implements Frame<Body> {
   readonly codec: FrameCodec;
   readonly format: BodyFormat<Body>;

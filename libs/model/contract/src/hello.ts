@@ -1,6 +1,7 @@
 /**
- * Every process answers `hello` over the control plane with its identity. A consensus process also describes what its disk holds.
- * Names are claimed and clusters are founded with it, so every field is checked.
+ * Every process answers `hello` over the control plane with its identity. A consensus process also
+ * describes what its disk holds. Processes rely on these answers to claim their names and to
+ * bootstrap a cluster, so every field is validated.
  */
 import { DecodeError, isNodeId, type NodeId } from '@kvstore/std';
 import type { Bus } from './bus.ts';
@@ -17,7 +18,10 @@ import { type FrameCodec, SenderRole } from './frame.ts';
 /** A request names the asking process, so that it does not answer itself. */
 export interface HelloRequest {
   readonly process: string;
-  /** Sent by a consensus process before it takes part. The answer says whether its disk has lost a start. */
+  /**
+   * Sent by a consensus process before it participates in Raft. The answer says whether its disk is
+   * an outdated copy (see `disk-start.ts`).
+   */
   readonly start?: DiskStart;
 }
 
@@ -47,7 +51,7 @@ export interface MemberHello {
   readonly removed?: readonly NodeId[];
   /** The highest term that the member has entered. Absent in answers of earlier versions. */
   readonly term?: number;
-  /** The start in which this disk takes part. */
+  /** The start record of the member's current run. */
   readonly start?: OwnStart;
   /**
    * A start that the requester's disk should know but does not, which shows that the disk is an
@@ -58,7 +62,10 @@ export interface MemberHello {
   readonly link?: string;
   /** The member's current data key, wrapped by its master key, in base64. Absent without a master key. */
   readonly dataKey?: string;
-  /** A new disk that has not checked the members' master key yet. It must not be added. */
+  /**
+   * Set while a node with a new disk has not yet checked the members' master key. The node must not
+   * be added until then.
+   */
   readonly isStarting?: true;
 }
 

@@ -1,6 +1,7 @@
 /**
  * Publishes the leader's lease in shared memory, so that a gateway in the same process can serve
- * reads without asking the leader. The consensus writes the board, and any thread can read it.
+ * reads without asking the leader. The consensus service writes the lease, and any thread can read
+ * it.
  *
  * Invariants
  *   1. `read` returns no index below that of a write which was acknowledged before the call. So the
@@ -8,7 +9,7 @@
  *      before it asks another member to lead.
  *   2. No lease is read after it has expired on either clock. Both are needed: while a machine is
  *      suspended its monotonic clock may stand still, and the others elect another leader.
- *   3. A reader gets one lease as a whole or none.
+ *   3. A reader never sees a partly written lease.
  */
 import { type Clock, logIndex, type LogIndex } from '@kvstore/std';
 

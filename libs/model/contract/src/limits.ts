@@ -24,7 +24,7 @@ export const Limits = {
   transactionBytesMax: 352 * KiB,
   /** Maximum total size of the values in one answer: a gRPC client takes messages of 4 MiB by default. */
   answerBytesMax: 3.5 * 1024 * KiB,
-  /** Items of a batch of the API. */
+  /** Maximum number of items in a batch request of the API. */
   batchItemsMax: 1_000,
   /** Maximum samples in an append to a series. Its blocks, one for each hour, must fit one transaction. */
   seriesSamplesMax: 10_000,
@@ -49,7 +49,7 @@ export const Limits = {
   entryCommandsMax: 1024,
   /** NATS payloads stay below this (server default: 1 MiB). */
   frameBytesMax: 512 * KiB,
-  /** One piece of a file of a snapshot. */
+  /** Maximum size of one piece in a snapshot transfer. */
   snapshotPieceBytesMax: 256 * KiB,
   readBatchMax: 512,
   sessionBatchesMax: 4096,

@@ -1,6 +1,8 @@
 /**
- * The mark, published regularly by the leader: what is committed, and which nodes are members. Live entries are faster but may
- * get lost; the mark makes sure that storages learn of every commit. Gateways and storages learn the leader from its sender.
+ * The mark is a message that the leader publishes regularly. It says what is committed, and which
+ * nodes are members. Entries pushed on the `live` subject arrive sooner but may get lost; the mark
+ * makes sure that storages learn of every commit. Gateways and storages learn the leader from its
+ * sender.
  *
  *   u64 cluster tag · u64 commit index · u64 chain at it · u64 cut point · u64 flush to · u32 epoch
  *   · u64 archive from · u16 rest ms · u8 members × u8+id
@@ -20,9 +22,9 @@ import {
 } from '@kvstore/std';
 
 /**
- * A process without a disk ignores marks of another cluster with the same name until its own has
- * been silent for this long. Such marks come from a node that was started by mistake with another
- * cluster's directory or founders.
+ * A process without a disk ignores marks of another cluster with the same name until its own
+ * cluster has been silent for this long. Such marks come from a node that was started by mistake
+ * with another cluster's directory or founders.
  */
 export const CLUSTER_FORGOTTEN_MS = 30_000;
 
@@ -40,8 +42,9 @@ export interface Mark {
   /** The storages of a majority of the voters hold everything up to here durably, so logs may be compacted up to it. */
   readonly cutPoint: LogIndex;
   /**
-   * A storage that has applied everything up to here, but does not hold it durably, flushes now: a change of members or a reseal
-   * waits for it. It may be above the cut point. 0: no flush is needed.
+   * Asks storages to flush now if they have applied up to this index but not made it durable. A
+   * membership change or a re-encryption is waiting for the flush. The index may be above
+   * `cutPoint`. 0 means that no flush is needed.
    */
   readonly flushTo: LogIndex;
   /** Number of the stream to which the committed log is archived. 0: none yet. */

@@ -1,4 +1,4 @@
-/** Why a member is not healthy: the codes of the API, and their words for an operator. */
+/** The reasons why a member can be unhealthy: their API codes, and their descriptions for operators. */
 
 /** The directory at the data path is not the one that the process opened. */
 export type DirectoryFault = 'directory-missing' | 'directory-replaced';
@@ -6,7 +6,7 @@ export type DirectoryFault = 'directory-missing' | 'directory-replaced';
 /** The result of a process's probe of its own disk. */
 export type DiskFault = DirectoryFault | 'disk-stalled' | 'disk-failing';
 
-/** `stuck` means that the process answers the leader, lacks committed entries, and makes no progress. */
+/** `stuck` means that the process answers the leader, is missing committed entries, and makes no progress. */
 export type MemberFault = DiskFault | 'disk-full' | 'stuck';
 
 export function isDirectoryFault(fault: string | null | undefined): fault is DirectoryFault {
@@ -34,7 +34,10 @@ const WORDS: Readonly<Record<string, string>> = {
   stuck: 'makes no progress',
 } satisfies Record<MemberFault, string>;
 
-/** Each fault begins with the name of its part. Empty for a healthy member. */
+/**
+ * Describes each fault, starting with the affected service (`consensus` or `storage`). Empty for a
+ * healthy member.
+ */
 export function faultsOf(member: MemberHealth): readonly string[] {
   const { raft_state: state, healthy, fault, storage } = member;
   const faults: string[] = [];

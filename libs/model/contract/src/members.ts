@@ -1,18 +1,22 @@
 /**
- * Requests about the members of a running cluster, which a gateway sends to the leader over the control plane, and their answers.
- * Every request names the state that is wanted, not the steps. So it can be retried without harm, also at another leader.
+ * Requests about the members of a running cluster, which a gateway sends to the leader over the
+ * control plane, and their answers. Every request describes the desired state, not the steps to
+ * reach it. So it is safe to retry, even with another leader.
  */
 import { isNodeId, type NodeId } from '@kvstore/std';
 import { failure, type Failure } from './errors.ts';
 
 export type MemberRequest =
-  /** `afterNewEntry`: the gateway first has an entry appended that changes no key, so that idle members have to show progress. */
+  /**
+   * With `afterNewEntry`, the gateway first appends a no-op entry, so that members of an idle
+   * cluster must show that they can make progress.
+   */
   | { readonly kind: 'list'; readonly afterNewEntry?: boolean }
   /** Adds a learner, which automatically becomes a voter once its log and storage have caught up. */
   | { readonly kind: 'add'; readonly node: NodeId }
   /** Removes a member. Its id can never be reused. */
   | { readonly kind: 'remove'; readonly node: NodeId }
-  /** Makes a learner a voter now, or reports what it still lacks. */
+  /** Makes a learner a voter now, or reports why it is not ready. */
   | { readonly kind: 'promote'; readonly node: NodeId }
   /** Leadership moves to the voter with the highest priority (0 to 2^32 - 1). */
   | { readonly kind: 'priority'; readonly node: NodeId; readonly priority: number }
@@ -21,7 +25,7 @@ export type MemberRequest =
 
 export interface MemberQuestion {
   readonly request: MemberRequest;
-  /** How long an answer may wait for what it depends on. */
+  /** How long the leader may wait for the request to complete before it replies. */
   readonly waitMs: number;
 }
 

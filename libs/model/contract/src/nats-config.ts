@@ -133,7 +133,7 @@ function routeAddress({ host, route }: NatsServer): string {
   return hostPort(host, route);
 }
 
-/** NATS reads the escapes of JSON strings. */
+/** Quotes a string for the configuration. NATS accepts JSON string escapes. */
 export function quote(text: string): string {
   return JSON.stringify(text);
 }

@@ -1,5 +1,6 @@
 /**
- * Outcomes of batches: pushed by the home storage right after apply, or asked of any storage.
+ * The outcomes of write batches. A gateway's preferred storage (its home) pushes them as soon as it
+ * has applied the batches. The gateway can also request them from any storage.
  *
  *   outcomes: u64 session · u16 batches × (u64 batch number · u8 status · u32+batch outcome)
  *   query:    u64 session · u64 min index · u16 batches × u64 batch number

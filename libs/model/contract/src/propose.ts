@@ -3,7 +3,8 @@
  *
  *   propose: u8+home · u8+gateway · u32+batch        reply: u8 kind · fields
  *
- * Home and gateway are the envelope: they steer the outcomes and never enter the log.
+ * `home` is the storage that sends the batch's outcomes to `gateway`. Both are used only for
+ * routing, and never enter the log.
  */
 import {
   assertNever,
@@ -62,11 +63,11 @@ export function decodePropose(body: Uint8Array): Propose {
 }
 
 export const RefusalReason = {
-  /** Uncommitted or unapplied work is over its bound. */
+  /** Uncommitted or unapplied work exceeds its limit. */
   overloaded: 1,
   /** The log cannot be extended: the disk is full. */
   diskFull: 2,
-  /** The batch breaks the cut rules. */
+  /** The batch is malformed or exceeds the size limits. */
   malformed: 3,
   /** Too many data directories are gone. Gateways before 0.4.0 drop this answer, and their writes time out. */
   directoryLost: 4,

@@ -1,7 +1,7 @@
 /**
- * A read of more than one key at a storage: it waits (bounded) until `minIndex` and `minRevision`
- * are reached, then answers one page from one state. `state-machine` defines the queries and their
- * encoding.
+ * A query reads multiple keys from a storage. The storage waits up to `waitMs` until it reaches
+ * `minIndex` and `minRevision`, then returns one page from a consistent state. `state-machine`
+ * defines the queries and their encoding.
  *
  *   query: u64 min index · u64 min revision · u32 wait ms · query
  *   reply: u8 status · u64 revision · result (empty unless it was served)

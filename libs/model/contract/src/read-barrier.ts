@@ -1,15 +1,18 @@
 /**
- * Makes busy gateways share read rounds, as group commit makes writers share an fsync (ADR 33).
+ * Makes busy gateways share ReadIndex rounds, as group commit makes writers share an fsync (ADR
+ * 33).
  *
  * A gateway has one request for an index in flight, and a busy one sends the next as soon as it has the answer. If each
  * started a round, the leader would send as many heartbeats as its thread can, each for a few reads. So requests wait here
  * until most of the busy gateways have asked. A node uses a barrier of its own for its gateway threads.
  *
- * For Raft this is a network that delays requests, so safety depends neither on it nor on its clock.
+ * To Raft the barrier is just network delay, so safety depends neither on the barrier nor on its
+ * clock.
  *
  * Invariants
  *   1. While fewer than `BUSY_GATEWAYS_MIN` gateways are busy, no request waits.
- *   2. Otherwise a group leaves when `AWAITED_SHARE` of them have asked, `READ_BARRIER_MS` after the previous group, or when it is full.
+ *   2. Otherwise a group is released when `AWAITED_SHARE` of them have asked, `READ_BARRIER_MS`
+ *      after the previous group, or when it is full.
  *   3. Every request is released once, and in order.
  */
 import { Alarm, type Clock, type Timers } from '@kvstore/std';
@@ -41,7 +44,7 @@ export class ReadBarrier<Request extends BarrierRequest> {
   #held: Request[] = [];
   #releasedAtMs = Number.NEGATIVE_INFINITY;
 
-  /** `release` takes the requests that share a round. */
+  /** `release` receives the requests that share a round. */
   constructor(clock: Clock, timers: Timers, release: (requests: readonly Request[]) => void) {
     this.#clock = clock;
     this.#release = release;

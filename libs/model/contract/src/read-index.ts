@@ -1,4 +1,4 @@
-/** ReadIndex: gateway → leader. The term rides in the frame. */
+/** The ReadIndex request from a gateway to the leader, and its reply. The term is in the frame header. */
 import {
   ByteReader,
   ByteWriter,

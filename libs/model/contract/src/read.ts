@@ -1,12 +1,12 @@
 /**
- * The one read operation of a storage: wait (bounded) until `minIndex` and `minRevision` are
- * reached, then answer all reads from one snapshot.
+ * A batch of key reads. The storage waits up to `waitMs` until it reaches `minIndex` and
+ * `minRevision`, then answers all reads from one snapshot.
  *
  *   read:  u64 min index · u64 min revision · u32 wait ms · u16 reads × (u8+namespace · u16+key · u64 at revision)
  *   reply: u8 status · u64 revision · u16 answers × (u8 kind · u32+record)
  *
- * A reply holds as many answers, in order, as fit one frame and a storage's time, at least one; the
- * caller asks again for the rest. `at revision` 0 is "now".
+ * A reply holds the answers in order: at least one, and as many as fit in one frame and in the
+ * storage's time budget. The caller asks again for the rest. `at revision` 0 is "now".
  */
 import {
   ByteReader,

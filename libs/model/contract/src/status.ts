@@ -70,15 +70,18 @@ export interface StatusRequest {
   /** Indexes of entries whose times a trace needs. */
   readonly timesOf?: readonly number[];
   /**
-   * Asks the leader to have the storages flush up to this entry, so that the sender can cut its log
-   * there.
+   * Asks the leader to have the storages flush up to this entry, so that the sender can compact its
+   * log there.
    */
   readonly flushTo?: number;
-  /** The id of a running `kvstore init`: a consensus that waits for it may found the cluster. */
+  /**
+   * The id of a running `kvstore init`: a consensus process that is waiting for that command may
+   * found (bootstrap) the cluster.
+   */
   readonly init?: string;
 }
 
-/** What a consensus that belongs to no cluster yet has found out about the other nodes. */
+/** A consensus process's view of the other nodes, before it belongs to a cluster. */
 export interface FoundingStatus {
   /** The nodes that have not answered yet. */
   readonly missing: readonly string[];
@@ -102,8 +105,8 @@ export interface ConsensusStatus {
   /** The id of the `kvstore init` for which this process has founded the cluster. */
   readonly foundedBy?: string | undefined;
   /**
-   * With an empty disk, the process would found a new cluster without `kvstore init`, if these
-   * nodes, itself included, were empty too. Absent if it never would, or is too old to report this.
+   * If all these nodes, including this one, had empty disks, the process would found a new cluster
+   * without `kvstore init`. Absent if it never would, or is too old to report this.
    */
   readonly foundsWith?: readonly string[] | undefined;
   /** Describes another store with the same name, while its messages are being received. */
@@ -119,7 +122,7 @@ export interface ConsensusStatus {
   readonly durableIndex: number;
   readonly logBytes: number;
   readonly logFirstIndex: number;
-  /** Set while the log cannot be extended for want of disk space. */
+  /** Set while the log cannot be extended because the disk is full. */
   readonly spaceError: string | undefined;
   readonly progress: readonly {
     readonly node: string;
@@ -129,7 +132,7 @@ export interface ConsensusStatus {
     readonly healthy: boolean;
     /** True if the disk has no more space for the member's log. */
     readonly isDiskFull?: boolean;
-    /** The member's log, or its storage, lacks committed entries and makes no progress. */
+    /** The member's log, or its storage, is missing committed entries and makes no progress. */
     readonly isStuck?: boolean;
     readonly isStorageStuck?: boolean;
   }[];
@@ -172,7 +175,7 @@ export interface StorageStatus {
   /** Reported while the state's level is below the build's. */
   readonly sessions?: readonly LiveSession[];
   readonly appliedIndex: number;
-  /** Chain of the log up to the applied index: equal on every storage at the same index. */
+  /** Hash chain of the log up to the applied index: equal on every storage at the same index. */
   readonly chain: number;
   readonly durableIndex: number;
   readonly revision: number;

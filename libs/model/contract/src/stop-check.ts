@@ -37,7 +37,7 @@ type Report = MemberHealth & {
 
 /** The fields of `StatusResponse` that the check reads. */
 interface Status {
-  /** The warnings of the node in question. An old gateway does not know them. */
+  /** The warnings of the node in question. An old gateway does not report them. */
   readonly ownWarnings?: readonly ProcessWarning[];
   readonly capacity?: readonly {
     readonly node?: string;
@@ -51,7 +51,7 @@ interface Status {
 export interface StopEvidence {
   /** The leader's list of the members, or undefined if no leader answers. */
   readonly list: Listed | undefined;
-  /** Asks the members now. */
+  /** Fetches the members' current status. */
   readonly status: () => Promise<Status>;
   readonly pause: (ms: number) => Promise<unknown>;
 }

@@ -1,13 +1,14 @@
 /**
- * The subject grammar: `kv.<cluster>.<group>.…`, so that clusters and groups can share a NATS.
+ * The subject grammar: `kv.<cluster>.<group>.…`, so that clusters and groups can share one NATS
+ * deployment.
  *
- *   live, mark, beacon                      published to all subscribers
+ *   live, mark, beacon                      broadcasts: entries, leader status, storage status
  *   consensus.<node>.{propose,read-index,pull,raft,vote,hello,status,members}
  *   storage.<node>.{read,outcomes,snapshot,hello,status}
  *   gateway.<name>.{outcomes,hello}
  *   backup.<name>.{hello,backup}
  *   log.<epoch>                             the committed log in JetStream
- *   kv.<cluster>.inbox.<role>.<name>.…      where the answers to a process's requests come
+ *   kv.<cluster>.inbox.<role>.<name>.…      replies to a process's requests
  *
  * Every token is `[a-z0-9-]+`: no wildcard, space or dot can come in through a name.
  */
@@ -154,7 +155,10 @@ export function logStreamName(cluster: string, group: string, epoch: number): st
 export interface BusIdentity {
   readonly cluster: string;
   readonly group: string;
-  /** `node`: consensus and storage of that name, and a gateway, in one process. */
+  /**
+   * The role `node` is one process that runs the consensus and storage services called `name`, and
+   * a gateway.
+   */
   readonly role: SenderRole | 'node';
   readonly name: string;
   /** The gateway's name, for the `node` role. */

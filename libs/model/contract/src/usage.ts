@@ -1,6 +1,6 @@
 /**
- * The measurements that a node's services send with their status: for traces, last-minute figures
- * and capacity. Older versions neither request nor report them.
+ * The measurements that a node's services send with their status: for traces, statistics of the
+ * past minute, and capacity. Older versions neither request nor report them.
  */
 
 /** How long the leader took for an entry. */
@@ -56,7 +56,7 @@ export interface StorageUsage {
 /** The memory of a storage's process, and the block cache's share of it. */
 export interface StorageMemory {
   readonly limitBytes: number;
-  /** The lowest memory limit that fits the process and the sizes that the operator has set. */
+  /** The lowest memory limit that accommodates the process and the sizes that the operator has set. */
   readonly neededBytes: number;
   /** The memory that memtables and the cache share under `tuning: auto`. 0: their sizes are fixed. */
   readonly poolBytes: number;

@@ -4,9 +4,10 @@
  * under older rules, so rules are in effect as soon as the command that sets them is applied.
  *
  * Invariants
- *   1. The revision grows with each document: by one, or past the id base. It is 0 until the first
- *      document is set.
- *   2. It is not a revision of the store: changed rules are not a change of a key, and no watch sees them.
+ *   1. The revision grows with each document: by one, or past the id base (`ids.ts`) after a
+ *      restore. It is 0 until the first document is set.
+ *   2. This revision is separate from the store's: changing the rules changes no key, and no watch
+ *      sees it.
  *
  *   stored: u64 revision · u64 log time · u8+principal · u32+document
  */

@@ -1,6 +1,7 @@
 /**
  * What a feature adds to the state machine (`libs/features/DESIGN.md`). The invariants of
- * `StateMachine` bind it too: it is deterministic, and keeps nothing that it cannot read back from the store.
+ * `StateMachine` apply to a feature too: it must be deterministic, and keep no state that it cannot
+ * read back from the store.
  */
 import type { WriteCommand } from './commands/command.ts';
 import type { DefinitionKind } from './definition-kind.ts';
@@ -40,6 +41,9 @@ export interface ApplyHooks extends KeyspaceHooks {
   /** While true, the leader adds entries without commands. */
   readonly hasWork: () => boolean;
 
-  /** Checks a valid command before it is applied. An idempotency key does not remember this refusal. */
+  /**
+   * Checks a valid command before it is applied. This refusal is not stored under the command's
+   * idempotency key.
+   */
   readonly refuseCommand: (command: WriteCommand) => Rejected | undefined;
 }

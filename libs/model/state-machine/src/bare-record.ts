@@ -1,4 +1,4 @@
-/** The record of a key in a reserved namespace, which no client reads. */
+/** Encodes a minimal record for a key in a reserved namespace, which clients cannot read. */
 import type { LogTimeMs, Revision } from '@kvstore/std';
 import type { Scratch } from './scratch.ts';
 import { encodeValueRecord } from './stored-record.ts';

@@ -1,7 +1,7 @@
 /**
- * The limits of commands, as apply checks them. Gateways refuse invalid commands first, but the
- * state machine relies on no gateway. The checks are the same on every replica. After them, every
- * field fits its storage format.
+ * Validates commands against their limits when they are applied. Gateways refuse invalid commands
+ * first, but the state machine does not trust gateways. The checks are the same on every replica.
+ * After them, every field fits its storage format.
  */
 import { isCount } from '@kvstore/std';
 import type { Content } from './commands/content.ts';
@@ -61,7 +61,7 @@ export function invalidTtl(ttlMs: number | 'keep' | undefined): string | undefin
 
 /**
  * A TTL ranges from a second to a day, so that the keys of a dead client do not stay longer. A wide
- * lease has etcd's maximum.
+ * (etcd-style) lease has etcd's maximum.
  */
 export function invalidLeaseTtl(ttlMs: number, isWide: boolean): string | undefined {
   const max = isWide ? WIDE_LEASE_TTL_MS_MAX : LEASE_TTL_MS_MAX;

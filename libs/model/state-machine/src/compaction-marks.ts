@@ -1,7 +1,7 @@
 /**
- * For each namespace, the revision up to which a client of etcd's API has compacted it. A mark
- * drops nothing: namespaces share their history, and retention frees the space. It only makes the
- * reads that check it fail as they would in etcd.
+ * A compaction mark is the revision up to which an etcd client has compacted a namespace. A mark
+ * drops nothing: namespaces share their history, and retention frees the space. The mark only makes
+ * etcd reads below it fail, as they would in etcd.
  *
  *   namespace → u64 revision
  *
@@ -24,7 +24,10 @@ export class CompactionMarks {
     this.#state = state;
   }
 
-  /** The first revision whose changes can be watched. Those of the watermark's revision are gone. */
+  /**
+   * The first revision whose changes can be watched. The changes at the watermark itself have been
+   * dropped.
+   */
   oldest(namespace: string): Revision {
     return Math.max(this.#markOf(namespace) ?? 0, this.#state.watermark + 1) as Revision;
   }

@@ -1,8 +1,9 @@
 /**
- * Everything that the store asks about one kind of stored definition (`definition-table.ts`).
+ * The behavior that the store needs from one kind of stored definition (`definition-table.ts`).
  *
  * No member is optional, so a new kind does not compile until it says what a restore, a mirror,
- * access control, the audit log and a status request do with it. `undefined` is an explicit "nothing".
+ * access control, the audit log and a status request do with it. `undefined` explicitly means "no
+ * action".
  */
 import type { DefinitionId, FoundDefinition } from './definition-table.ts';
 import type { Keyspace } from './keyspace.ts';
@@ -41,7 +42,10 @@ interface DefinitionEffects {
   delete(keyspace: Keyspace, id: DefinitionId): void;
 }
 
-/** A restore into a running cluster keeps the cluster's definitions, and adds those that it lacks. */
+/**
+ * A restore into a running cluster keeps the cluster's definitions, and adds any from the backup
+ * that the cluster does not have.
+ */
 interface RestorePolicy {
   /** Undefined if the definitions stay in force during a restore, and are added unchanged. */
   readonly pause: RestorePause | undefined;

@@ -9,8 +9,8 @@
  * Invariants
  *   1. Each change takes the next version of one counter. No version is reused, even after a
  *      delete, so a compare-and-set fails after any other change, including a claim.
- *   2. The number of definitions is limited for each kind, so that no feature can use up the room
- *      of another.
+ *   2. The number of definitions is limited for each kind, so that no feature can use up the
+ *      capacity of another.
  */
 import {
   ByteReader,
@@ -99,7 +99,7 @@ export class DefinitionTable {
     return this.#write(definition, present === undefined ? 1 : 0);
   }
 
-  /** Whether a claim of another holder has not expired yet. */
+  /** Whether another holder has an unexpired claim. A claim is a time-limited lock on the definition. */
   isHeldByOther({ claim }: Definition, holder: string): boolean {
     return claim !== undefined && claim.holder !== holder && claim.expiresAt > this.#state.logTime;
   }

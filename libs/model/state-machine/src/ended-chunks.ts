@@ -1,13 +1,14 @@
 /**
  * Chunks that no current value refers to, ordered by the revision that released them. They are
- * removed when the watermark has reached that revision: then no read can need them.
+ * removed when the watermark (the oldest readable revision) has reached that revision: then no read
+ * can need them.
  *
  * The expiry index cannot be used: history is dropped by age, by the number of revisions, or by a
  * command, so it is not known in advance when the watermark will reach a revision.
  *
- *   (revision, upload) → u64 log time of the revision · u32 chunks that are left, from 0 on
+ *   (revision, upload) → u64 log time of the revision · u32 number of remaining chunks
  *
- * Apply reads nothing else for this. So it does not matter which old versions a replica still has.
+ * Removal depends only on this table, so it does not matter which old versions a replica still has.
  */
 import { assert, type LogTimeMs, type Revision } from '@kvstore/std';
 import { readU32, readU64, writeU32, writeU64 } from './fixed-fields.ts';
@@ -64,7 +65,7 @@ export class EndedChunks {
     return first !== undefined && first.revision <= this.#state.watermark;
   }
 
-  /** Removes chunks, and returns their number, at most `max`. */
+  /** Removes up to `max` chunks, and returns how many were removed. */
   remove(max: number): number {
     let removed = 0;
     while (removed < max && this.isDue) removed += this.#removeSome(max - removed);

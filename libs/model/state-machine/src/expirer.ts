@@ -1,7 +1,7 @@
 /**
- * Removes expired keys, leases and sessions, at the start of each entry. Each entry removes
- * a limited number of items, within a step of work, so that no command waits long. The leader adds clock entries until
- * nothing is left.
+ * Removes expired keys, leases and sessions, at the start of each entry. Each entry removes a
+ * limited number of items, within a small work budget, so that no command waits long. The leader
+ * adds clock entries (entries without commands) until nothing is left.
  */
 import { assertNever, InvariantError, type LogTimeMs } from '@kvstore/std';
 import type { ExpiryIndex } from './expiry-index.ts';

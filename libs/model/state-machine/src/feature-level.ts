@@ -4,32 +4,24 @@
  * level.
  *
  * 1: commit 66b2b92. 2: transactions, deletes of ranges, changes of a time to live, content
- * encodings.
- * 3: leases and locks, compaction of history, expiry in slices.
- * 4: idempotency keys that say how long they are remembered.
- * 5: values that consist of chunks.
- * 6: an empty store can move its revision ahead.
- * 7: access rules. Commit 540eda48.
- * 8: a lease records its owner; keys of leases do not keep the revision from moving ahead.
- * 9: stored definitions, quotas, encrypted files and links.
- * 10: a store that was made from the files of a backup hides their revisions.
- * 11: sinks, whose cursors hold history.
- * 12: schemas; a write names those that it was validated with.
- * 13: mirrors, and the role of a store.
- * 14: secondary indexes.
- * 15: active-active namespaces.
- * 16: stamped puts in transactions; the query for usage.
- * 17: what etcd's API needs: nested transactions, wide leases, marks of compaction, ranges without values.
- * Transactions name uploads, and the age of history spares one more revision. Commit 2176e1d4.
- * 18: a restore or a recovery moves ids ahead, and a restore moves the revision while there are keys.
- * 19: the ids of sessions, leases and uploads follow log time.
- * 20: JSON merge patches; an addition gives a time to live to the key that it creates.
- * 21: a promoted standby keeps the indexes that it is building unique; active-active notices an older disk.
- * 22: indexes on array elements and without case; a new index counts the keys that it leaves out.
- * 23: schemas that the gateways of earlier levels cannot enforce.
- * 24: a lease can be imported with its remaining time. Commit f2b7a88e.
- * 25: the work of an entry is bounded (`work/DESIGN.md`).
- * 26: a restore keeps the versions and times of keys.
+ * encodings. 3: leases and locks, compaction of history, expiry in slices. 4: idempotency keys with
+ * their own TTL. 5: values that consist of chunks. 6: an empty store can move its revision ahead.
+ * 7: access rules. Commit 540eda48. 8: a lease records its owner; keys of leases do not keep the
+ * revision from moving ahead. 9: stored definitions, quotas, encrypted files and links. 10: a store
+ * that was made from the files of a backup hides their revisions. 11: sinks, whose cursors hold
+ * history. 12: schemas; a write identifies the schemas that it was validated with. 13: mirrors, and
+ * the role of a store. 14: secondary indexes. 15: active-active namespaces. 16: stamped puts in
+ * transactions; the query for usage. 17: what etcd's API needs: nested transactions, wide leases,
+ * marks of compaction, ranges without values. Transactions can refer to uploads, and age-based
+ * retention keeps one more revision. Commit 2176e1d4. 18: a restore or a recovery moves ids ahead,
+ * and a restore moves the revision while there are keys. 19: the ids of sessions, leases and
+ * uploads follow log time. 20: JSON merge patches; an addition gives a time to live to the key that
+ * it creates. 21: a promoted standby enforces unique indexes that it is still building;
+ * active-active notices an older disk. 22: indexes on array elements and case-insensitive indexes;
+ * a new index counts the keys that it leaves out. 23: schemas that the gateways of earlier levels
+ * cannot enforce. 24: a lease can be imported with its remaining time. Commit f2b7a88e. 25: the
+ * work of an entry is bounded (`work/DESIGN.md`). 26: a restore keeps the versions and times of
+ * keys.
  */
 export const FEATURE_LEVEL = 26;
 

@@ -5,8 +5,8 @@
  *   (principal, namespace, idempotency key) → u64 digest · u64 expires at · outcome
  *
  * An outcome is kept for 24 hours of log time, including that of a failed condition, but not a
- * refusal by a quota. From feature level 4 on, a key may specify its own lifetime
- * (`idempotency-life.ts`).
+ * transient refusal such as an exceeded quota. From feature level 4 on, a key may specify its own
+ * lifetime (`idempotency-life.ts`).
  */
 import type { LogTimeMs } from '@kvstore/std';
 import type { ExpiryIndex } from './expiry-index.ts';

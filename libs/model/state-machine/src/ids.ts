@@ -1,14 +1,14 @@
 /**
- * The ids that a store issues: of sessions, leases and uploads, the versions of definitions, and the
- * revisions of access rules. All lie above the state's id base, which is 0 in a new store.
+ * The ids that a store issues: session, lease and upload ids, definition versions, and access rule
+ * revisions. All lie above the state's id base, which is 0 in a new store.
  *
  * A restore or a recovery continues from an older state, while clients still hold ids of the lost
- * entries. So it moves the base far ahead. Otherwise the holder of a lost lease could renew and revoke
- * the lease of another client.
+ * entries. So both move the base far ahead. Otherwise the holder of a lost lease could renew and
+ * revoke the lease of another client.
  *
- * A store does not always know that it has a predecessor: its directory may be an older copy, or it is new
- * and not restored yet. Only the clock has moved on then. So the ids of sessions, leases and uploads also
- * follow log time (ADR 31).
+ * A store does not always know that it has a predecessor: its directory may be an older copy, or it
+ * is new and not restored yet. In those cases only the clock has advanced. So the ids of sessions,
+ * leases and uploads also follow log time (ADR 31).
  */
 import type { LogTimeMs } from '@kvstore/std';
 

@@ -3,8 +3,9 @@
  * builds no tree. Apply cannot use `JSON.parse`: it rounds numbers, hides repeated members, and its
  * limits differ between versions of Node.js.
  *
- * What it accepts is part of a feature level, and must never change. It refuses more than `JSON.parse`:
- * deep nesting, and a repeated member on the path of a pointer. It skips a byte order mark.
+ * The set of texts that this scanner accepts is part of a feature level, and must never change. It
+ * refuses more than `JSON.parse`: deep nesting, and a repeated member on the path of a pointer. It
+ * skips a byte order mark.
  */
 import { encodeUtf8 } from '@kvstore/std';
 

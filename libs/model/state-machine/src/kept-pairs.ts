@@ -1,7 +1,8 @@
 /**
- * The pairs that every replica stores at the same index. Of the history below the watermark,
- * replicas may have dropped different parts. Only the values that were current at the watermark are
- * certain to be kept, because reads need nothing else.
+ * Iterates over the key-value pairs that all replicas have in common at the same log index.
+ * Replicas may have dropped different parts of the history below the watermark (the oldest readable
+ * revision). From that history, only the values that were current at the watermark are certain to
+ * be kept, because reads need nothing else.
  */
 import { isSameKey, META_KEY, changeOf, revisionOf, Space } from './ordered-keys.ts';
 import type { KeyValue, OrderedStore } from './ordered-store.ts';

@@ -27,7 +27,7 @@ export interface KeyChange {
   readonly content: NewValue | undefined;
 }
 
-/** A key of a command, as the checks before its first write see it. */
+/** One key of a command, as passed to the checks that run before the command writes anything. */
 export interface KeyWrite extends KeyChange {
   readonly lease: number | undefined;
   /** The key has no `content` because it is only read. */

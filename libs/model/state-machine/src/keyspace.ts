@@ -1,7 +1,7 @@
 /**
- * User keys and their versions. Every write adds a version and an entry in the order of revisions.
- * A removal is also a version (a tombstone). Nothing is overwritten, so every revision from the
- * watermark on can be read.
+ * User keys and their versions. Every write adds a version and an entry in the change list, which
+ * is ordered by revision. A removal is also a version (a tombstone). Nothing is overwritten, so
+ * every revision from the watermark on can be read.
  *
  * Invariants
  *   1. The newest version of a key has the highest revision of all its versions, at most
@@ -85,7 +85,7 @@ const CHANGES_READ_MAX = 50_000;
  * transaction holds thousands of keys.
  */
 const HELD_RECORD_BYTES_MAX = 1_024;
-/** The key whose versions give a time to the revisions that change no key of a user. */
+/** A reserved key that is written to give a timestamp to revisions that change no user key. */
 const STEP_KEY: UserKey = { namespace: RESERVED, key: Uint8Array.of(1) };
 
 export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
@@ -211,7 +211,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     return result;
   }
 
-  /** Takes a revision for a step of a feature. Its change is that of a reserved key, which no reader sees. */
+  /** Allocates a revision for a feature's internal step, by writing a reserved key that readers never see. */
   takeRevision(): Revision {
     const revision = this.#nextRevision();
     const record = encodeBareRecord(revision, this.#state.logTime, new Uint8Array(0));

@@ -2,14 +2,14 @@
  * Leases: groups of keys that expire together when their client no longer extends the lease.
  *
  * Invariants
- *   1. A lease lists exactly the live keys whose newest version names it: at most 1,000, or
- *      100,000 if it is wide.
+ *   1. A lease lists exactly the live keys whose newest version names it: at most 1,000, or 100,000
+ *      if it is wide (etcd-style).
  *   2. A lease is alive until an entry removes it together with all its keys. So no read sees only
  *      a part of them.
  *   3. Ids increase, and none is reused.
  *   4. The owner of a lease never changes. The gateway decides what an owner may do.
  *   5. No two live leases of a namespace have the same wide id (`wide-ids.ts`).
- *   6. The work of a lease is the sum of the work that is recorded with each of its keys.
+ *   6. A lease's `work` (the cost of removing it) is the sum of the work recorded for its keys.
  *
  * A lease's entry in the expiry index may be too early, because extending a lease does not change
  * the index. When the entry is due, it is moved to the real expiry. Leases have their own index, so
@@ -46,7 +46,10 @@ import type { SystemState } from './system-state.ts';
 import { type LeaseId, readWideId, someId, writeWideId } from './wide-ids.ts';
 
 const KeysMax = { plain: 1_000, wide: 100_000 } as const;
-/** A leader's opening entry extends leases by their time to live, up to this limit unless they are wide. */
+/**
+ * A new leader's first (opening) entry extends each lease by its time to live. The extension is
+ * capped at this limit, except for wide leases.
+ */
 const OPENING_EXTENSION_MS_MAX = 5_000;
 /** The first feature level at which a lease records its owner. */
 const OWNER_LEVEL = 8;
@@ -382,9 +385,9 @@ export function decodeLease(id: number, bytes: Uint8Array): Lease {
 }
 
 /**
- *   u32 number of keys, plus 2^31 if there is an owner, plus 2^30 if it is wide · [u16+owner] · [i64 wide id]
+ * u32 number of keys, plus 2^31 if there is an owner, plus 2^30 if it is wide · [u16+owner] · [i64 wide id]
  *
- * Without an owner these are the bytes of feature level 7.
+ * Without an owner the encoding is the same as at feature level 7.
  */
 export function writeKeysAndOwner(writer: ByteWriter, { keys, owner, wideId }: Lease): void {
   writer.u32(keys + (owner === undefined ? 0 : HAS_OWNER) + (wideId === undefined ? 0 : IS_WIDE));

@@ -1,4 +1,4 @@
-/** Adds keys to leases, and removes them with their lease. */
+/** Checks that keys can be attached to leases, and removes a lease together with its keys. */
 import type { KeyAtHand } from './key-change.ts';
 import type { Keyspace } from './keyspace.ts';
 import { keysMaxOf, type Lease } from './lease-table.ts';
@@ -36,7 +36,7 @@ export function refusedByLease(
   return undefined;
 }
 
-/** `isWide` is true if the command uses wide ids. */
+/** `isWide` is true if the command uses etcd's 64-bit lease ids. */
 export function leased({ revision }: Keyspace, lease: Lease, isWide: boolean): LeasedOutcome {
   const { id, ttlMs, expiresAt, wideId } = lease;
   const outcome = { kind: 'leased', lease: id, ttlMs, expiresAt } as const;

@@ -1,6 +1,7 @@
 /**
- * Combines the features of one state machine, so that the core calls each hook as one function.
- * A hook that only one feature has is that feature's own function: a write does not walk the list.
+ * Combines the features of one state machine, so that the core calls each hook as one function. If
+ * only one feature provides a hook, its function is used directly, so writes do not iterate over
+ * the features.
  */
 import { assert, Instances } from '@kvstore/std';
 import type { ApplyFeature, ApplyHooks } from './apply-feature.ts';

@@ -12,29 +12,31 @@
  *                08 · u64 due at · u8 kind · id              expiry index of leases
  *                09                                          how much history is kept
  *                0A                                          number and size of uploads, last upload id
- *                0A · u64 upload                             upload whose last command has not come
+ *                0A · u64 upload                             unfinished upload
  *                0B · u64 upload · u32 n                     chunk of a value
- *                0C · u64 revision · u64 upload              chunks that a revision has ended
+ *                0C · u64 revision · u64 upload              chunks released at a revision
  *                0D                                          access rules
  *                0E                                          last version and number of definitions
  *                0E · text kind · text namespace · text name stored definition
  *                0F · text namespace                         usage of a quota
- *                10                                          revision and time of a restore from files
+ *                10                                          revision and time of a pre-level-26 file restore
  *                11                                          role of the store, and its mirror
  *                12 · u8 n                                   staged part of a mirrored revision
  *                13 · text namespace · text name             state of an index
  *                14 · u64 id                                 rows of an index that are being removed
  *                16 · u8 part · text namespace · rest        active-active: state, stamps of keys, backlog
  *                17 · text namespace · i64 alias             lease with a chosen id
- *                18 · text namespace                         mark of compaction
+ *                18 · text namespace                         compaction mark
  *                19                                          work limit
  *                1A                                          items that a mirror has accepted and not written yet
+ *                1B                                          revision of a restore from files
  *   01 versions  text namespace · text key · u64 ~revision   one version of a user key
  *   02 changes   u64 revision · u32 n                        the same versions in order of revision
  *
  * `text` is escaped and terminated so that byte order is the order of the tuples: 00 is written as
- * 00 FF, the end as 00 01. Revisions are stored complemented, so those of a key descend. The first
- * pair at or after (key, r) with the key's prefix is therefore its newest version at or below r.
+ * 00 FF, the end as 00 01. Revisions are stored complemented, so the versions of a key sort newest
+ * first. The first pair at or after (key, r) with the key's prefix is therefore its newest version
+ * at or below r.
  *
  * A version key without space byte and revision is the key's `identity`. Indexes refer to keys by
  * it.
@@ -85,8 +87,8 @@ const ASCII_MAX = 0x7f;
 /**
  * What the storage engine must know of the keys (`KeyRules` of `lsm`).
  *
- * Bloom filters cover what a point lookup of a key knows: a version key without its revision, or a
- * whole system key. Keys that are found only by scans have no filter.
+ * Bloom filters cover the part of a key that a point lookup knows: a version key without its
+ * revision, or a whole system key. Keys that are found only by scans have no filter.
  *
  * Offsets are those of `system-state.ts`.
  */
@@ -182,7 +184,10 @@ export const RESERVED_START: Uint8Array = Uint8Array.of(Space.versions, RESERVED
 export const VERSIONS_START: Uint8Array = Uint8Array.of(Space.versions);
 export const VERSIONS_END: Uint8Array = Uint8Array.of(Space.versions + 1);
 
-/** A copy, for the same reason as `identityOf`. `keyAt` is the length of the namespace's prefix. */
+/**
+ * Extracts the user key from a version key, as a copy (see `identityOf`). `keyAt` is the length of
+ * the namespace's prefix.
+ */
 export function userKeyOf(versionKey: Uint8Array, keyAt: number): Uint8Array {
   const end = versionKey.length - REVISION_BYTES;
   const textEnd = end - TERMINATOR_BYTES;
@@ -216,8 +221,8 @@ export function copyUserKey(
 }
 
 /**
- * A copy: small arrays are cheaper to copy than to view, and a view would keep the whole key in
- * memory.
+ * Returns the key's identity as a copy: small arrays are cheaper to copy than to view, and a view
+ * would keep the whole key in memory.
  */
 export function identityOf(versionKey: Uint8Array, scratch?: Scratch): Uint8Array {
   const length = versionKey.length - REVISION_BYTES - 1;

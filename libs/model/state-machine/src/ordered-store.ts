@@ -37,7 +37,7 @@ export interface PlacedPair {
   readonly bytes: Uint8Array;
   readonly valueAt: number;
   readonly valueLength: number;
-  /** The value is in a file of its own. Only its first byte is at `valueAt`, until `load`. */
+  /** Whether the value is in a separate value file. Only its first byte is at `valueAt`, until `load`. */
   readonly isSeparated: boolean;
   load(): void;
 }
@@ -62,8 +62,8 @@ export interface OrderedStore {
   first(from: Uint8Array, prefixLength: number): KeyValue | undefined;
   /**
    * The value of `first(from, prefixLength)`, for prefixes in which each new key sorts before the
-   * older ones, and none is written twice or deleted. So a store of layers can stop at the newest
-   * layer that has such a key.
+   * older ones, and none is written twice or deleted. So a layered store such as an LSM tree can
+   * stop at the newest layer that has such a key.
    */
   newest(from: Uint8Array, prefixLength: number): Uint8Array | undefined;
   /** In byte order, descending with `reverse`. A write ends the scan. */

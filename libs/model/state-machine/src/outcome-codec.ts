@@ -1,5 +1,6 @@
 /**
- * Outcomes as bytes. The session table stores exactly what replicas send and gateways decode.
+ * Encodes and decodes command outcomes. The session table stores exactly what replicas send and
+ * gateways decode.
  *
  *   batch:   u8 kind · applied: u32 outcomes × outcome
  *   outcome: u8 kind

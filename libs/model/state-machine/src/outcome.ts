@@ -26,24 +26,24 @@ export const RejectCode = {
   /** The command needs a store without keys. */
   notEmpty: 11,
   /**
-   * The command was allowed under other access rules than the present ones, whose revision is
-   * `actualVersion`. Nothing was decided: it may be checked and sent again.
+   * The command was authorized under outdated access rules. `actualVersion` is their current
+   * revision. The command had no effect, and may be authorized and sent again.
    */
   accessChanged: 12,
   /** The limit on definitions of this kind is reached. */
   definitionsFull: 13,
-  /** The namespace would grow beyond its quota. An idempotency key does not remember this. */
+  /** The namespace would grow beyond its quota. Not stored under an idempotency key. */
   quotaExceeded: 14,
   /** Another key has the same term in a unique index. */
   uniqueViolation: 18,
   /** An index covers the key, and cannot read the value. */
   notIndexable: 19,
   /**
-   * The command was validated with other schemas than the present ones, whose digest is `actualVersion`.
-   * Nothing was decided, and an idempotency key does not remember this.
+   * The command was validated with outdated schemas. `actualVersion` is their current digest. The
+   * command had no effect. Not stored under an idempotency key.
    */
   schemasChanged: 22,
-  /** The store is a mirror, or was demoted. An idempotency key does not remember this. */
+  /** The store is a mirror, or was demoted. Not stored under an idempotency key. */
   notPrimary: 15,
   /**
    * The command is not supported in an active-active namespace, or the namespace cannot become
@@ -63,25 +63,28 @@ export const RejectCode = {
   notJson: 30,
   /** The target of a patch, or its result, needs chunks. */
   tooLargeToPatch: 31,
-  /** A patch was validated for another value. Nothing was decided, and an idempotency key does not remember this. */
+  /**
+   * The value changed after the patch was validated. The command had no effect. Not stored under an
+   * idempotency key.
+   */
   valueChanged: 32,
-  /** An inherited unique index cannot check the value yet. An idempotency key does not remember this. */
+  /** An inherited unique index cannot check the value yet. Not stored under an idempotency key. */
   indexBuilding: 33,
   /**
-   * The entry's work budget was used up before this command. Nothing was decided, and the gateway
-   * sends it again.
+   * The entry's work budget was used up before this command. The command had no effect, and the
+   * gateway sends it again.
    */
   deferred: 34,
-  /** The changes of a transaction exceed the work limit. An idempotency key does not remember this. */
+  /** The changes of a transaction exceed the work limit. Not stored under an idempotency key. */
   workLimit: 35,
-  /** Deleting the lease's keys would exceed the work limit. An idempotency key does not remember this. */
+  /** Deleting the lease's keys would exceed the work limit. Not stored under an idempotency key. */
   leaseWorkLimit: 36,
 } as const;
 export type RejectCode = (typeof RejectCode)[keyof typeof RejectCode];
 
 /**
- * An idempotency key does not remember these refusals. The same request has to succeed once their cause
- * is gone, and the refusals of a full namespace must not take space themselves.
+ * These refusals are not stored under an idempotency key. The same request has to succeed once
+ * their cause is gone, and the refusals of a full namespace must not take space themselves.
  */
 export const TRANSIENT_REFUSALS: ReadonlySet<RejectCode> = new Set([
   RejectCode.quotaExceeded,
@@ -109,7 +112,7 @@ export interface PutOutcome extends Written {
 
 export interface DeletedOutcome {
   readonly kind: 'deleted';
-  /** Revision of the removal. If the key did not exist, the present revision. */
+  /** Revision of the removal. If the key did not exist, the current revision. */
   readonly revision: Revision;
   readonly existed: boolean;
 }
@@ -197,7 +200,7 @@ export interface UploadOutcome {
 export interface Rejected {
   readonly kind: 'rejected';
   readonly code: RejectCode;
-  /** The present revision when the command was rejected. */
+  /** The current revision when the command was rejected. */
   readonly revision: Revision;
   /** For conditionFailed: attributes of the key. Both are 0 if it does not exist. */
   readonly actualModRevision: Revision;

@@ -8,13 +8,13 @@
  * Invariants
  *   1. The watermark never decreases. Every state that was current within the last two minutes of
  *      log time stays readable, except when the store starts over (`beginAt`).
- *   2. Only entries raise it: a command, or the first entry in each ten seconds of log time.
+ *   2. Only log entries raise it: a command, or the first entry in each ten seconds of log time.
  *   3. Every revision above the watermark has a change.
  *   4. An upgrade drops nothing. A store with history from before there were rules keeps all of it
  *      until a command sets one.
  *   5. The watermark does not pass a revision that a feature holds, except by `beginAt`.
- *   6. From feature level 17 on, the rule for the age keeps one revision more. So the change that made the
- *      oldest state can be watched, also in an idle store: clients of etcd's API do that.
+ *   6. From feature level 17 on, the age limit keeps one extra revision. So the change that made
+ *      the oldest state can be watched even in an idle store, which etcd clients rely on.
  *
  *   stored: u64 age ms (0: forever) · u64 revisions (0: any number) · u64 log time of the watermark's revision
  */
@@ -38,9 +38,7 @@ export const HISTORY_AGE_MS_MIN = 120_000;
 const LOOK_EVERY_MS = 10_000;
 /** Must never change: from feature level 3 on, this is the rule of every store that has none. */
 export const DEFAULT_RETENTION: RetentionRule = { ageMs: 86_400_000, revisions: 1_000_000 };
-/**
- * The rule below feature level 3. Stores that have some history when they reach it keep this rule.
- */
+/** The rule below feature level 3. Stores that have some history when they reach level 3 keep this rule. */
 const KEEP_ALL: RetentionRule = { ageMs: 0, revisions: 0 };
 /**
  * A store whose history is shorter when it reaches level 3 counts as new, and gets the default
@@ -116,8 +114,8 @@ export class Retention {
 
   /**
    * Returns the log time at which the age rule lets the watermark reach a revision written at
-   * `writtenAt`. Returns undefined if that never happens, or only after another write. An entry
-   * must have at least this time, because the rule is applied only once in each period.
+   * `writtenAt`. Returns undefined if that never happens, or only after another write. The time is
+   * rounded up, because the rule is applied only once in each period.
    */
   reaches(revision: Revision, writtenAt: LogTimeMs): LogTimeMs | undefined {
     const { ageMs } = this.#rule;

@@ -9,8 +9,9 @@
  *   1. Outcomes are stored exactly for the applied batches from doneBelow to highest.
  *   2. highest < doneBelow + 4,096, so there are at most that many.
  *   3. doneBelow and expiresAt never decrease. A live session is never evicted.
- *   4. After a batch that has used up the work of its entry, the writes of the session are deferred until its
- *      gateway has that outcome. So no write overtakes a deferred one, and no heavy entries queue up in the log.
+ *   4. After a batch that has used up its entry's work budget, the writes of the session are
+ *      deferred until its gateway has that outcome. So no write overtakes a deferred one, and no
+ *      heavy entries queue up in the log.
  *
  * Headers change with nearly every batch. So they are changed in memory and written once per entry.
  * Between entries, memory is only a bounded cache of the store.
@@ -34,7 +35,7 @@ import type { SystemState } from './system-state.ts';
 
 /** Batches of one session that may be outstanding. */
 const OUTSTANDING_MAX = 4096;
-/** A leader's opening entry extends sessions by their time to live, but by no more than this. */
+/** A new leader's first (opening) entry extends sessions by their time to live, but by no more than this. */
 const OPENING_EXTENSION_MS_MAX = 5_000;
 const HEADER_BYTES = 32;
 
@@ -50,8 +51,8 @@ export interface Session {
   /** The highest batch number that was applied, or 0 if there is none. */
   highest: number;
   /**
-   * The last batch that was deferred or used up the work of its entry. 0 once the gateway has that
-   * batch's outcome.
+   * The last batch that was deferred or used up its entry's work budget. 0 once the gateway has
+   * that batch's outcome.
    */
   pausedAt: number;
   /** Whether the session differs from the stored header. */

@@ -1,6 +1,7 @@
 /**
- * A stamped put stores when it was applied, as its only tag. A restore, an import and a mirror give keys
- * new revisions and times, but they keep tags. So stamps still order the writes afterwards.
+ * A stamp records when a put was applied. A stamped put stores the stamp as its only tag. A
+ * restore, an import and a mirror give keys new revisions and times, but they keep tags. So stamps
+ * still order the writes afterwards.
  *
  *   tag `stamp`: <log time>.<revision before the write>
  *
@@ -23,7 +24,7 @@ export function stampTags({ logTime, revision }: Stamp): readonly Tag[] {
   return [{ name: NAME, value: `${logTime}.${revision}` }];
 }
 
-/** A record without the tag counts as stamped when it was written. */
+/** For a record without the tag, derives the stamp from its update time and mod revision. */
 export function stampOf(record: Pick<ValueRecord, 'tags' | 'updatedAt' | 'modRevision'>): Stamp {
   const text = record.tags.find(({ name }) => name === NAME)?.value ?? '';
   const [, logTime = record.updatedAt, revision = record.modRevision - 1] = TEXT.exec(text) ?? [];

@@ -92,8 +92,8 @@ export interface StateMachineOptions {
   /** Number of session headers kept in memory. Default 1,024. */
   readonly sessionCacheEntriesMax?: number;
   /**
-   * For a restore to a revision within an entry: no command is applied once it is reached. The outcomes of
-   * that entry are incomplete, so `startOver` has to follow.
+   * For a restore to a revision within an entry: no command is applied once this revision is
+   * reached. The outcomes of that entry are incomplete, so `startOver` has to follow.
    */
   readonly lastRevision?: number | undefined;
 }
@@ -330,9 +330,9 @@ export class StateMachine {
   }
 
   /**
-   * Takes the place of the next entry, in a store whose later entries may be lost: the revision continues
-   * at `first`, and what was before it cannot be read any more. Ids continue above `idBase`, which needs the
-   * feature level of this build. Values stay as they are.
+   * Recovers a store whose later entries may be lost, and counts as the next entry. The revision
+   * jumps to `first`, and earlier revisions become unreadable. Ids continue above `idBase`, which
+   * requires raising the feature level to this build's. Values are unchanged.
    */
   passOverLost(first: Revision, idBase: number): void {
     const state = this.#state;

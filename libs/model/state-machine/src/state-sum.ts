@@ -7,7 +7,7 @@
  *
  *   system    All pairs. They have no revision, so sums are equal only after the same entry.
  *   versions  What reads at the revisions from `oldest` to `revision` can find.
- *   changes   Those of the revisions in between.
+ *   changes   The changes after `oldest`, up to `revision`.
  *
  * Versions and changes never change, and log time plays no part in them. So a replica can sum them
  * in several steps while entries are applied, as long as its watermark is not above `oldest`. Data
@@ -42,7 +42,7 @@ export interface SumLimits {
   readonly bytes: number;
 }
 
-/** Pairs between two checks of the time. */
+/** The number of pairs examined between clock checks. */
 const PAIRS_PER_LOOK = 32;
 /** Pairs that are stepped over before a seek skips the rest. */
 const STEPS_MAX = 16;
@@ -147,7 +147,7 @@ export class StateSum {
       this.#next = withRevision(key, revision);
       return;
     }
-    // A removal before `oldest` may have left nothing on other replicas.
+    // Skip a tombstone at or below `oldest`, because other replicas may have compacted it away.
     if (at > oldest || isValueRecord(value)) this.#add(key, value);
     this.#next = withRevision(key, at > oldest ? ((at - 1) as Revision) : BELOW_ALL);
   }

@@ -69,7 +69,7 @@ export interface ValueRecord {
   readonly lease?: number;
   /** The id that a client has chosen for that lease (`wide-ids.ts`). */
   readonly leaseAlias?: bigint;
-  /** CRC-32C of the whole value, if the client sent one. */
+  /** CRC-32C of the whole value. Stored for chunked values. */
   readonly checksum?: number;
   /** The value consists of these chunks, and `value` is empty. */
   readonly chunks?: Chunks;
@@ -80,8 +80,8 @@ export interface ValueRecord {
 type Rare = 'contentEncoding' | 'lease' | 'leaseAlias' | 'checksum' | 'chunks' | 'restoredAt';
 
 /**
- * What a record is made from. Rare attributes may be undefined, so that all these objects have the
- * same V8 shape.
+ * The input for encoding a record. Rarely used attributes may be undefined, so that all these
+ * objects have the same V8 shape.
  */
 type RecordFields = Omit<ValueRecord, 'kind' | Rare> & {
   readonly [Name in Rare]?: ValueRecord[Name] | undefined;

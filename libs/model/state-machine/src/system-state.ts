@@ -3,7 +3,7 @@
  * created, and written at the end of every entry together with the entry's other writes.
  *
  * Invariants
- *   1. No field ever decreases, except `keys` and `bytes`.
+ *   1. No field ever decreases, except `keys` and `bytes`, and the times in `startOver`.
  *   2. watermark <= revision; openedAt <= logTime.
  */
 import {
@@ -37,7 +37,10 @@ export class SystemState {
   appliedTerm: Term = term(0);
   revision: Revision = revision(0);
   logTime: LogTimeMs = logTimeMs(0);
-  /** Log time of the last opening entry. Sessions live for at least min(ttl, 5 s) after it. */
+  /**
+   * Log time of the latest leader's first (opening) entry. Sessions live for at least min(ttl, 5 s)
+   * after it.
+   */
   openedAt: LogTimeMs = logTimeMs(0);
   /** The oldest revision that can be read (`retention.ts`). */
   watermark: Revision = revision(0);
@@ -47,9 +50,9 @@ export class SystemState {
   bytes = 0;
   /** See `ids.ts`. It is stored only if it or `#lastTimedId` is above 0. */
   idBase = 0;
-  /** The last id that followed log time. It is stored only if there is one. */
+  /** The last id that was derived from log time. It is stored only if there is one. */
   #lastTimedId = 0;
-  /** Used again for every entry, because the store copies what it is given. */
+  /** Reused for every entry, because the store copies what it is given. */
   readonly #writer = new ByteWriter(META_BYTES_MAX);
 
   /** Throws `DecodeError`, or `FeatureLevelError` if only newer builds can read the state. */
@@ -103,9 +106,9 @@ export class SystemState {
   }
 
   /**
-   * Issues the id of a session, lease or upload. Until ids follow log time, those of one entry
-   * differ only by `position`, so a caller that passes no position has to stay above its own last
-   * id.
+   * Issues the id of a session, lease or upload. Unless ids are derived from log time, the ids
+   * within one entry differ only by `position`. A caller that passes no position must therefore
+   * make sure that the id exceeds its previous one.
    */
   nextId(position = 0): number {
     const elapsed = this.featureLevel < TIMED_IDS_LEVEL ? 0 : elapsedIds(this.logTime);

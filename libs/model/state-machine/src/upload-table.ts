@@ -1,6 +1,7 @@
 /**
  * Values that are too large for one command arrive as chunks. The chunks of an upload are staged
- * here, until a last command makes them the value of a key. Apply joins only small ones (`uploaded-values.ts`).
+ * here, until a final command makes them the value of a key. Only small uploads are concatenated
+ * into one record (`uploaded-values.ts`).
  *
  *   upload  u8+namespace · u32 chunks · u64 bytes · u64 due at · [u64 bytes that it replaces]
  *   totals  u64 last id · u32 uploads · u64 bytes that are staged · u64 stored chunks
@@ -36,7 +37,7 @@ import type { Chunks } from './stored-record.ts';
 import type { SystemState } from './system-state.ts';
 
 /**
- * A chunk leaves room for other commands in its entry, and 64 of them are a value of 16 MiB. Larger
+ * A chunk leaves room for other commands in its entry, and 64 chunks make a 16 MiB value. Larger
  * ones would make the other commands wait longer, smaller ones would cost more entries.
  */
 export const CHUNK_BYTES_MAX = 256 * 1024;
@@ -184,7 +185,10 @@ export class UploadTable {
     this.ended.add(revision, chunks.upload, chunks.count);
   }
 
-  /** The first chunks, which together have at least `length` bytes if the value is that long. */
+  /**
+   * Concatenates the leading chunks of a value until there are at least `length` bytes, or the
+   * value ends.
+   */
   begins({ upload, count }: Chunks, length: number): Uint8Array {
     const parts: Uint8Array[] = [];
     let bytes = 0;
@@ -253,7 +257,10 @@ export class UploadTable {
   }
 }
 
-/** No version ever referred to the chunks, so no watermark has to be awaited. */
+/**
+ * The release revision of discarded chunks. No version ever referred to them, so they can be
+ * removed without waiting for the watermark.
+ */
 const NEVER_READ = 0 as Revision;
 
 export function encodeUpload({ namespace, chunks, bytes, dueAt, replaces }: Upload): Uint8Array {

@@ -1,10 +1,11 @@
 /**
  * Values that were uploaded for a transaction, because together they do not fit its command.
  *
- * A value of up to 320 KiB is joined and stored in its record, as if it had come in the command. So lists,
- * watches and indexes treat a value the same however it came. A larger one keeps its chunks.
+ * A value of up to 320 KiB is concatenated from its chunks and stored in its record, as if it had
+ * come in the command. So lists, watches and indexes treat a value the same regardless of how it
+ * was sent. A larger one keeps its chunks.
  *
- *   command:   u16 uploads × u64 upload, before the part that is digested: a retry uploads again
+ *   command:   u16 uploads × u64 upload, outside the digest, because a retry has new upload ids
  *   operation: u64 bytes · u32 chunks · u32 CRC-32C. The operations take the uploads in order
  *
  * Invariant: after a transaction that was carried out, none of its uploads is staged.

@@ -1,8 +1,9 @@
 /**
- * The one chain of checks for every command that stores values: leases, then work, then values, then growth.
+ * The chain of checks that every command must pass to store values: leases, then the work limit,
+ * then value constraints such as indexes, then quotas.
  *
  * Invariants
- *   1. It runs before the first write of a command, because nothing is rolled back.
+ *   1. The chain runs before the first write of a command, because nothing is rolled back.
  *   2. Its order must never change. The first refusal is the stored outcome of the command.
  */
 import {

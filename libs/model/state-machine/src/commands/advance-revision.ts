@@ -1,12 +1,13 @@
 /**
- * Moves the present revision of an empty store ahead, and drops all history. A restored store continues
- * from there, so that no revision that a client remembers from before the restore means something else.
- * From feature level 8 on, keys of leases do not count and stay as they are: a restore takes no lock away.
+ * Advances the revision of an empty store, and drops all history. A restored store continues from
+ * there, so that it never reuses a revision that a client saw before the restore. From feature
+ * level 8 on, a store that has only leased keys counts as empty. Those keys are kept, so a restore
+ * does not release locks.
  *
  * From level 18 on, a restore sends `skip-ahead` instead.
  *
- * As with `compact`, the namespace only selects the log. A retried command is refused, because the
- * revision has already been reached.
+ * The namespace is used only for routing. A retried command is refused, because the revision has
+ * already been reached.
  *
  *   u64 revision
  */

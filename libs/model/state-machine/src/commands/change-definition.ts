@@ -1,6 +1,6 @@
 /**
- * Sets, deletes or claims a stored definition (`definition-table.ts`). As with `compact`, the
- * namespace of the command only selects the log.
+ * Sets, deletes or claims a stored definition (`definition-table.ts`). The command's namespace is
+ * used only for routing.
  *
  *   id · u8 has a version to compare · [u64 version] · u8 action
  *   set: u32+body   delete: nothing   claim: u8+holder · u64 ttl ms

@@ -5,7 +5,7 @@
  *   from level 2 on: u8 level · u8 kind · header · fields
  *   header: u8 flags · [1: u64 revision of the access rules that allowed it] · [2: trace context: 16 bytes trace
  *           · 8 bytes span · u8 flags] · [4: u64 digest of the schemas that it was validated with]
- *   fields of a write: u8+principal · u8+namespace · those of its kind
+ *   fields of a write: u8+principal · u8+namespace · kind-specific fields
  *
  * A command carries the lowest feature level that can express it, so that older builds can read as
  * much as possible. Apply ignores the trace context.

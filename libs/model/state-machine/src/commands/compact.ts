@@ -1,6 +1,6 @@
 /**
  * Drops history before a revision, as far as the rules allow (`retention.ts`). All namespaces that
- * share the log share their history; the command's namespace only selects the log. Retrying the
+ * share the log share their history; the command's namespace is used only for routing. Retrying the
  * command changes nothing, so it needs no idempotency key.
  *
  *   u64 revision

@@ -7,8 +7,8 @@ export interface Content {
   readonly contentType: string;
   readonly tags: readonly Tag[];
   /**
-   * In ms, 1..2^53-1: the key expires at log time + ttl. `keep`: the present expiry of the key stays,
-   * whether a time or a lease.
+   * In ms, 1..2^53-1: the key expires at log time + ttl. `keep`: the key keeps its current expiry
+   * time or lease.
    */
   readonly ttlMs: number | 'keep' | undefined;
   /** Coding of the stored value, as in HTTP's Content-Encoding. */

@@ -1,9 +1,9 @@
 /**
  * Deletes the keys of a range in one revision. One command deletes 1,000 keys at most, and fewer if
- * they cause much work, so that other entries need not wait long. Its outcome says where the next
- * command continues. `notAfter` protects keys that were written after the first command.
+ * they are expensive to delete, so that other entries need not wait long. Its outcome says where
+ * the next command continues. `notAfter` protects keys that were written after the first command.
  *
- *   u16+from · u16+to (empty: the end of the namespace) · once · u64 not after (0: no limit)
+ *   u16+from · u16+to (empty: the end of the namespace) · idempotency key · u64 not after (0: no limit)
  */
 import { compareBytes, DecodeError, revision, type Revision } from '@kvstore/std';
 import type { KeyAtHand } from '../key-change.ts';
@@ -86,8 +86,9 @@ interface Step {
 }
 
 /**
- * The first command deletes the whole range if that fits the work limit, because programs rely on one
- * revision for up to 1,000 keys. A range that takes several revisions anyway goes in small steps.
+ * The first command deletes the whole range if that fits the work limit, because programs rely on
+ * one revision for up to 1,000 keys. A range that takes several revisions anyway is deleted in
+ * small steps.
  */
 function planStep(keyspace: Keyspace, { namespace, from, to, notAfter }: DeleteRangeCommand): Step {
   const workMax = notAfter === undefined ? keyspace.work.limit.bytes : STEP_WORK;

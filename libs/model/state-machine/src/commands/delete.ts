@@ -1,7 +1,7 @@
 /**
  * Deletes a key. If it does not exist, nothing changes, and no revision is used.
  *
- *   u16+key · once · conditions
+ *   u16+key · idempotency key · conditions
  */
 import type { OnKey } from './write.ts';
 import { invalidKey } from '../command-validity.ts';

@@ -1,7 +1,7 @@
 /**
  * Creates a lease. Keys that are written with it are deleted when it expires or is revoked.
  *
- *   once · u64 ttl ms · (from level 17 on) u8 is wide · [i64 id]
+ *   idempotency key · u64 ttl ms · (from level 17 on) u8 is wide · [i64 id]
  */
 import { invalidLeaseTtl } from '../command-validity.ts';
 import { WIDE_LEASES_LEVEL } from '../feature-level.ts';

@@ -1,6 +1,7 @@
 /**
- * Sets the time to live and the remaining time of a wide lease that comes from etcd. A lease that does
- * not exist is created without an owner, as etcd's leases have none. The command can be repeated.
+ * Sets the time to live and the remaining time of a lease imported from etcd, which has a 64-bit
+ * ("wide") id. A lease that does not exist is created without an owner, as etcd's leases have none.
+ * The command is safe to retry.
  *
  *   i64 id · u64 ttl ms · u64 remaining ms
  */

@@ -1,7 +1,7 @@
 /**
- * Ends a lease at once: its keys are deleted in one revision.
+ * Revokes a lease: its keys are deleted immediately, in one revision.
  *
- *   once · lease (`wide-ids.ts`)
+ *   idempotency key · lease id (`wide-ids.ts`)
  */
 import { endLease, leaseNotFound } from '../leased-keys.ts';
 import { type LeaseId, levelOfLeaseId, readLeaseId, writeLeaseId } from '../wide-ids.ts';

@@ -1,5 +1,6 @@
 /**
- * Moves the compaction mark of a namespace (`compaction-marks.ts`).
+ * Advances a namespace's compaction mark, the revision below which its history is reported as
+ * compacted (`compaction-marks.ts`).
  *
  *   u64 revision
  */

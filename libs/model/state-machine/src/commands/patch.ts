@@ -1,8 +1,8 @@
 /**
- * Applies a JSON merge patch to the value of a key. Apply does the merge, so concurrent patches never
- * conflict. The key keeps its content type and tags.
+ * Applies a JSON merge patch to the value of a key. The state machine does the merge, so concurrent
+ * patches never conflict. The key keeps its content type and tags.
  *
- *   u16+key · once · conditions · u8 keeps its expiry · [0: u64 ttl ms (0: none)] · u32+patch
+ *   u16+key · idempotency key · conditions · u8 keeps its expiry · [0: u64 ttl ms (0: none)] · u32+patch
  *   · u8 was validated · [1: u64 mod revision]
  */
 import { invalidKey, invalidTtl } from '../command-validity.ts';
@@ -30,8 +30,9 @@ export interface PatchCommand extends OnKey, Pick<Content, 'ttlMs'> {
   readonly kind: 'patch';
   readonly patch: Uint8Array;
   /**
-   * Under a schema, the gateway has validated the result for the value with this mod revision, and the
-   * patch applies to no other. 0: the key was missing.
+   * Set if a schema applies: the mod revision of the value for which the gateway validated the
+   * patched result, or 0 if the key was missing. The patch is rejected if the key has changed
+   * since.
    */
   readonly validatedFor?: number | undefined;
 }

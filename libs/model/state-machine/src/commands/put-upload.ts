@@ -1,9 +1,9 @@
 /**
  * Replaces a key's value and all its attributes, as a put does. The value consists of the chunks of
- * an upload. It becomes visible as a whole.
+ * an upload. It becomes visible atomically. `wire-fields.ts` defines the shared fields.
  *
- *   u16+key · once · conditions · content with an empty value · more · u64 bytes · u32 CRC-32C of the
- *   value · u64 upload · u32 chunks
+ *   u16+key · idempotency key · conditions · content with an empty value · extras
+ *   · u64 bytes · u32 CRC-32C of the value · u64 upload · u32 chunks
  */
 import { assert } from '@kvstore/std';
 import { invalidContent, invalidKey } from '../command-validity.ts';

@@ -1,7 +1,7 @@
 /**
- * Replaces a key's value and all its attributes.
+ * Replaces a key's value and all its attributes. `wire-fields.ts` defines the fields.
  *
- *   u16+key · once · conditions · content · (from level 2 on) more
+ *   u16+key · idempotency key · conditions · content · (from level 2 on) extras
  */
 import { invalidContent, invalidKey } from '../command-validity.ts';
 import { refusedBy } from '../conditions.ts';
@@ -52,8 +52,8 @@ export const put: WriteType<PutCommand> = {
     let digest = digestOf(reader, start, NUMBER, digested);
     if (level > 1) {
       content = readMore(reader, content, level);
-      // The digest covers `more` only if the content needs it: a retry may be encoded at another
-      // level, and must get the same digest.
+      // The digest covers the extras only if the content needs them: a retry may be encoded at
+      // another level, and must get the same digest.
       if (contentLevel(content) > 1) digest = digestOf(reader, start, NUMBER, digested);
     }
     return {

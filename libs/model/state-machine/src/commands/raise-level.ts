@@ -14,7 +14,7 @@ export interface RaiseLevelCommand {
   readonly level: number;
   /**
    * Sessions of gateways that know the new level. If any other session is alive, the level does not
-   * rise. `any`: there is certainly no other gateway.
+   * rise. `any` skips this check, for when no other gateway can exist.
    */
   readonly sessions: readonly number[] | 'any';
 }

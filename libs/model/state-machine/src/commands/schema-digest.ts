@@ -21,7 +21,7 @@ const KEY_WRITES: ReadonlySet<string> = new Set([
   'set-ttl',
 ]);
 
-/** Whether a command of this kind has to name the schemas of its namespace. */
+/** Whether a command of this kind must carry the schema digest of its namespace. */
 export function namesSchemas(kind: string): boolean {
   return KEY_WRITES.has(kind);
 }

@@ -1,6 +1,6 @@
 /**
- * Replaces the document of the access rules (`access-rules.ts`), if it is still the one that its
- * author has seen. As with `compact`, the namespace only selects the log.
+ * Replaces the document of the access rules (`access-rules.ts`), unless it has changed since the
+ * sender read it (compare-and-swap). The namespace is used only for routing.
  *
  *   u64 revision of the rules that it replaces (0: there are none) · u32+document
  */

@@ -1,6 +1,5 @@
 /**
- * Sets how much history is kept (`retention.ts`). As with `compact`, the namespace only selects the
- * log.
+ * Sets how much history is kept (`retention.ts`). The namespace is used only for routing.
  *
  *   u64 age ms (0: forever) · u64 revisions (0: any number)
  */

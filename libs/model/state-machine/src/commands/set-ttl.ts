@@ -1,8 +1,8 @@
 /**
- * Changes only the expiry of a key. So a value that another client writes at the same time is not
+ * Changes only the expiry of a key, so a value that another client writes at the same time is not
  * lost.
  *
- *   u16+key · once · conditions · u64 ttl ms (0: it does not expire)
+ *   u16+key · idempotency key · conditions · u64 ttl ms (0: it does not expire)
  */
 import { invalidKey, invalidTtl } from '../command-validity.ts';
 import { refusedBy } from '../conditions.ts';

@@ -1,6 +1,6 @@
 /**
- * Sets the work limit (`work/work-limit.ts`). As with `compact`, the namespace only selects the
- * log.
+ * Sets the work limit (`work/work-limit.ts`). It bounds the cost of one atomic change. The
+ * namespace is used only for routing.
  *
  *   u64 bytes · u8 is automatic · u8 only if automatic
  */

@@ -1,11 +1,10 @@
 /**
- * Moves the id base (`ids.ts`) and the revision ahead, so that a restored store issues nothing that
- * clients remember from before the restore. A number that is already reached stays as it is, so the
- * command can be repeated.
+ * Moves the id base (`ids.ts`) and the revision ahead, so that a restored store never reuses an id
+ * or revision that clients saw before the restore. Neither number ever decreases, so the command is
+ * safe to retry.
  *
  * Moving the revision drops all history. Unlike `advance-revision`, it leaves keys alone: clients
- * that write during a restore cannot make it fail. As with `compact`, the namespace only selects
- * the log.
+ * that write during a restore cannot make it fail. The namespace is used only for routing.
  *
  *   u64 revision · u64 id base
  */

@@ -2,7 +2,8 @@
  * Evaluates comparisons, then carries out one of two lists of operations. All of it happens in one
  * revision. `transactions/flat-run.ts` applies it.
  *
- *   once · (from level 17 on) uploads · u16 compares × compare · u16 operations × operation, twice: then, else
+ *   idempotency key · (from level 17 on) uploads · u16 compares × compare
+ *   · u16 operations × operation (success) · u16 operations × operation (failure)
  *   compare:   u16+key · u8 target · u8 relation · value: u32+bytes, others: u64
  *   operation: `transactions/operation-codec.ts`
  */

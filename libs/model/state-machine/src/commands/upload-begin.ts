@@ -3,7 +3,7 @@
  * of the final write does not hold, or the namespace has no room, the command is refused, and the
  * client need not send the value. The last command of the upload repeats these checks.
  *
- * Retrying it begins another upload. One that is not completed is removed after an hour.
+ * Retrying this command begins another upload. An incomplete upload is removed after an hour.
  *
  *   u16+key · conditions · u64 bytes of the value (0: not known yet)
  */

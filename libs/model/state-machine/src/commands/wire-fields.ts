@@ -1,13 +1,15 @@
 /**
- * Wire formats of fields that several commands share.
+ * Wire formats of fields that several commands share. `u16+x` is x with a u16 length prefix, and
+ * `[2: x]` is present if flag 2 is set.
  *
- *   on key:     u16+key, 1 to 1,024 bytes
- *   once:       u8+idempotency key (empty: none)
+ *   key:        u16+key, 1 to 1,024 bytes
+ *   idempotency key: u8+text (empty: none)
  *   conditions: u8 × (u8 kind · fields)
  *   content:    u64 ttl ms (0: none) · u8+content type · u8 tags × (u8+name · u16+value) · u32+value
- *   more:       u8 flags · [2: u8+content encoding] · [4: u64 lease]
+ *   extras:     u8 flags · [2: u8+content encoding] · [4: u64 lease]
  *               · [8: u64 version · u64 created at · u64 updated at · u64 expires at (0: never)]
- *               flag 1: the key keeps its present expiry. Flag 4 exists from level 3 on, flag 8 from level 26 on
+ *               flag 1: the key keeps its current expiry. Flag 4 exists from level 3 on, flag 8
+ *               from level 26 on
  *
  * Readers throw `DecodeError` and return views.
  */
@@ -191,7 +193,7 @@ export function writeMore(writer: ByteWriter, content: Content): void {
   writer.u64(version).u64(createdAt).u64(updatedAt).u64(expiresAt);
 }
 
-/** Reads the fields of `more`, and adds them to `content`. */
+/** Reads the extras, and adds them to `content`. */
 export function readMore(reader: ByteReader, content: Content, level: number): Content {
   const flags = reader.u8();
   if (flags === 0) return content;

@@ -1,6 +1,6 @@
 /**
  * The interface that each kind of write implements in its own file. `commands/writes.ts` lists
- * them. All writes begin with the same fields, the others belong to the kind.
+ * them. All writes begin with the same fields, and each kind encodes the rest itself.
  */
 import type { ByteReader, ByteWriter } from '@kvstore/std';
 import type { DefinitionKinds } from '../definition-kinds.ts';
@@ -14,8 +14,8 @@ export interface WriteType<Command extends Write> {
   /** The lowest feature level that can express this request. */
   level(request: Omit<Command, 'digest'>): number;
   /**
-   * Upper bound for the size of the encoded request and of its outcome, except a rejection. So
-   * batches of both fit a frame.
+   * An upper bound on the encoded size of both the request and its outcome (rejections excluded).
+   * Used to keep a batch, and its outcomes, within one frame.
    */
   bytesMax(request: Omit<Command, 'digest'>): number;
   encode(writer: ByteWriter, request: Omit<Command, 'digest'>, level: number): void;
@@ -23,7 +23,7 @@ export interface WriteType<Command extends Write> {
   decode(reader: ByteReader, origin: Origin, level: number): Command;
   /** Why the command is invalid. Undefined if it is valid. */
   invalidReason(command: Command, kinds: DefinitionKinds): string | undefined;
-  /** Carries the command out. Never throws because of its content. */
+  /** Applies the command. Never throws, whatever the command contains. */
   apply(keyspace: Keyspace, command: Command): Outcome;
 }
 

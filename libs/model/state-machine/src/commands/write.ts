@@ -24,7 +24,8 @@ export interface Write {
   readonly namespace: string;
   readonly principal: string;
   /**
-   * At most 255 bytes. Of several commands with the same key and principal, only one is applied.
+   * At most 255 bytes. Of several commands with the same idempotency key and principal, only one is
+   * applied.
    */
   readonly idempotencyKey: string | undefined;
   /** 53-bit digest of the request. It is compared when the idempotency key is used again. */

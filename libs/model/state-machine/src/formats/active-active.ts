@@ -1,5 +1,6 @@
 /**
- * Adds or removes the command's namespace as active-active, or takes a step of its exchange with the peer.
+ * The command that turns active-active replication on or off for its namespace, or applies one step
+ * of the exchange with the peer region. `active-state.ts` explains the fields.
  *
  *   u8 action
  *     add     u64 epoch · u8+peer · u8 wins ties · u64 limit of the backlog · u8 was empty · [u64 at revision]
@@ -32,7 +33,10 @@ export type ActiveAction =
   | { readonly kind: 'offer' }
   | (Step & {
       readonly kind: 'merge';
-      /** The part begins a page, so the chunks of an earlier page are dropped. */
+      /**
+       * Whether this part starts a new page of the peer's writes. If so, chunks left over from an
+       * earlier page are dropped.
+       */
       readonly isFirst: boolean;
       /** See `ActiveState.syncedAt`. 0 if the peer has more writes to send. */
       readonly syncedAt: number;

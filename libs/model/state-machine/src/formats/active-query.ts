@@ -1,7 +1,8 @@
 /**
- * The states of the active-active namespaces, or of one with the next writes that its peer needs.
- * The state and the writes are read from the same snapshot of the store, which is what makes an
- * acknowledgement safe. A large value ends the result.
+ * The `active` query: returns the states of all active-active namespaces, or the state of one
+ * namespace and the next writes to send to its peer region. The state and the writes are read from
+ * the same snapshot of the store, which is what makes an acknowledgement safe. The result ends at
+ * the first large value.
  *
  *   query:  u8+namespace (empty: all) · u8 has a position · [position]
  *   result: u8 states × state · u16 writes × (u64 stamp · u16+key · u32+stored record, empty: none) · position · u8 more
@@ -33,10 +34,10 @@ export interface ActiveResult {
 }
 
 export interface StampedWrite<Record> {
-  /** 0 if the key was written before the namespace became active-active. */
+  /** The write's logical timestamp, or 0 if the key was written before the namespace became active-active. */
   readonly stamp: number;
   readonly key: Uint8Array;
-  /** The key's present record. */
+  /** The key's current record. */
   readonly record: Record;
 }
 

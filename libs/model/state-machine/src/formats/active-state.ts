@@ -1,5 +1,7 @@
 /**
- * The state of an active-active namespace, as stored and as the query `active` returns it.
+ * The state of an active-active namespace, as stored and as the query `active` returns it. A stamp
+ * is the logical timestamp of a write. The backlog lists the local writes that the peer region has
+ * not acknowledged.
  *
  *   state    u8+namespace · u8 phase · u64 epoch · u8+peer · u64 its epoch · u8 wins ties · u8 is the seed · u64 since
  *            · u64 lineage · u64 clock · u64 acknowledged · u64 freed · u64 backlog · u64 its limit · position
@@ -19,7 +21,10 @@ import {
 
 export const ACTIVE_LEVEL = 15;
 
-/** In every phase but `running` the namespace is an ordinary one. A removed one is gone once its backlog is freed. */
+/**
+ * In every phase but `running` the namespace behaves like an ordinary namespace. A `removed` state
+ * is deleted once its backlog is freed.
+ */
 const PHASES = ['running', 'restored', 'overflowed', 'removed', 'rolled-back'] as const;
 const HAS_OFFERED = 128;
 
@@ -47,7 +52,7 @@ export interface ActiveState {
    */
   readonly isSeed: boolean;
   readonly since: Revision;
-  /** The lineage of this store when the namespace was added. */
+  /** The store's `MirrorState.lineage` when the namespace was added. */
   readonly lineage: number;
   /** The highest stamp so far. */
   readonly clock: number;

@@ -1,7 +1,7 @@
 /**
- * A page of the keys that an index finds, with their entries, as they were at one point. They come
- * in the order of their terms, then of their keys. The query's values are strings, because only a
- * storage knows the types of the fields.
+ * The `index` query: a page of the keys that match in an index, with their entries, at one read
+ * point. Results are ordered by term (the encoded values of the indexed fields), then by key. The
+ * query's values are strings, because only a storage knows the types of the fields.
  *
  *   query:  u8+namespace · u8+name · u8 equal × u16+text · twice, from and to: u8 flag · [u16+text]
  *           · u8 flag reverse · u8 QueryFlag · u32 limit · u32 bytes max · point · u16+resume at (empty: none)
@@ -49,7 +49,7 @@ export interface IndexQuery {
   readonly resumeAt: Uint8Array | undefined;
 }
 
-/** `too-early`: the index became ready after the point. `invalid`: the values do not fit its fields. */
+/** `too-early`: the index became ready after the read point. `invalid`: the values do not fit its fields. */
 const STATUSES = ['found', 'missing', 'building', 'failed', 'too-early', 'invalid'] as const;
 
 export interface IndexResult {

@@ -4,8 +4,8 @@
  *
  *   body   u8 is unique · u16+prefix · u8 fields × (u8 type (+ 64: nocase, + 128: each) · u8+path)
  *
- * The options of a field are a part of its type, in the body and in its text. So a release that
- * does not know them refuses the field, and cannot mistake it for a plain one.
+ * A field's options are encoded as part of its type, both in the body and in the field's text form.
+ * So a release that does not know them refuses the field, and cannot mistake it for a plain one.
  */
 import { ByteReader, ByteWriter, DecodeError, decodeUtf8, encodeUtf8 } from '@kvstore/std';
 

@@ -1,9 +1,9 @@
-/** Reads the refusal of a write by a unique index. */
+/** Parses the rejection of a write that violates a unique index. */
 import type { Rejected } from '../outcome.ts';
 
 /**
- * The name of the index in a unique violation. It is the last word of the detail at every feature level,
- * and so also in the outcomes that earlier releases have remembered for idempotency keys.
+ * The name of the index in a unique violation. It is the last word of the detail at every feature
+ * level, so this also works for outcomes that earlier releases stored under idempotency keys.
  */
 export function violatedIndex({ detail }: Rejected): string {
   return detail.slice(detail.lastIndexOf(' ') + 1);

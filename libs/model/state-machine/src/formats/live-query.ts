@@ -1,5 +1,6 @@
 /**
- * The two reads behind live queries (ADR 39). Each names one build of an index, and has no data if that build is gone.
+ * The two reads behind live queries (ADR 39). Each names one build of an index, and has no data if
+ * that build is gone. A term is the encoded value of a key's indexed fields.
  *
  *   build:          u8+namespace · u8+name · u16+definition · u64 ready at
  *   index-changes:  build · u16+first term · u16+end of terms · the query `changes`
@@ -69,7 +70,10 @@ export interface IndexTermsQuery {
 }
 
 export interface IndexTermsResult {
-  /** The terms of the first version, and of as many further ones as fit. Undefined if the build is gone. */
+  /**
+   * The terms for each of the leading `versions`: as many as fit, and at least one. Undefined if
+   * the build is gone.
+   */
   readonly terms: readonly (readonly Uint8Array[])[] | undefined;
 }
 

@@ -1,6 +1,6 @@
 /**
- * The command that carries the next items of a mirror (`mirror-items.ts`). Its namespace only
- * selects the log.
+ * The command that carries the next items of a mirror (`mirror-items.ts`). Its namespace is used
+ * only for routing. A new turn begins whenever a gateway claims the mirror.
  *
  *   u64 turn · u64 step · u32+items
  */
@@ -17,7 +17,7 @@ export interface MirrorApplyCommand extends Write {
   readonly items: Uint8Array;
 }
 
-/** Room for the key in the outcome of a sweep. */
+/** Reserves room for the resume key in the outcome of a `sweep` item. */
 const LONGEST_KEY = new Uint8Array(1_024);
 
 export const mirrorApply: WriteType<MirrorApplyCommand> = {

@@ -1,6 +1,6 @@
 /**
- * Changes the role of the store, or claims its mirror for a gateway. The namespace of the command
- * only selects the log.
+ * Changes the role of the store, or claims its mirror for a gateway. A standby mirrors a whole
+ * store, and an edge mirrors one key range. The command's namespace is used only for routing.
  *
  *   u8 action
  *     follow   u8 is an edge · u8+source · u64 its lineage · u8+namespace · u16+prefix · u64 base · u8 discards
@@ -28,7 +28,10 @@ import { MIRRORS_LEVEL, type MirrorState } from './mirror-state.ts';
 
 export type MirrorAction =
   | FollowAction
-  /** Begins a turn. Refused until the claim of another holder has expired. */
+  /**
+   * Begins a new turn, during which `holder` runs the mirror. Refused until the claim of another
+   * holder has expired.
+   */
   | { readonly kind: 'claim'; readonly holder: string }
   | { readonly kind: 'promote'; readonly how: Promotion }
   /** `copied` is the last revision that the successor has copied, or 0 if unknown. */

@@ -3,7 +3,7 @@
  * passes them on unread. So this is also the format between two clusters.
  *
  *   item: u8 kind
- *     put         u8+namespace · u16+key · content · more; in place of the ttl: log time of the expiry
+ *     put         u8+namespace · u16+key · content · extras; the ttl field holds the expiry log time
  *     put-chunks  the same, with an empty value · u64 bytes · u32 CRC-32C
  *     put-upload  the same · u64 upload. Only among the staged items of a mirror
  *     delete      u8+namespace · u16+key · u8 has expired

@@ -1,5 +1,7 @@
 /**
- * The role of a store and the progress of its copy, as stored and as the query `mirror` returns them.
+ * A store's role and mirroring progress, as stored and as returned by the `mirror` query. A standby
+ * mirrors a whole store, and an edge mirrors one key range. A new turn begins whenever a gateway
+ * claims the mirror.
  *
  *   state   u8 role · u64 lineage · u64 changed at · u64 revision then · u64 turn · u64 step · u8+holder
  *           · u64 claim expiry · u8+source · u64 its lineage · u8+namespace · u16+prefix · u64 cursor
@@ -52,7 +54,7 @@ export interface MirrorState {
   readonly syncedAt: number;
   /** The turn of the source's demotion, once all earlier writes are copied. Otherwise 0. */
   readonly drained: number;
-  /** The store was promoted before it had drained its source. */
+  /** The store was promoted before it had copied all writes of its source. */
   readonly isForced: boolean;
   /** The reason why the mirror is not copying. Empty if none is known. */
   readonly problem: string;

@@ -1,6 +1,7 @@
 /**
- * The number and the size of the keys with a prefix, by folder. It visits every key, one slice at a
- * time, and sends no value. All slices read the same point, so their sum belongs to one state.
+ * The `usage` query: the number and size of the keys with a prefix, grouped by folder. The query
+ * visits every key, one slice at a time, and sends no value. All slices use the same read point, so
+ * their sum is consistent.
  *
  *   query:  u8+namespace · u16+prefix · u16+delimiter (empty: none) · point · u16+resume at (empty: none)
  *   result: point · u32 groups × (u16+name · u32 keys · u64 bytes) · u16+resume at (empty: last slice)

@@ -1,6 +1,6 @@
 /**
- * Applies one nested transaction: it decides all comparisons, checks the operations on the path that
- * they choose, and commits them (`transactions/commit.ts`).
+ * Applies one nested transaction: evaluates the comparisons, checks the operations in the chosen
+ * branches, and commits those operations (`transactions/commit.ts`).
  */
 import { compareBytes, type Revision } from '@kvstore/std';
 import {

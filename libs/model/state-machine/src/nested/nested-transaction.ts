@@ -2,10 +2,10 @@
  * The transaction of etcd's API: comparisons and deletes cover ranges, and an operation may be another
  * transaction. All comparisons see the state before it, and all its changes share one revision.
  *
- * Every replica stores outcomes, so they hold no ranges. The outcome names the point before the writes, at
- * which the gateway reads.
+ * Every replica stores outcomes, so outcomes contain no range results. Instead the outcome has the
+ * read point just before the writes, and the gateway reads the ranges at that point.
  *
- *   once · uploads (`uploaded-values.ts`) · branch (`branch-codec.ts`)
+ *   idempotency key · uploads (`uploaded-values.ts`) · branch (`branch-codec.ts`)
  */
 import { invalidKey } from '../command-validity.ts';
 import { digestOf, onKeyBytesMax, readOnce, writeOnce } from '../commands/wire-fields.ts';

@@ -1,4 +1,7 @@
-/** Decides a comparison of a nested transaction for one key. It differs from `holds` only in comparing leases by their wide ids. */
+/**
+ * Evaluates a comparison of a nested transaction for one key. It differs from `holds` only in
+ * comparing leases by their wide (64-bit etcd) ids.
+ */
 import { type ComparedKey, fits, holds } from '../compare.ts';
 import { wideLeaseId } from '../wide-ids.ts';
 import type { SpanCompare } from './branch.ts';

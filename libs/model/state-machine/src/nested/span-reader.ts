@@ -1,7 +1,9 @@
 /**
- * Reads the spans of one transaction, within one limit for all of them.
+ * Reads the spans (single keys or key ranges) of one nested transaction. All spans share one limit
+ * on the number of scanned keys.
  *
- * Invariant: the limit counts only what every replica stores, so all reach it at the same key.
+ * Invariant: the limit counts only what every replica stores, so all replicas reach it at the same
+ * key.
  */
 import { assert, compareBytes } from '@kvstore/std';
 import type { Keyspace } from '../keyspace.ts';

@@ -1,7 +1,7 @@
 /**
- * The changes to the keys of a range, in order of revision. Watches are built on it. To catch up,
- * to follow new changes and to continue at another storage, a client sends the same query with the
- * position from the last answer.
+ * The changes to the keys of a range, in order of revision. Watches are built on this query. To
+ * catch up, to follow new changes and to continue at another storage, a client sends the same query
+ * with the position from the last answer.
  *
  *   query:    u8+namespace (empty: all) · u16+from · u16+to (empty: none) · u8 flag: from a position
  *             [1: position] · u32 bytes max

@@ -1,6 +1,6 @@
 /**
- * One chunk of a value (`upload-table.ts`). Chunks never change. They stay as long as a revision can
- * be read that has the value.
+ * One chunk of a value (`upload-table.ts`). Chunks never change. They are kept as long as any
+ * readable revision has the value.
  *
  *   query:  u64 upload · u32 n
  *   result: u8 exists · then: u32+bytes

@@ -1,7 +1,8 @@
 /**
- * Counts the keys of a range without visiting all of them again: etcd's API has that number in every
- * page. Counting cuts the version keys into blocks, and remembers the count of each until one of its keys
- * is created or removed. The cache is empty unless a query asks for it, and apply never reads it.
+ * Counts the keys of a range without rescanning them, because etcd's API returns that count with
+ * every page. Counting cuts the version keys into blocks, and remembers the count of each until one
+ * of its keys is created or removed. The cache is empty unless a query asks for it, and apply never
+ * reads it.
  *
  * Invariant: a block has had `count` live keys at every revision from `since` to the present.
  */
@@ -28,7 +29,7 @@ interface Block {
 
 interface Counted {
   readonly count: number;
-  /** A version key of the first key that was not counted, if the slice was spent first. */
+  /** A version key of the first key that was not counted, if the work budget (`Slice`) ran out first. */
   readonly ahead: Uint8Array | undefined;
 }
 
@@ -86,7 +87,8 @@ export class CountCache {
         this.#cutAt(ahead);
       }
       if (bounds.from === block.from && newest <= revision) {
-        // Why: the same end is likely to be asked for again. Blocks without keys must not pile up.
+        // Split here, because the same upper bound is likely to be queried again. Skip empty
+        // blocks, so that they do not pile up.
         if (ahead === undefined && keys > 0) this.#cutAt(bounds.to);
         const next = this.#blocks[this.#placeOf(block.from) + 1];
         const isWhole = next !== undefined && compareBytes(next.from, bounds.to) <= 0;

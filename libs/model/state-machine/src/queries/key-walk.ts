@@ -1,6 +1,6 @@
 /**
- * Visits the keys of a range as they were at a point, ascending or descending. The walk allocates
- * no object per key: its own fields describe the current key.
+ * Visits the keys of a range as they were at a read point, ascending or descending. The walk
+ * allocates no object per key: its own fields describe the current key.
  *
  * The versions of a key are next to each other, newest first. When ascending, the store skips all
  * versions that are older than the wanted one. A few other unwanted ones are stepped over. If there
@@ -79,7 +79,10 @@ export class KeyWalk {
     return this.#ahead?.key.slice(0, this.#ahead.keyLength);
   }
 
-  /** Moves to the next live key. False at the end of the bounds, or when the slice is spent. */
+  /**
+   * Moves to the next live key. False at the end of the bounds, or when the work budget (`Slice`)
+   * has run out.
+   */
   next(): boolean {
     while (this.nextStored()) if (this.isLive) return true;
     return false;
@@ -133,7 +136,10 @@ export class KeyWalk {
     this.recordLength = 0;
   }
 
-  /** Moves past the key that begins with `first`, and takes the record that it had at the point. */
+  /**
+   * Moves past all versions of the key whose first pair is `first`, and keeps the record that was
+   * current at the read point.
+   */
   #pass(first: PlacedPair): void {
     const { reverse } = this.#bounds;
     let pair: PlacedPair | undefined = first;

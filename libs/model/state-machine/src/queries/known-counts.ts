@@ -67,8 +67,8 @@ export function knownCounts(
 }
 
 /**
- * Counts the keys of a namespace from the version key `from` on. `resumeAt` is set if the slice was
- * spent first.
+ * Counts the keys of a namespace from the version key `from` on. `resumeAt` is set if the work
+ * budget of `slice` ran out first.
  */
 export function countFrom(
   store: OrderedStore,

@@ -1,9 +1,10 @@
 /**
- * A lease and its keys.
+ * The `lease` query: returns a lease and a page of its keys. A wide id is a 64-bit lease id of
+ * etcd's API.
  *
  *   query:  u8+namespace · u64 lease · u16+from
  *           with a wide id: u8+namespace · i64 id · u8 without keys · u16+from
- *   result: u8 exists · then: u64 ttl ms · u64 ends at · keys in all and owner (`writeKeysAndOwner`)
+ *   result: u8 exists · then: u64 ttl ms · u64 expires at · key count and owner (`writeKeysAndOwner`)
  *           · u32 keys × u16+key · u16+next (empty: last page)
  */
 import {

@@ -1,5 +1,6 @@
 /**
- * The wide ids of the leases of a namespace, in pages. Every page reads the current state.
+ * The `leases` query: lists the wide (64-bit etcd) ids of a namespace's leases, in pages. Every
+ * page reads the current state.
  *
  *   query:  u8+namespace · u64 from
  *   result: u32 leases × i64 wide id · u64 next (0: last page)

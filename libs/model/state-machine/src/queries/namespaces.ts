@@ -1,7 +1,7 @@
 /**
  * The namespaces that have live keys, with the number and the size of their keys. Namespaces are
- * found by seeks, and counted in slices. All slices read the same point, so their sum belongs to
- * one state.
+ * found by seeks, and counted in slices, one per query. All slices use the same read point, so
+ * their sum is consistent.
  *
  *   query:  point · u8+namespace · u16+key  (both empty: from the first one on)
  *   result: point · u16 namespaces × (u8+name · u64 keys · u64 bytes) · u8+namespace · u16+key (empty: last slice)

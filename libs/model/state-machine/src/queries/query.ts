@@ -1,6 +1,7 @@
 /**
- * Reads of more than one key. A query runs between two entries. Its result is encoded directly from
- * the store, so each record is copied only once.
+ * Encodes, decodes and runs queries: all reads other than a single-key get. A query runs between
+ * the application of two log entries. Its result is encoded directly from the store, so each record
+ * is copied only once.
  *
  *   query:  u8 kind · fields of that kind
  *   Kinds: 1 range, 2 history, 3 namespaces, 6 changes, 7 lease, 8 retention, 9 chunk, 10 access,
@@ -127,7 +128,7 @@ export interface RetentionQuery {
   readonly kind: 'retention';
 }
 
-/** Asks for the oldest revision of a namespace by its mark (`compaction-marks.ts`). */
+/** Asks for the oldest revision of a namespace according to its compaction mark (`compaction-marks.ts`). */
 interface CompactionQuery {
   readonly kind: 'compaction';
   readonly namespace: string;

@@ -58,15 +58,15 @@ export class RangeResult {
   }
 
   /**
-   * Releases the storage's frame after its last use. A request that waited long has been promoted
-   * to the old generation. It would keep its frame alive until the next full garbage collection,
-   * and so trigger one.
+   * Releases the storage's frame after its last use. A long-waiting request gets promoted to V8's
+   * old generation. It would then keep its frame alive until the next full garbage collection, and
+   * so trigger one.
    */
   release(): void {
     this.#items = this.#entries = undefined;
   }
 
-  /** The entries as objects, which are made at the first use. */
+  /** The entries as objects, which are created on first use. */
   get entries(): readonly RangeEntry[] {
     if (this.#entries !== undefined) return this.#entries;
     const entries: RangeEntry[] = [];

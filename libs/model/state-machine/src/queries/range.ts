@@ -1,6 +1,6 @@
 /**
- * The keys of a range in one namespace, as they were at one point. Results come in pages, ascending
- * or descending.
+ * The keys of a range in one namespace, as they were at one read point. Results come in pages,
+ * ascending or descending.
  *
  *   query:  u8+namespace · u16+prefix · u16+from · u16+to (empty: none) · u8 flag reverse · u8 give,
  *           plus 128 if it counts the rest
@@ -149,7 +149,8 @@ export function runRange(
 ): void {
   const known = isCountOfAll(query) ? knownCounts(source, isTimeUp) : undefined;
   if (known === undefined) {
-    // Without a log time, this page and the later ones need not look for the expiry of any key.
+    // If no key has expired, drop the log time from the read point. Counting then skips the expiry
+    // checks, on later pages too.
     const counts = query.give === 'count' || query.countsRest === true;
     const isTimeless = counts && query.at === undefined && !mayHaveExpired(source);
     const point = isTimeless ? { revision: at.revision, logTime: undefined } : at;

@@ -1,6 +1,7 @@
 /**
- * The state that a query reads. Later pages of a listing pass the point of the first one. So all
- * pages belong to one state, whatever is written or expires meanwhile.
+ * A read point identifies the state that a query reads. Later pages of a listing pass the read
+ * point of the first page. So all pages belong to one state, whatever is written or expires
+ * meanwhile.
  *
  *   u8 flag: 0 the present · 1 then: u64 revision · u64 log time (0: none)
  */
@@ -14,7 +15,7 @@ import type { Retention } from '../retention.ts';
 import type { SystemState } from '../system-state.ts';
 import type { UploadTable } from '../upload-table.ts';
 
-/** What queries can read between two entries. */
+/** What queries can read between the application of two log entries. */
 export interface Source {
   readonly store: OrderedStore;
   readonly state: SystemState;

@@ -1,11 +1,11 @@
 /**
- * Limits the work for one page of a query, because entries and other requests wait for the same
- * thread. Every page advances by at least one key, so a sequence of pages comes to an end.
+ * Limits the work for one page of a query, because log entries and other requests are processed on
+ * the same thread. Every page advances by at least one key, so a sequence of pages comes to an end.
  */
 
 /** Versions that one page may examine. */
 const VERSIONS_MAX = 10_000;
-/** Versions between two checks of the time. */
+/** The number of versions examined between clock checks. */
 const VERSIONS_PER_LOOK = 64;
 
 export class Slice {

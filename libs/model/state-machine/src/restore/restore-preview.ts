@@ -24,8 +24,8 @@ export interface PreviewedKey {
 }
 
 /**
- * A reason why a restore would fail. It names no key, because a user who may restore need not be
- * allowed to read.
+ * A reason why a restore would fail. It names no key, because the user who runs the restore may not
+ * have read permission.
  */
 export interface RestoreObstacle {
   readonly cause: string;

@@ -1,13 +1,14 @@
 /**
- * A store that was made from the files of a backup (`start-over.ts`) has records with the revisions of
- * the old cluster. The state machine reads each of them as created at the revision of the restore. So no
- * revision that a client remembers of the old cluster matches, and the restore need not rewrite a file.
+ * A store that was made from the files of a backup (`start-over.ts`) has records with the revisions
+ * of the old cluster. The state machine reads each of them as created at the revision of the
+ * restore. So a revision that a client saw in the old cluster never matches a restored key, and the
+ * restore need not rewrite a file.
  *
  * A restore below feature level 26 also reset versions and times. Its records are still read that way,
  * also after later restores.
  *
- * The keys of these records keep their old revisions. Those are below the watermark, where only their
- * order matters.
+ * The version keys of these records keep their old revisions, which are below the watermark, where
+ * only their order matters.
  *
  *   restored: u64 revision
  *   reset:    u64 revision · u64 log time

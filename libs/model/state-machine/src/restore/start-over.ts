@@ -1,6 +1,6 @@
 /**
- * Turns the state of a backup into the first state of a new cluster, without rewriting its keys. The
- * result is that of writing the keys, settings and definitions into an empty store.
+ * Turns the state of a backup into the first state of a new cluster, without rewriting its keys.
+ * The result is the same as writing the keys, settings and definitions into an empty store.
  *
  * Removed: leases with their keys, expired keys, unfinished uploads, sessions, idempotency keys, the
  * claims of definitions, all history, and the role: the store is a primary.
@@ -44,7 +44,10 @@ export interface StartedOver {
 /** Pairs in one step. Most leases have up to 1,000 keys, and a definition up to 64 KiB. */
 const PAGE_PAIRS = 128;
 
-/** Each step takes the place of the next entry, and the caller ends that entry when this generator yields. */
+/**
+ * Each step counts as one log entry. The caller must finish that entry in the store whenever this
+ * generator yields.
+ */
 export function* startOver(
   store: OrderedStore,
   features: readonly ApplyFeature[],

@@ -3,7 +3,8 @@
  *
  * Invariants
  *   1. All checks come before the first write. So if one operation is refused, none has an effect.
- *   2. A refused transaction leaves its uploads staged. A committed one leaves none, in either branch.
+ *   2. A refused transaction leaves its uploads staged. A committed one consumes or discards the
+ *      uploads of both branches.
  *   3. All writes share one revision.
  */
 import type { KeyWrite } from '../key-change.ts';

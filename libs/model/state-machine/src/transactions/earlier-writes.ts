@@ -1,4 +1,4 @@
-/** Finds the operations of a transaction that have the key of an earlier write. */
+/** Finds the operations of a transaction whose key an earlier operation writes. */
 import { compareBytes } from '@kvstore/std';
 
 interface OnKey {

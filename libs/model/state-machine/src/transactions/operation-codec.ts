@@ -1,8 +1,8 @@
 /**
  * The format of the operations of a flat transaction, and the feature level that they need.
  *
- *   operation: u8 kind · u16+key · put, stamped put: content · more · add: integer
- *              · uploaded put: content · more · uploaded (`uploaded-values.ts`)
+ *   operation: u8 kind · u16+key · put, stamped put: content · extras · add: integer
+ *              · uploaded put: content · extras · uploaded (`uploaded-values.ts`)
  *              · expiring add: integer · u64 ttl ms
  */
 import { type ByteReader, type ByteWriter, DecodeError } from '@kvstore/std';

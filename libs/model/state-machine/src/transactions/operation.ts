@@ -1,4 +1,7 @@
-/** The operations of a flat transaction, which is the transaction of our own API. */
+/**
+ * The operations of a flat transaction, as used by KVStore's own API. etcd's API uses nested
+ * transactions instead.
+ */
 import type { Content } from '../commands/content.ts';
 import type { Compare } from '../compare.ts';
 import type { Uploaded } from '../uploaded-values.ts';

@@ -1,4 +1,4 @@
-/** Predicts the work of changing a key, before anything is written. */
+/** Predicts the work (the cost in bytes, see `prices.ts`) of changing a key, before anything is written. */
 import type { KeyAtHand, NewValue } from '../key-change.ts';
 import type { KeyspaceHooks } from '../keyspace-hooks.ts';
 import { pairWork, readWork, valueWork } from './prices.ts';
@@ -7,7 +7,7 @@ interface WithFeatures {
   readonly features: KeyspaceHooks;
 }
 
-/** The version of a key, and its entry in the order of revisions. */
+/** A change writes two key-value pairs: the key's new version, and its entry in the change list. */
 const PAIRS_PER_CHANGE = 2;
 
 /** The work of storing `content`, or of deleting the key if that is undefined. */

@@ -1,6 +1,7 @@
 /**
- * Estimates the work of an entry without applying it, one key at a time. A member that cannot finish an entry uses this
- * to say how much memory it needs. The estimate decides nothing, and takes both branches of a transaction.
+ * Estimates the work of an entry without applying it, one key at a time. A member that cannot
+ * finish an entry uses this to say how much memory it needs. The estimate affects no outcome, and
+ * counts both branches of a transaction.
  */
 import { xxh32 } from '@kvstore/std';
 import type { Command } from '../commands/command.ts';

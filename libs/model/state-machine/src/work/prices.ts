@@ -1,6 +1,7 @@
 /**
- * Work is measured in bytes: about the memory that applying a change takes. Reading and parsing are
- * converted to the bytes that take as long to write.
+ * The cost model for applying changes. Work is measured in bytes: roughly the memory that a change
+ * takes. Reading and parsing are charged as the number of bytes that could be written in the same
+ * time.
  *
  * Invariant: these prices decide outcomes, so changing one takes a new feature level.
  */

@@ -1,6 +1,7 @@
 /**
- * The work limit: the most work that one atomic change of several keys may cause. The limit is replicated
- * state, so all members decide alike. Apply never reads the local memory.
+ * The work limit: the most work that one atomic change of several keys may cause. The limit is
+ * replicated state, so all members decide alike. Apply never depends on the memory size of the
+ * local machine.
  *
  *   stored: u64 bytes · u8 is automatic
  */
@@ -9,7 +10,7 @@ import { Space, System } from '../ordered-keys.ts';
 import type { OrderedStore } from '../ordered-store.ts';
 
 const MIB = 1024 ** 2;
-/** The limit of a store that has none yet. Deleting any single key fits it. */
+/** The minimum, and the default until a limit is set. Deleting any single key fits within it. */
 export const WORK_LIMIT_MIN = 16 * MIB;
 export const WORK_LIMIT_MAX = 2_048 * MIB;
 /** The memory of a node without data. */

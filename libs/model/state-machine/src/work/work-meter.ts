@@ -3,7 +3,7 @@
  *
  * Invariants
  *   1. Only what every replica stores is counted, so all replicas stop at the same point.
- *   2. Below `WORK_LIMIT_LEVEL` the count decides nothing.
+ *   2. Below `WORK_LIMIT_LEVEL` the count is not enforced.
  *   3. The count begins at 0 in every entry, so a restart loses nothing.
  */
 import { WORK_LIMIT_LEVEL } from '../feature-level.ts';
@@ -94,9 +94,9 @@ export class WorkMeter {
   }
 
   /**
-   * Runs code that looks up many keys before its first write. Each lookup may remove an expired key. After a
-   * step of such removals the code is abandoned, and the result is a deferral. The removals stay, so the next
-   * attempt gets further.
+   * Runs code that looks up many keys before its first write. Each lookup may remove an expired
+   * key. Once these removals have cost `STEP_WORK`, the code is abandoned, and the result is a
+   * deferral. The removals stay, so the next attempt gets further.
    */
   interruptible<Result>(run: () => Result): Result | Rejected {
     if (this.#expiryWork !== undefined || !this.isEnforced) return run();

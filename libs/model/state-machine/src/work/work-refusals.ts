@@ -31,7 +31,7 @@ export function limitText({ work }: Keyspace): string {
   return `the work limit of ${work.limit.bytes} bytes`;
 }
 
-/** Stops at the limit, because predicting the work of a key holds its terms in memory. */
+/** Stops at the limit, because predicting the work of a key holds its index terms in memory. */
 function exceedsLimit(keyspace: Keyspace, writes: readonly KeyWrite[], otherWork: number): boolean {
   let left = keyspace.work.limit.bytes - otherWork;
   for (const { at, content, isRead, keepsValue } of writes) {
