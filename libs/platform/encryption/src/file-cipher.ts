@@ -27,7 +27,7 @@ export class FileCipher {
     this.#key = createSecretKey(new Uint8Array(derived));
   }
 
-  /** The ciphertext, then the tag. The caller owns the result. */
+  /** Returns the ciphertext followed by the tag. The caller owns the result. */
   seal(nonce: Uint8Array, plain: Uint8Array, aad?: Uint8Array): Uint8Array {
     assert(nonce.length === NONCE_BYTES, 'a nonce has 12 bytes');
     const cipher = createCipheriv(ALGORITHM, this.#key, nonce);

@@ -1,6 +1,7 @@
 /**
- * encryption: the keys and the cipher of encryption at rest. A master key only wraps data keys. A
- * file holds its data key wrapped, and is encrypted under a key derived from it and a salt.
+ * encryption: the keys and the cipher of encryption at rest. A master key only wraps data keys.
+ * Each file stores its data key in wrapped form, and is encrypted with a key derived from that data
+ * key and a salt.
  */
 export { FileCipher, NONCE_BYTES, TAG_BYTES } from './file-cipher.ts';
 export { KeyUnavailableError, missingKey } from './key-unavailable-error.ts';

@@ -1,4 +1,7 @@
-/** A key that is missing, wrong or out of reach. The data is intact: never treat this as damage. */
+/**
+ * The error for a key that is missing, wrong or unreachable. The data is intact: never treat this
+ * as damage.
+ */
 import type { WrappedKey } from './wrapped-key.ts';
 
 export class KeyUnavailableError extends Error {
@@ -16,7 +19,7 @@ export class KeyUnavailableError extends Error {
   }
 }
 
-/** The error for a process without a keyring that meets encrypted data. */
+/** The error for a process without a keyring that finds encrypted data. */
 export function missingKey(key: WrappedKey): KeyUnavailableError {
   return new KeyUnavailableError(
     key.masterKey,

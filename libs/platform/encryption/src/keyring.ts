@@ -15,11 +15,14 @@ export interface Keyring {
   current(): DataKey;
   /** Unwraps a data key, and caches the result. Rejects with `KeyUnavailableError`. */
   open(key: WrappedKey): Promise<DataKey>;
-  /** Also false if `key` names the current master key, but that master key has failed to unwrap it. */
+  /**
+   * Whether `key` is wrapped by the current master key. False if the name matches but that master
+   * key has failed to unwrap it.
+   */
   isCurrentMaster(key: WrappedKey): boolean;
   /**
-   * The same id and secret under the current master key. `from` opens a key of another keyring. Rejects with
-   * `KeyUnavailableError`.
+   * Wraps the same id and secret with the current master key. Pass `from` if the key belongs to
+   * another keyring. Rejects with `KeyUnavailableError`.
    */
   rewrap(key: WrappedKey, from?: Keyring): Promise<WrappedKey>;
 }
@@ -37,8 +40,8 @@ export interface SealedData {
   /** The data keys that its files hold, possibly repeated. */
   keys(): readonly WrappedKey[];
   /**
-   * Runs while serving, and is safe to repeat and to kill. Afterwards no live byte is plain text or
-   * under another master key.
+   * Re-encrypts the data under the current master key. Runs while serving, and is safe to repeat or
+   * interrupt. Afterwards no live byte is plain text or under another master key.
    */
   reseal(): Promise<void>;
 }

@@ -1,16 +1,20 @@
 /**
- * The keyring of a process.
+ * The keyring of a process. It rotates the data key, checks the master key periodically, and
+ * reseals data (re-encrypts it under the current master key).
  *
  * Invariants
- *   1. A data key becomes current only after its master key has unwrapped it again.
- *   2. Every start makes a new data key, and it is replaced when its `createdAt` is `rotationMs` ago.
- *      So restarts never extend the use of a key, and there is no file of keys.
- *   3. While the master key is unavailable, the current data key stays. Only `open` of a key that
- *      this process has not seen yet, `rewrap` and `reseal` wait for it.
- *   4. A reseal succeeds only after the master key has unwrapped every data key of the resealed files.
- *   5. The secrets of monitored files stay in memory, so a reseal can save them when their master key is lost.
- *   6. Only a reseal moves stored data away from a lost master key. A rotation would leave files under
- *      two keys of one name, and restoring the lost key would no longer open them all.
+ *   1. A data key becomes current only after a test unwrap by its master key has succeeded.
+ *   2. Every start generates a new data key, which is replaced when it is `rotationMs` old. So
+ *      restarts never extend the use of a key, and no key file is needed.
+ *   3. While the master key is unavailable, the current data key stays in use. Only `rewrap`,
+ *      `reseal`, and `open` of an uncached key need the master key.
+ *   4. A reseal succeeds only after the master key has unwrapped every data key of the resealed
+ *      files.
+ *   5. The data keys of monitored files stay in memory, so a reseal can rescue the files if their
+ *      master key is lost.
+ *   6. Only a reseal moves stored data away from a lost master key. A rotation would leave files
+ *      under two master keys with the same name, and restoring the lost key would no longer open
+ *      them all.
  */
 import { randomBytes } from 'node:crypto';
 import { type Clock, crash, equalBytes, type Timer, type Timers } from '@kvstore/std';
@@ -143,7 +147,7 @@ export class RotatingKeyring implements Keyring {
     );
   }
 
-  /** Begins a new data key, under the newest version of the master key. */
+  /** Generates a new data key, under the newest version of the master key. */
   async #rotate(): Promise<void> {
     await this.#adopt(await newKey(this.#options));
   }
@@ -202,7 +206,7 @@ export class RotatingKeyring implements Keyring {
       this.#stored.record(key, await this.#refusalOf(key));
       if (this.#stored.hasFailed(key)) break;
     }
-    // Invariant 6.
+    // Do not rotate away from a lost master key (invariant 6).
     if (isCurrentLost && this.#stored.failure() !== undefined) return;
     // Use the absolute difference: a clock that was set back must not postpone the rotation.
     const isDue = Math.abs(next.wrapped.createdAt - current.createdAt) >= this.#options.rotationMs;

@@ -1,7 +1,7 @@
 /**
- * The data keys that the files of a process hold, and whether the master key still unwraps them.
- * The name of a master key is no proof of that: a key service can retire a version, or give the
- * name to a new key.
+ * Tracks the data keys that the files of a process hold, and whether the master key still unwraps
+ * them. The name of a master key is no proof of that: a key service can retire a version, or give
+ * the name to a new key.
  */
 import type { KeyUnavailableError } from './key-unavailable-error.ts';
 import type { SealedData } from './keyring.ts';
@@ -13,7 +13,10 @@ export class StoredKeys {
   readonly #results = new Map<string, KeyUnavailableError | undefined>();
   readonly #current: () => WrappedKey;
 
-  /** `current` counts as stored in a process that stores data: its next file will hold it. */
+  /**
+   * In a process that stores data, the current key also counts as stored, because the next file
+   * will contain it.
+   */
   constructor(current: () => WrappedKey) {
     this.#current = current;
   }

@@ -1,9 +1,10 @@
 /**
- * A data key as files hold it: encrypted by a master key.
+ * A data key in its stored form, encrypted by a master key.
  *
  *   u8 version · id (8) · u64 createdAt · bytes8 masterKey · bytes16 wrapped
  *
- * It has no checksum. The file that holds it needs one, to distinguish damage from a wrong key.
+ * The encoding has no checksum. The containing file must provide one, to distinguish damage from a
+ * wrong key.
  */
 import { assert, ByteReader, ByteWriter, DecodeError, encodeUtf8 } from '@kvstore/std';
 
@@ -16,7 +17,7 @@ const PRINTABLE = /^[!-~]+$/;
 export interface WrappedKey {
   /** A random id, which stays the same when the key is wrapped by another master key. */
   readonly id: Uint8Array;
-  /** Name of the master key: printable ASCII without spaces, and no secret. */
+  /** Name of the master key: printable ASCII without spaces, containing nothing secret. */
   readonly masterKey: string;
   /** Milliseconds since 1970. */
   readonly createdAt: number;
@@ -27,7 +28,10 @@ export function keyIdText(id: Uint8Array): string {
   return Buffer.from(id).toString('hex');
 }
 
-/** Identifies one wrapping of a data key. Id and name do not: two master keys can have one name. */
+/**
+ * Identifies one wrapping of a data key. The key's id and master key name are not enough, because
+ * two master keys can have the same name.
+ */
 export function wrappingText({ masterKey, wrapped }: WrappedKey): string {
   return `${masterKey} ${Buffer.from(wrapped).toString('base64')}`;
 }

@@ -2,8 +2,8 @@
  * A small file that is replaced atomically: the new version is written beside it, synced, and
  * renamed over it, so a crash leaves either the old version or the new one.
  *
- * A node that must write it at startup could not start on a full disk. So space for the next
- * version is always preallocated in `<name>.new`.
+ * `reserve` preallocates space for the next version in `<name>.new`, so that a node that must write
+ * the file at startup can still start on a full disk.
  */
 import { DiskError, type Disk, type DiskFile } from '@kvstore/std';
 

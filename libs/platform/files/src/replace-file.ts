@@ -1,9 +1,10 @@
 /**
  * Replaces a file atomically: the content is written to a temporary file, synced, and renamed over
- * it. A reader sees the old content or the new one, also after a crash.
+ * the target. A reader sees either the old or the new content, even after a crash.
  *
- * The directory is not synced. A caller that needs the new content to survive a power failure does
- * that afterwards. System errors are thrown as they are, and may leave the temporary file behind.
+ * The directory is not synced. A caller that needs the new content to survive a power failure must
+ * sync the directory afterwards. System errors are thrown as they are, and may leave the temporary
+ * file behind.
  */
 import { chmodSync, existsSync, renameSync, writeFileSync } from 'node:fs';
 import { chmod, rename, writeFile } from 'node:fs/promises';

@@ -1,4 +1,4 @@
-/** Makes V8 collect the heap of this thread. */
+/** Triggers V8 garbage collection in this thread. */
 import { performance } from 'node:perf_hooks';
 import { setFlagsFromString } from 'node:v8';
 import { measureMemory, runInNewContext } from 'node:vm';

@@ -1,9 +1,10 @@
 /**
  * One of the gateway threads of a node, and its messages to the others (ADR 41). Every pair of
- * threads has a MessagePort. The messages of one tick travel together, and are cloned at its end.
+ * threads has a MessagePort. Messages posted in the same tick are cloned and sent as one batch when
+ * the tick ends.
  *
  * Invariants
- *   1. Messages between two threads arrive in order, across all topics, unless one has closed.
+ *   1. Messages between two threads arrive in order, across all topics, unless a thread has closed.
  *   2. Every `ask` is settled: by its reply, by the handler's error, or when the other thread
  *      closes.
  *
@@ -132,7 +133,7 @@ export class GatewayThread {
     for (const [from, call] of early) this.#serve(from, call);
   }
 
-  /** Messages that were sent before still arrive. */
+  /** Closes the ports. Messages that were already sent still arrive. */
   close(): void {
     for (const [other, peer] of this.#peers) {
       flush(peer);

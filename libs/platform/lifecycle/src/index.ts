@@ -1,4 +1,7 @@
-/** lifecycle: how a process starts and stops: errors of a start as one line with a remedy, an orderly shutdown, its clock and its GC. */
+/**
+ * lifecycle: how a process starts and stops. Provides one-line startup errors with a remedy,
+ * orderly shutdown, the system clocks and GC control.
+ */
 export { collectConcurrently, collectNow, shrinkAfterStart } from './collect-garbage.ts';
 export { GatewayThread, linkThreads } from './gateway-thread.ts';
 export type { ThreadChannel, ThreadLinks } from './gateway-thread.ts';

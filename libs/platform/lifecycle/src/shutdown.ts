@@ -4,7 +4,7 @@
  * Steps run one after another in the reverse order of their registration (what started last stops
  * first), so a server stops accepting and finishes what is in flight before the storage under it
  * closes. The total time is bounded: when the grace period passes, or a second signal arrives, the
- * process ends at once, which durability allows at any moment.
+ * process ends at once, which is always safe for stored data.
  */
 import { crash } from '@kvstore/std';
 import type { EventLog } from './logs/index.ts';

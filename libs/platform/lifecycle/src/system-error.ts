@@ -1,4 +1,4 @@
-/** The stable code of an error of the operating system or of Node, e.g. `ENOENT`. */
+/** Returns the stable code of an operating system or Node.js error, e.g. `ENOENT`. */
 export function errorCode(error: unknown): string | undefined {
   if (typeof error !== 'object' || error === null || !('code' in error)) return undefined;
   return typeof error.code === 'string' ? error.code : undefined;

@@ -1,4 +1,7 @@
-/** The machine's clocks and timers behind the ports of `std`. Timers never keep the process alive. */
+/**
+ * Implements the `Clock` and `Timers` interfaces of `std` with the system's clocks and timers.
+ * Timers never keep the process alive.
+ */
 import type { Clock, Timer, Timers } from '@kvstore/std';
 
 export const systemClock: Clock = {

@@ -1,4 +1,7 @@
-/** options: how an option is declared and its value parsed. `config` and the features declare theirs with it. */
+/**
+ * options: declaring configuration options and parsing their values. Used by `config` and by the
+ * features.
+ */
 export type { FeatureOptions, OptionRows, OptionTopic, OptionValues } from './feature-options.ts';
 export { HOST_EXPECTED, hostValue } from './host-value.ts';
 export {

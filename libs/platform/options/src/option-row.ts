@@ -1,4 +1,4 @@
-/** The declaration of one option, and the functions with which a topic declares its options. */
+/** The declaration ("row") of a configuration option, and the helpers that create such declarations. */
 import { type OptionType, secret } from './option-type.ts';
 
 export interface OptionRow<T> {

@@ -141,8 +141,8 @@ export function oneOf<const T extends string>(choices: readonly T[]): OptionType
 }
 
 /**
- * The type of an option taken over from other products that can only be true here. `reason` says
- * why, and what to do.
+ * The type of an option that exists for compatibility with other products, and must be true here.
+ * `reason` explains why, and what to do instead.
  */
 export function alwaysTrue(reason: string): OptionType<true> {
   return optionType('true', `true: ${reason}`, (value) => (value === 'true' ? true : undefined));
@@ -213,7 +213,7 @@ export const receiverUrl = optionType(
   (value) => (/^https?:\/\/[^/@]+(\/|$)/i.test(value) && URL.canParse(value) ? value : undefined),
 );
 
-/** `nats://host:port`, one or more; a user and password in them would end up in logs. */
+/** One or more `nats://host:port` URLs. Credentials are refused, because they would end up in logs. */
 export const natsUrls = listType(
   'url,…',
   'addresses like nats://127.0.0.1:4222 or nats://[::1]:4222, comma-separated, without user and password',

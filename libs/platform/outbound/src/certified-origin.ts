@@ -1,4 +1,4 @@
-/** Chooses the URL that a server prints for its users, so that its certificate is valid for it. */
+/** Chooses the URL that a server prints for its users, with a host that matches the server's certificate. */
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
@@ -14,8 +14,8 @@ interface CertifiedOrigin {
 }
 
 /**
- * `origin` reaches the server from its machine. It is returned unchanged unless the certificate
- * names only other hosts.
+ * `origin` is the server's URL as seen from its own machine. It is returned unchanged unless the
+ * certificate names only other hosts.
  */
 export function certifiedOrigin(origin: string, certFile: string | undefined): CertifiedOrigin {
   const address = parseHttpOrigin(origin);
@@ -32,7 +32,7 @@ function certifiedHost(certFile: string, preferred: string): string | undefined 
   try {
     certificate = new X509Certificate(readFileSync(certFile));
   } catch {
-    // The server reports a file that has become unusable since its start.
+    // Ignore the error: the server itself reports a file that has become unusable since startup.
     return undefined;
   }
   const names = `${certificate.subjectAltName ?? ''}\n${certificate.subject}`;

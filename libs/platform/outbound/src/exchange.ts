@@ -1,6 +1,6 @@
 /**
- * One HTTP request and its answer, within the caller's limits. It follows no redirect and makes no retry.
- * `HttpClient` adds connections, trust and address checks.
+ * Sends one HTTP request and reads its response, within the caller's limits. Does not follow
+ * redirects or retry. `HttpClient` adds connection pooling, TLS trust and address checks.
  */
 import { addAbortListener, once } from 'node:events';
 import type { IncomingHttpHeaders, IncomingMessage, OutgoingHttpHeaders } from 'node:http';

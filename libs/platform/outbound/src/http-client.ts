@@ -1,10 +1,11 @@
 /**
- * The HTTP and HTTPS connections of one caller.
+ * An HTTP and HTTPS client with its own connection pool.
  *
  * Invariants
  *   1. A URL and the addresses that its name resolves to are checked before a connection is made.
- *   2. Only `setProxy` names a proxy. The global agent is never used: it may take one from the environment.
- *   3. TLS sessions are not resumed: a resumed one would keep replaced certificates in force.
+ *   2. Only `setProxy` sets a proxy. The global agent is never used, as it may obey proxy
+ *      variables.
+ *   3. TLS sessions are not resumed: resuming would keep replaced certificates in use.
  */
 import type { Agent } from 'node:http';
 import { urlToHttpOptions } from 'node:url';
@@ -20,8 +21,8 @@ export interface HttpClientOptions {
   readonly tls?: ReadTls | undefined;
   /**
    * By default `refusedAddress` applies, and plain HTTP stays on this machine. `plain` allows plain
-   * HTTP to other machines. `any` checks only addresses passed to a proxy, for a program that can
-   * reach no more than its user.
+   * HTTP to other machines. `any` checks only addresses passed to a proxy, and is meant for
+   * programs that have no more network access than their user.
    */
   readonly allow?: 'plain' | 'any';
   /** Keeps idle connections until `close`. */
@@ -58,7 +59,7 @@ export class HttpClient {
 
   /**
    * Returns the agent, for a library that makes its own requests. The caller checks the URL: the
-   * agent sees only names that it resolves.
+   * agent checks only the host names that it resolves, not IP literals.
    */
   agentOf(protocol: string): Agent {
     return this.#agents.get(protocol) ?? this.#addAgent(protocol);

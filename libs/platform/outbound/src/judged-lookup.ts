@@ -45,8 +45,9 @@ export async function judgedAddresses(
 }
 
 /**
- * Checks a host for a library that takes no `lookup`, and so resolves the name once more by itself.
- * Rejects only with `AddressRefused`: the library reports a name that cannot be resolved.
+ * Checks a host for a library that does not accept a `lookup` function, and so resolves the name
+ * once more by itself. Rejects only with `AddressRefused`: the library reports a name that cannot
+ * be resolved.
  */
 export async function judgeHost(host: string, resolve?: JudgedLookup['resolve']): Promise<void> {
   const refused = refusedHost(host);

@@ -1,4 +1,4 @@
-/** Carries the events of DNS look-ups from every thread of this process to the one that reports them. */
+/** Broadcasts DNS lookup events from all threads of this process to the thread that reports them. */
 import { BroadcastChannel } from 'node:worker_threads';
 import type { NameEvent } from './shared-lookups.ts';
 

@@ -3,7 +3,7 @@
  *
  * Invariants
  *   1. Only the constructor reads synchronously.
- *   2. A thread has one such read in flight. Each read that hangs occupies a thread of
+ *   2. Each thread runs one background read at a time. A read that hangs occupies a thread of
  *      libuv's pool, which the log needs too.
  */
 import { readFileSync, statSync } from 'node:fs';
@@ -28,11 +28,14 @@ const POLL_MS = 1_000;
 const READ_MS_MAX = 5_000;
 
 export class PolledFiles<Content> {
-  /** Why no Web Lock over all threads: Node.js 24 can abort when a worker that uses one exits. */
+  /**
+   * Serializes reads within this thread. A Web Lock would cover all threads, but Node.js 24 can
+   * abort when a worker that uses Web Locks exits.
+   */
   static #lastRead: Promise<unknown> = Promise.resolve();
   /** The last usable content. */
   current: Content;
-  /** Says why the files on disk are not in use. */
+  /** The reason why the files on disk could not be loaded, if any. */
   fault: string | undefined;
   readonly #options: PolledOptions<Content>;
   /** Pipes are left out, because they can be read only once. */
@@ -57,7 +60,7 @@ export class PolledFiles<Content> {
     if (this.#paths.length > 0) pollWhileInUse(new WeakRef(this), options.pollMs);
   }
 
-  /** Reads the files in the background, unless that is under way. */
+  /** Reads the files in the background, unless a read is already in progress. */
   poll(): void {
     if (this.#paths.length === 0) return;
     const nowMs = performance.now();
@@ -104,7 +107,10 @@ export class PolledFiles<Content> {
   }
 }
 
-/** Why a weak reference: the users of the files have no common moment at which they close. */
+/**
+ * Holds a weak reference, so that polling stops after garbage collection. The users of the files
+ * have no single point at which they could stop it.
+ */
 function pollWhileInUse(reference: WeakRef<{ poll(): void }>, pollMs = POLL_MS): void {
   const timer = setInterval(() => {
     const files = reference.deref();

@@ -1,8 +1,8 @@
 /**
- * Checks configured addresses before anything connects to them. This process may reach more than
- * those who configure it: without the check, an option could make it ask the metadata server of a
- * cloud for the credentials of the machine. Private networks are allowed, because identity
- * providers run there.
+ * Checks configured addresses before anything connects to them. This prevents SSRF: the process may
+ * have more network access than the people who configure it, so an option could make it fetch the
+ * machine's credentials from a cloud metadata server. Private networks are allowed, because
+ * identity providers run there.
  */
 import { BlockList, isIP, isIPv6 } from 'node:net';
 import { isLoopback, withoutBrackets } from '@kvstore/std';
@@ -35,8 +35,8 @@ export function targetOf(text: string): Target | undefined {
 }
 
 /**
- * Returns why `url` is refused, as a phrase that follows its description, or undefined if it is
- * allowed. Without `mayBePlain`, unencrypted connections are allowed only within this machine.
+ * Returns why `url` is refused, as a phrase such as "is not a URL with a host", or undefined if it
+ * is allowed. Without `mayBePlain`, unencrypted connections are allowed only within this machine.
  */
 export function refusedAddress(
   url: string,

@@ -1,6 +1,7 @@
 /**
- * Resolves the names of outgoing connections, and says how their addresses are tried.
- * No other code of a service asks the system's resolver, apart from grpc-js, which shares and pauses its own look-ups.
+ * Resolves host names for outgoing connections, and sets how long each address is tried. No other
+ * service code calls the system resolver, except grpc-js, which deduplicates and throttles its own
+ * lookups.
  */
 import dns, { ADDRCONFIG, type LookupOptions } from 'node:dns';
 import { type LookupFunction, setDefaultAutoSelectFamilyAttemptTimeout } from 'node:net';
@@ -56,8 +57,9 @@ export function dialOptions(
 }
 
 /**
- * Applies `dialOptions` to the sockets that libraries open in this thread. Why `dns.lookup` is replaced: it is the default
- * of `node:net`, and neither Kafka's client without TLS nor the credential providers of AWS take another.
+ * Applies `dialOptions` to the sockets that libraries open in this thread. Why `dns.lookup` is
+ * replaced: it is the default of `node:net`, and neither Kafka's client without TLS nor the
+ * credential providers of AWS accept a custom lookup.
  */
 export function setDialDefaults(): void {
   setDefaultAutoSelectFamilyAttemptTimeout(ATTEMPT_MS);

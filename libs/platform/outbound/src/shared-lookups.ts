@@ -1,10 +1,11 @@
 /**
- * Keeps a name that the resolver does not answer from delaying other names. libuv runs only two look-ups at a time by
- * default, and cannot cancel one, so the look-ups of abandoned connections would pile up before those of healthy names.
+ * Prevents a DNS look-up that hangs from delaying other look-ups. libuv runs only two look-ups at a
+ * time by default, and cannot cancel one, so the look-ups of abandoned connections would pile up
+ * before those of healthy names.
  *
  * Invariants
  *   1. A name has at most one look-up in flight, and a pause follows each failure.
- *   2. Names that have timed out are asked again one at a time, which leaves a slot to the others.
+ *   2. Names that have timed out are retried one at a time, which leaves a slot to the others.
  *   3. A prompt answer is always used, even "no such name". Cached addresses are used only if no
  *      answer arrives.
  */

@@ -1,9 +1,9 @@
 /**
- * What an outgoing TLS connection trusts, and the certificate that it shows.
+ * The trusted CAs and the client certificate for outgoing TLS connections.
  *
  * Invariants
- *   1. Every authority in `ca` ends a chain. An intermediate authority is trusted without its root,
- *      and that root and its other intermediates are not.
+ *   1. Every authority in `ca` is a trust anchor. An intermediate CA is trusted without its root,
+ *      which does not make that root or its other intermediates trusted.
  *   2. New connections use replaced files within a second, unless an invalid certificate would replace a valid one.
  *   3. No connection waits for a file.
  */
@@ -19,7 +19,7 @@ import { trustAnchorsIn } from './trust-anchors.ts';
 export interface TlsFiles {
   /** Defaults to the authorities that Node.js trusts. */
   readonly ca?: string | Buffer | undefined;
-  /** `ca` may also hold the server's own certificate, as between two stores. */
+  /** Allows `ca` to hold the server's own certificate instead of a CA. Used between two stores. */
   readonly allowsPinning?: boolean;
   readonly cert?: string | Buffer | undefined;
   readonly key?: string | Buffer | undefined;
@@ -44,9 +44,10 @@ export interface ReloadLog {
 }
 
 /**
- * Calls `parse` at once, so that unusable files stop a start, and again when they change. If they are unusable later, the last usable
- * content stays: a certificate and its key are not replaced at the same instant. Each cause is logged
- * once. `owner` names the user of the files in the log. Unchanged files give the same object.
+ * Calls `parse` immediately, so that invalid files abort startup, and again whenever they change.
+ * If they become invalid later, the last valid content stays in use, because a certificate and its
+ * key are not replaced atomically. Each cause is logged once, under the name `owner`. The returned
+ * function yields the same object until the files change.
  */
 export function reloading<Files extends TlsFiles>(
   parse: (read: ReadFile) => Files,
@@ -110,7 +111,7 @@ export function tlsOptions({ ca, cert, key, allowsPinning = false }: TlsFiles) {
   return { ca: anchors, cert, key, allowPartialTrustChain: allowsPinning };
 }
 
-/** The certificate of the server must name `host`, unless `rules` have another check. */
+/** The server's certificate must match `host`, unless `rules` overrides that check. */
 export function connectTls(to: Destination, files: TlsFiles = {}, rules: TlsRules = {}): TLSSocket {
   const servername = isIP(to.host) === 0 ? to.host : undefined;
   return connect({ ...to, ...tlsOptions(files), servername, ...rules });

@@ -1,7 +1,8 @@
 /**
- * The certificates of a `ca_file` as OpenSSL needs them. OpenSSL ends a chain only at a self-signed
- * root or at a certificate that is marked as trusted, so an intermediate authority without its root
- * gets that mark (`openssl x509 -addtrust`). Its root and its siblings stay untrusted.
+ * Converts the certificates in a `ca_file` to OpenSSL trust anchors. OpenSSL ends a chain only at a
+ * self-signed root or at a certificate that is marked as trusted, so an intermediate authority
+ * without its root gets that mark (`openssl x509 -addtrust`). Its root and its siblings stay
+ * untrusted.
  *
  * Why not `allowPartialTrustChain`: servers of `node:tls` do not pass that option on, and it also
  * trusts a certificate that is not a CA.
@@ -41,7 +42,8 @@ export function trustAnchorsIn(pem: string): string {
 }
 
 function trusted(certificate: X509Certificate): string {
-  // Why: the mark overrides the extended key usage of the certificate, so it must not add to it.
+  // Why: the trust mark overrides the certificate's extended key usage, so it must not grant any
+  // extra purposes.
   const usage = certificate.keyUsage as readonly string[] | undefined;
   const purposes = PURPOSES.filter(([oid]) => usage?.includes(oid) ?? true);
   if (purposes.length === 0) return String(certificate);

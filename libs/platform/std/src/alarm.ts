@@ -1,6 +1,6 @@
 /**
  * A timer for one due time that is postponed often. Postponing it starts no new timer: when the
- * present timer fires too early, it is set again for the remaining time.
+ * running timer fires too early, it is set again for the remaining time.
  */
 import type { Clock, Timer, Timers } from './clock.ts';
 
@@ -18,7 +18,7 @@ export class Alarm {
     this.#onDue = onDue;
   }
 
-  /** Sets the due time on the monotonic clock, and replaces the one before. */
+  /** Sets the due time on the monotonic clock, and replaces the previous one. */
   set(dueAtMs: number): void {
     this.#dueAtMs = dueAtMs;
     if (this.#timer !== undefined && this.#firesAtMs <= dueAtMs) return;

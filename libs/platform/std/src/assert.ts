@@ -1,6 +1,6 @@
 /**
  * Assertions that stay on in production. A violated invariant is a bug, and a crashed replica is
- * safe where a wrong one is not. An `InvariantError` is never caught; the process exits.
+ * safer than one with wrong state. An `InvariantError` is never caught; the process exits.
  */
 export class InvariantError extends Error {
   override readonly name = 'InvariantError';

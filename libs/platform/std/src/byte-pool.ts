@@ -1,9 +1,11 @@
 /**
- * Small buffers for messages, cut from a shared slab. An `ArrayBuffer` of its own costs a native allocation and work for
- * the garbage collector, which is more than encoding a small message.
+ * Small buffers for messages, cut from a shared slab. A separate `ArrayBuffer` per message costs a
+ * native allocation and work for the garbage collector, which is more than encoding a small
+ * message.
  *
- * A slab is never reused: it is freed with its last view. So a view keeps the whole slab alive, and its `buffer` must not be
- * transferred to another thread. Data that is kept for long gets a buffer of its own.
+ * A slab is never reused: it is freed with its last view. So a view keeps the whole slab alive, and
+ * its `buffer` must not be transferred to another thread. Long-lived data should get its own
+ * buffer.
  */
 const SLAB_BYTES = 32 * 1024;
 const POOLED_BYTES_MAX = 4 * 1024;

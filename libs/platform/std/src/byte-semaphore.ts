@@ -1,9 +1,10 @@
 /**
- * A weighted semaphore for the memory of requests, with a bounded queue. The caller limits the time that it waits.
+ * A weighted semaphore for the memory of requests, with a bounded queue. Timeouts are the caller's
+ * responsibility.
  *
  * Invariants
- *   1. Granted permits have at most `bytesMax` together. A larger permit is granted only when no
- *      other is held.
+ *   1. Granted permits total at most `bytesMax`. A larger permit is granted only when no other is
+ *      held.
  *   2. Permits are granted in order of arrival, so a large one does not starve.
  */
 export interface Permit {

@@ -18,6 +18,6 @@ export interface Timers {
   after(delayMs: number, callback: () => void): Timer;
   /** Calls `callback` every `periodMs`. Missed periods are not repeated. */
   every(periodMs: number, callback: () => void): Timer;
-  /** Calls `callback` when the input of the present event-loop turn has been handled. */
+  /** Calls `callback` when the input of the current event-loop turn has been handled. */
   endOfTurn(callback: () => void): void;
 }

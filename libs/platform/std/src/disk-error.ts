@@ -1,5 +1,5 @@
 /**
- * Classifies errors of the system for everything that reads or writes files. An error can be
+ * Classifies operating system errors for everything that reads or writes files. An error can be
  * temporary (no space, no resources), damage (IO), or neither.
  */
 export type DiskErrorCode =
@@ -68,7 +68,7 @@ const UNNAMED: ReadonlyMap<unknown, readonly [code: string, message: string]> = 
   [-37, ['ENOLCK', 'no locks available']],
 ]);
 
-/** Converts errors of the system to `DiskError`. Returns other errors unchanged. */
+/** Converts operating system errors to `DiskError`. Returns other errors unchanged. */
 export function asDiskError(error: unknown, what: string): unknown {
   if (error instanceof DiskError) return error;
   const system = systemCodeOf(error);

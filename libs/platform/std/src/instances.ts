@@ -1,4 +1,7 @@
-/** Objects that are found by their class, so that their holder does not have to import their types. */
+/**
+ * A registry of objects keyed by their class, so that the code that holds them does not have to
+ * import their types.
+ */
 import { assert } from './assert.ts';
 
 export type ClassOf<Instance> = new (...parameters: never[]) => Instance;

@@ -1,10 +1,13 @@
 /**
  * Suggests a command for an unknown one. Meaning takes precedence over spelling: `set` is one
- * letter from `get`, and means `put`.
+ * letter from `get`, but means `put`.
  */
 import { nearestName } from './edit-distance.ts';
 
-/** Words that other tools use for the same action. The first known one of a row is suggested. */
+/**
+ * Words that other tools use for the same action. The first word in a row that is a known command
+ * is suggested.
+ */
 const SYNONYMS: readonly (readonly string[])[] = [
   ['put', 'add', 'set', 'write', 'create', 'insert', 'update', 'store', 'setex', 'setnx', 'mset'],
   ['get', 'status', 'read', 'cat', 'show', 'fetch', 'exists', 'mget'],

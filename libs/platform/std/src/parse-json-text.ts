@@ -1,8 +1,8 @@
 /**
- * Parses user-supplied JSON. `JSON.parse` alone is wrong for that in Node.js 24 and 25: it may
- * replace a member name that has an escape by a name from an earlier text (nodejs/node#63785). For
- * texts with such a name `JSON.parse` only checks the syntax, and the value is built here. Both
- * functions throw its `SyntaxError`.
+ * Parses user-supplied JSON. `JSON.parse` alone is unsafe in Node.js 24 and 25: it may replace a
+ * member name that has an escape by a name from an earlier text (nodejs/node#63785). For texts with
+ * such a name `JSON.parse` only checks the syntax, and the value is built here. Both functions
+ * throw the `SyntaxError` of `JSON.parse`.
  */
 import { skipJsonString, skipJsonValue, unquote } from './json-text.ts';
 
@@ -22,7 +22,7 @@ export const WHOLE_TEXT = '';
 
 export const isExactNumber = isRawJSON;
 
-/** Matches the last escape of a name, and rarely something else. */
+/** Matches a member name that contains an escape, with rare false positives. */
 const ESCAPED_NAME = /\\.[^"\\]*"\s*:/;
 /** Matches all numbers but short integers, also within strings. */
 const LONG_NUMBER = /(?:^|[:,[])\s*((?:-0|-?\d+[.eE]|-?\d{16})[\d.eE+-]*)/g;
@@ -100,7 +100,7 @@ function objectOf({ items, isExact }: Open): object {
   const object = Object.fromEntries(members);
   const mayBeReordered = isExact && members.some(([name]) => /^\d+$/.test(name));
   if (!mayBeReordered) return object;
-  // Only a proxy can list integer names in another order than the ascending one.
+  // Only a proxy can list integer names in non-ascending order.
   const names = [...new Set(members.map(([name]) => name))];
   return new Proxy(Object.freeze(object), { ownKeys: () => names });
 }

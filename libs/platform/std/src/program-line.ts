@@ -5,8 +5,8 @@
 type Environment = Record<string, string | undefined>;
 
 /**
- * An environment variable that the processes of a cluster inherit. It is not an option, so it lacks
- * the KVSTORE_ prefix.
+ * An environment variable that the processes of a cluster inherit. It is not an option, so it has
+ * no KVSTORE_ prefix.
  */
 const CALLED = 'KV_CALLED';
 

@@ -1,5 +1,5 @@
 /**
- * Limits how many tasks run at a time. The others start in the order in which they came.
+ * Limits how many tasks run at a time. The others start in order of arrival.
  *
  * The caller bounds the queue, for example by refusing work when `waiting` is too high.
  */

@@ -1,7 +1,7 @@
 /**
  * Decodes text files as editors and shells save them: UTF-8 with or without a byte-order mark, and
- * UTF-16 with one, as PowerShell's `>` writes it. Other bytes are refused with the number of their
- * line. Nothing is guessed or replaced.
+ * UTF-16 with one, as PowerShell's `>` writes it. Anything else is rejected with an error that
+ * gives the line number. Nothing is guessed or replaced.
  */
 import { DecodeError } from './bytes.ts';
 
@@ -13,8 +13,8 @@ const MARKS = [
 const UTF8 = new TextDecoder('utf-8', { fatal: true });
 
 /**
- * Returns the text without the mark, with its line breaks unchanged. Throws `DecodeError`, which
- * names the line.
+ * Returns the text without the byte-order mark, with its line breaks unchanged. Throws
+ * `DecodeError`, which names the line.
  */
 export function decodeText(bytes: Uint8Array): string {
   const encoding = MARKS.find(([mark]) => mark.every((byte, i) => bytes[i] === byte))?.[1];

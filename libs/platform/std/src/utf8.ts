@@ -6,10 +6,13 @@ import { DecodeError } from './bytes.ts';
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
-/** V8 allocates arrays up to this size on its heap. Those of `TextEncoder` are always native allocations. */
+/**
+ * V8 allocates arrays up to this size on its heap. Arrays from `TextEncoder` are always native
+ * allocations.
+ */
 const ON_HEAP_BYTES_MAX = 64;
 
-/** Lone surrogates become U+FFFD. Text from users must be checked for them before. */
+/** Lone surrogates become U+FFFD. Text from users must be checked for them first. */
 export function encodeUtf8(text: string): Uint8Array {
   if (text.length > ON_HEAP_BYTES_MAX) return encoder.encode(text);
   const bytes = new Uint8Array(text.length);

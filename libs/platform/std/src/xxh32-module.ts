@@ -12,7 +12,7 @@ import {
   whileTrue,
 } from './wasm.ts';
 
-/** Room for the body of an entry. */
+/** Enough memory for the body of a log entry. */
 const PAGES = 7;
 export const DATA_BYTES = PAGES * WASM_PAGE_BYTES;
 export const STRIPE_BYTES = 16;

@@ -1,6 +1,6 @@
 /**
- * The only module that reads `/proc` or cgroups, or asks whether this is Linux. On other systems each call
- * returns undefined, so the compiler makes every caller handle them.
+ * The only module that reads `/proc` or cgroups, or asks whether this is Linux. On other systems
+ * each call returns undefined, so the compiler makes every caller handle that case.
  *
  * Tests set `KV_PLATFORM=darwin` to run that handling on Linux. They cannot override
  * `process.platform`, because native addons choose their binaries by it.

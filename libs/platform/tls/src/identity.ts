@@ -61,7 +61,7 @@ export async function readAuthorities(file: NamedFile): Promise<string> {
   return trustAnchors(await readCertificates(file));
 }
 
-/** The same, for a caller that reads the file itself. */
+/** Like `readAuthorities`, for a caller that reads the file itself. */
 export function readAuthoritiesSync(file: NamedFile, bytesOf: (path: string) => Buffer): string {
   return trustAnchors(readCertificatesSync(file, bytesOf));
 }

@@ -1,7 +1,7 @@
 /**
  * Terminates TLS in front of a server for another protocol. That server listens and counts
  * connections as it does without TLS. It gets each socket when its handshake has succeeded, and
- * reads from it as from one without TLS.
+ * reads from it like a plain socket.
  *
  * Invariant: what a peer sends is passed on only after its certificate was accepted, if one is asked
  * for. Every such connection has a full handshake: a resumed session would inherit an old verdict on a

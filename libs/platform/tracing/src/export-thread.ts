@@ -1,6 +1,7 @@
 /**
- * The thread that exports spans, and the only code that loads OpenTelemetry's SDK. It is an entry point of its own, which a process
- * without traces never reads. The `OTEL_*` variables that it sees have been validated.
+ * The thread that exports spans, and the only code that loads OpenTelemetry's SDK. It is a separate
+ * entry point, which is never loaded if tracing is off. The `OTEL_*` variables that it sees have
+ * been validated.
  *
  * Invariant: the SDK connects only to the receiver of traces. It is given every component that it would otherwise choose
  * itself, because by default it also exports metrics and logs, and reports the command line of the process.
@@ -151,7 +152,7 @@ function forwardWarnings(): void {
     { error: warn, warn, info: ignore, debug: ignore, verbose: ignore },
     DiagLogLevel.WARN,
   );
-  // This handler gets the failed exports, which `counting` reports.
+  // Ignore failed exports here, because `counting` already reports them.
   setGlobalErrorHandler(ignore);
 }
 

@@ -75,8 +75,9 @@ function judged(url: URL, exporter: SpanExporter): SpanExporter {
 }
 
 /**
- * Rejects with `AddressRefused`. The proxy is set through environment variables, because grpc-js
- * reads it only from there. The thread of the export has its own copy of the environment.
+ * Chooses between the proxy and a direct connection. Rejects with `AddressRefused`. The proxy is
+ * set through environment variables, because grpc-js reads it only from there. The export thread
+ * has its own copy of the environment.
  */
 async function chooseRoute(url: URL): Promise<void> {
   for (const name of GRPC_PROXY_VARIABLES) delete process.env[name];

@@ -103,6 +103,6 @@ function listCertificates(variables: NodeJS.ProcessEnv, log: EventLog): void {
   try {
     tlsOfVariables(variables, log);
   } catch {
-    // The export thread fails on the same file, and that is logged.
+    // Ignored here: the export thread fails on the same file, and that failure is logged.
   }
 }

@@ -1,4 +1,4 @@
-/** The TLS files that OpenTelemetry's variables name. */
+/** Loads the TLS files specified by the `OTEL_EXPORTER_OTLP_*` environment variables. */
 import {
   type ReadFile,
   type ReadTls,

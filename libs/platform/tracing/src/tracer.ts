@@ -11,7 +11,7 @@ import { randomBytes } from 'node:crypto';
 import type { Span } from './span.ts';
 
 const TRACES_PER_SECOND_MAX = 1_000;
-/** Later versions may have more after the flags. */
+/** Versions after 00 may have more fields after the flags. */
 const TRACEPARENT =
   /^(?:00(?=.{53}$)|(?!00|ff)[\da-f]{2})-(?!0{32})[\da-f]{32}-(?!0{16})[\da-f]{16}-[\da-f]{2}(?:-|$)/;
 /** The final hex digits for which the lowest bit of the flags, `sampled`, is set. */
@@ -91,8 +91,8 @@ export class Tracer {
   #inSecond = 0;
 
   /**
-   * `sampleRate`: the fraction of requests that is traced. With `isParentBased`, a caller's decision overrides it.
-   * The `threads` of a gateway divide its limit among them.
+   * `sampleRate`: the fraction of requests that is traced. With `isParentBased`, a caller's
+   * decision overrides it. The limit on traces per second is split among the gateway's `threads`.
    */
   constructor(
     sampleRate: number,

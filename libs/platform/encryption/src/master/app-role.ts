@@ -1,6 +1,6 @@
 /**
  * Logs in to Vault with an AppRole, without triggering a lockout. By default, five failed logins
- * with less than 15 minutes between them lock the role for 15 minutes, also for valid secret ids.
+ * with less than 15 minutes between them lock the role for 15 minutes, even for valid secret ids.
  * Vault counts them for the whole cluster, whose nodes cannot agree on anything before they have
  * their keys.
  *
@@ -70,7 +70,7 @@ export class AppRole {
     return answer;
   }
 
-  /** Notes how long the secret id is valid, if the policy of `token` allows asking. Never rejects. */
+  /** Records when the secret id expires, if the policy of `token` allows the lookup. Never rejects. */
   async lookUpSecretId(token: string): Promise<void> {
     if (this.#lookupRole === undefined) return;
     const { readSecret, clock } = this.#settings;

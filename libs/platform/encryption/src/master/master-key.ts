@@ -3,7 +3,7 @@ import type { WrappedKey } from '../wrapped-key.ts';
 
 export type Wrapping = Pick<WrappedKey, 'masterKey' | 'wrapped'>;
 
-/** Both methods end in bounded time, and reject with `KeyUnavailableError`. */
+/** Both methods finish in bounded time, and reject with `KeyUnavailableError`. */
 export interface MasterKey {
   /** The master key unwraps the data keys whose `masterKey` begins with this prefix. */
   readonly prefix: string;

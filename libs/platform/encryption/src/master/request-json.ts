@@ -20,7 +20,7 @@ interface JsonRequest {
   readonly headers: Readonly<Record<string, string>>;
   /** Undefined for a GET request. */
   readonly body: string | undefined;
-  /** Follows one redirect, with all headers, as from a standby of Vault to the active server. */
+  /** Follows one redirect, with all headers, for example from a Vault standby to the active server. */
   readonly followsRedirect?: boolean;
 }
 
@@ -35,7 +35,7 @@ export interface JsonAnswer {
 const ANSWER_BYTES_MAX = 64 * 1024;
 const RETRIES_MAX = 2;
 const RETRY = { pauseMsMin: 500, pauseMsMax: 1_000 };
-/** 412: a standby of Vault has not caught up yet. */
+/** 412 means that a Vault standby has not caught up yet. */
 const TRANSIENT_STATUSES = new Set([412, 429, 500, 502, 503, 504]);
 const REDIRECTS = new Set([301, 302, 307, 308]);
 

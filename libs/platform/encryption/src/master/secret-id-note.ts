@@ -2,8 +2,8 @@
  * Records the state of an AppRole's secret id in a file, which the threads and processes of one
  * data directory share across restarts. The file holds a hash of the id, never the id.
  *
- * The note only avoids needless logins. If the file cannot be written, the note is kept in memory.
- * An unreadable file counts as empty.
+ * This record (the note) only serves to avoid needless logins. If the file cannot be written, the
+ * note is kept in memory. An unreadable file counts as empty.
  */
 import { createHash, randomUUID } from 'node:crypto';
 import { mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';

@@ -1,4 +1,4 @@
-/** The status and the errors of an answer of Vault. */
+/** Interprets the status and errors of a Vault response. */
 import { fieldOf, type JsonAnswer } from './request-json.ts';
 
 /** Returns the body of a successful response. Otherwise throws an error with the reason. */

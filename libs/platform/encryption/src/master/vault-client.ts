@@ -44,7 +44,8 @@ export class VaultClient {
     const token = await this.#validToken();
     let answer = await this.#send(path, body, token);
     if (answer.status === 403 && this.#role !== undefined) {
-      // The old token stays if the login fails: it may be valid, and only this request forbidden.
+      // The old token stays if the login fails: the token may still be valid, and merely not permit
+      // this request.
       const next = this.#token === token ? await this.#logInOnce(this.#role) : this.#token;
       answer = await this.#send(path, body, next);
     }

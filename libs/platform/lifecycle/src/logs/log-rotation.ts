@@ -3,11 +3,11 @@
  *
  * Invariant: every line that a process logs is in one of its files, until the oldest one is deleted.
  *
- * A process of a local cluster has its log as standard output and error. Why not a pipe: a
- * supervisor that is suspended or slow would block it. Node.js cannot point these descriptors at
- * another file, and writes its own fatal errors to them. So the process copies its log and
- * truncates it. While it copies the last bytes it holds a lock, which its other threads take for
- * each line.
+ * In a local cluster, each process's standard output and error point directly at its log file. With
+ * a pipe, a suspended or slow supervisor would block the process. Node.js cannot point these
+ * descriptors at another file, and writes its own fatal errors to them. So the process copies its
+ * log and truncates it. While it copies the last bytes it holds a lock, which its other threads
+ * take for each line.
  */
 import {
   appendFileSync,
@@ -33,8 +33,8 @@ export interface LogRotation {
 export const LOG_ROTATION: LogRotation = { bytes: 16 * 1024 * 1024, files: 4, checkMs: 5_000 };
 
 /**
- * The environment variable with the path of the log that a process appends to and must rotate. It
- * lacks the prefix KVSTORE_, because earlier versions refuse unknown variables with that prefix.
+ * The environment variable with the path of the log that a process appends to and must rotate. The
+ * name has no KVSTORE_ prefix, because earlier versions refuse unknown variables with that prefix.
  */
 export const OWN_LOG_VARIABLE = 'KV_OWN_LOG';
 
@@ -72,7 +72,10 @@ export async function rotateOwnLog(log: string, rotation = LOG_ROTATION): Promis
   }
 }
 
-/** Makes `write` wait while the log is truncated. Returns it unchanged in a process that does not rotate its log. */
+/**
+ * Makes `write` wait while the log is truncated. Returns `write` unchanged in a process that does
+ * not rotate its log.
+ */
 export function withLogLock(write: (line: string) => void): (line: string) => void {
   const lock = getEnvironmentData(LOCK_KEY) as Int32Array | undefined;
   return lock === undefined ? write : (line) => locked(lock, () => write(line));

@@ -1,6 +1,6 @@
 /**
- * Logging by pino: JSON lines, or short readable ones on a terminal, to
- * standard error, so that standard output carries only what a command prints on purpose.
+ * Logging with pino: JSON lines, or short readable lines on a terminal. Logs go to standard error,
+ * so that standard output carries only a command's own output.
  *
  * No line is written per request, unless the request log is on. Nest's own start-up lines (routes, modules) are `debug`.
  */
@@ -60,7 +60,10 @@ export class KvLogger implements EventLog {
     if (this.#admit(level)) this.#pino[level](fields ?? {}, message);
   }
 
-  /** Drops `info` lines for this long. A warning ends that early, so that the line about its recovery is logged. */
+  /**
+   * Drops `info` lines for this long. A warning ends the quiet period early, so that the line about
+   * its recovery is logged.
+   */
   quietFor(durationMs: number): void {
     this.#isQuiet = true;
     setTimeout(() => (this.#isQuiet = false), durationMs).unref();

@@ -1,4 +1,7 @@
-/** How a receiver declines a batch, and which answers of a webhook acknowledge one. */
+/**
+ * The errors for a batch that a receiver does not accept, and the mapping from a webhook's HTTP
+ * status to those errors.
+ */
 import type { IncomingMessage } from 'node:http';
 
 /** The receiver has rejected the batch, and would reject it again. Any other error counts as temporary. */

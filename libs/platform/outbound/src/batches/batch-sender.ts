@@ -4,8 +4,8 @@
  *
  * Invariants
  *   1. Only the outcome `acknowledged` lets the caller move past an item.
- *   2. A batch that may have failed for its size is followed by one of half as many items. So a receiver
- *      that takes each item alone gets all of them.
+ *   2. If a batch may have failed because of its size, the next is half as large. So a receiver
+ *      that accepts items one at a time eventually gets all of them.
  */
 import { Backoff, type Timers } from '@kvstore/std';
 import { ProxyError } from '../proxy/tunnel.ts';

@@ -4,7 +4,7 @@ import { type Certificates, validitiesOf, type Validity, whyInvalid } from './va
 export interface CertificateSource {
   /** Returns the content in use, as the same object until it is replaced. */
   readonly current: () => Certificates;
-  /** Says why the files on disk are not in use. */
+  /** Returns the reason why the files on disk could not be loaded, if any. */
   readonly fault?: () => string | undefined;
   /** Says why peers will refuse the certificate in use, apart from its dates. */
   readonly mismatch?: () => string | undefined;
@@ -14,7 +14,10 @@ export interface CertificateReport {
   /** The option or section that names the files. */
   readonly owner: string;
   readonly validities: readonly Validity[];
-  /** A certificate is not valid now, or a restart would not find usable files. */
+  /**
+   * True if a certificate is currently invalid, peers will refuse it, or a restart would not find
+   * usable files.
+   */
   readonly isFailing: boolean;
   readonly warnings: readonly string[];
 }

@@ -4,8 +4,9 @@ import { isIP } from 'node:net';
 import { isLoopback } from '@kvstore/std';
 
 /**
- * Returns the names of `before` that `next` lacks, if they include `host` or all but the loopback ones.
- * Otherwise returns none, because dropping one of several names is routine. Both certificates are in PEM.
+ * Returns the host names that `before` covers and `next` does not, but only if `host` or every
+ * non-loopback name is among them. Otherwise returns an empty list, because dropping one of several
+ * names is routine. Both certificates are in PEM.
  */
 export function lostNames(
   before: string,

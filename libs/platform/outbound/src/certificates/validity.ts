@@ -60,8 +60,9 @@ export function trustsItself({ cert, ca }: Certificates): boolean {
 }
 
 /**
- * A file may keep authorities that were renewed or have retired. So only the best one of each name
- * counts, and an invalid one only if it has signed this side's chain, or if none is valid.
+ * A CA file may still contain renewed or retired CAs. So for each subject, only the valid
+ * certificate that expires last counts. An invalid certificate counts only if it issued this side's
+ * chain, or if no CA is valid.
  */
 function relevantAuthorities(
   all: readonly X509Certificate[],

@@ -1,6 +1,6 @@
 /**
- * The proxy of this process (ADR 40). It is set once at the start, and threads that start later inherit it.
- * The variables `HTTPS_PROXY` and `HTTP_PROXY` never choose it.
+ * The proxy of this process (ADR 40). It is set once at startup, and threads that start later
+ * inherit it. The variables `HTTPS_PROXY` and `HTTP_PROXY` do not set the proxy.
  */
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
 

@@ -2,8 +2,8 @@
  * Decides whether a connection goes through the proxy.
  *
  * Invariants
- *   1. A connection to this machine never does: the proxy would connect to its own machine.
- *   2. The proxy gets no refused address, and no name that resolves to one here. The proxy must
+ *   1. Connections to this machine are always direct: the proxy would connect to itself instead.
+ *   2. Forbidden addresses, and names that resolve to them here, are never proxied. The proxy must
  *      check other names.
  */
 import { isIP } from 'node:net';

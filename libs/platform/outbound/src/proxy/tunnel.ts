@@ -1,4 +1,4 @@
-/** Connections through a proxy, by the CONNECT requests of `node:http`. TLS runs inside the tunnel, up to the server. */
+/** Tunnels connections through a proxy with HTTP CONNECT. TLS runs end to end inside the tunnel. */
 import { once } from 'node:events';
 import type { Agent, ClientRequestArgs, IncomingMessage } from 'node:http';
 import { isIPv6, type Socket } from 'node:net';
@@ -13,14 +13,17 @@ import { passesProxy } from './route.ts';
 
 const TUNNEL_MS_MAX = 10_000;
 
-/** The message is for operators. The error has no `code`, which callers would report as the server's. */
+/**
+ * The message is for operators. The error has no `code`, because callers would attribute it to the
+ * target server.
+ */
 export class ProxyError extends Error {
   override readonly name = 'ProxyError';
 }
 
-/** The agent notes here what a request waits for, because the caller's time limit may end before the tunnel's. */
+/** Records what a request is waiting for, because the caller may time out before the tunnel does. */
 export interface TunnelProgress {
-  /** Set while the proxy has not answered: the message for a timeout. */
+  /** The error message to use on a timeout. Set only while waiting for the proxy. */
   unanswered?: string | undefined;
 }
 
