@@ -1,4 +1,4 @@
-/** Moves the revision of an empty cluster ahead, for a restore of everything. */
+/** Advances the revision of an empty cluster, for a full restore. */
 import { failure, type Failure, isFailure } from '@kvstore/contract';
 import { RejectCode, type RetainedOutcome } from '@kvstore/state-machine';
 import { assert, type Revision } from '@kvstore/std';

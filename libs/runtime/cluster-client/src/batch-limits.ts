@@ -1,4 +1,4 @@
-/** The sizes at which a client cuts its batches: those of the contract, or lower ones. */
+/** Size limits for a client's batches. They default to the protocol's limits, and may be lower. */
 import { Limits } from '@kvstore/contract';
 
 export interface BatchLimits {

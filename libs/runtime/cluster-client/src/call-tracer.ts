@@ -1,6 +1,6 @@
 /**
- * The port by which a gateway learns the route and timings of the calls that it traces. Times are
- * those of the client's monotonic clock.
+ * The interface through which a gateway receives the route and timings of traced calls. All times
+ * are on the client's monotonic clock.
  */
 import type { ApplyTimes, CommitTimes } from '@kvstore/contract';
 import type { LogIndex, NodeId } from '@kvstore/std';

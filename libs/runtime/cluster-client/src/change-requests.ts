@@ -1,6 +1,6 @@
 /**
- * Long-polls the home storage for the next changes. The storage answers as soon as it has a change,
- * or when the wait time is over.
+ * Long-polls the gateway's preferred storage (its home) for the next changes. The storage answers
+ * as soon as it has a change, or when the wait time is over.
  */
 import {
   type Bus,

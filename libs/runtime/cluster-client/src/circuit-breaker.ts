@@ -1,7 +1,7 @@
 /**
- * Circuit breaker of one storage (Nygard, "Release It!"). After some failures in a row the storage
- * is not asked for a while. Then one trial request decides whether the breaker closes. The pause
- * doubles with every attempt that fails.
+ * Circuit breaker of one storage (Nygard, "Release It!"). After three consecutive failures, the
+ * storage is avoided for a while. Then one trial request decides whether the breaker closes. The
+ * pause doubles with every attempt that fails.
  *
  * Unlike a library, this implementation reads the time from the `Clock` port, so that the simulator
  * controls it, and costs a comparison per batch.

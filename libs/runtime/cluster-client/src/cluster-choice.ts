@@ -1,7 +1,8 @@
 /**
- * Decides which cluster a gateway follows when it receives marks from several with the same name.
- * That happens when a founder has lost its disk and founded again, and after a recovery or a
- * restore into a new cluster.
+ * Decides which cluster a gateway follows when it receives marks (a leader's periodic
+ * announcements) from several clusters with the same name. That happens when a cluster's first node
+ * loses its disk and bootstraps a new cluster, and after a recovery or a restore into a new
+ * cluster.
  *
  * Invariants
  *   1. A gateway with local data follows only the cluster of that data.
@@ -131,7 +132,10 @@ export class ClusterChoice {
   }
 }
 
-/** Whether `part` may consist of nodes that `whole` has lost. A single node may also be one that `whole` has removed. */
+/**
+ * Whether `part` may have split off from `whole`: it is smaller, and either all its nodes are
+ * members of `whole`, or it is a single node, which `whole` may have removed.
+ */
 function mayHaveSplit(part: HeardCluster, whole: HeardCluster): boolean {
   if (part.members.length >= whole.members.length) return false;
   return part.members.length === 1 || part.members.every((node) => whole.members.includes(node));

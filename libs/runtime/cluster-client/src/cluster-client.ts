@@ -1,4 +1,7 @@
-/** The routed client of one gateway: implements `KvClient` over the bus. `Writer` and `Reader` share its routing. */
+/**
+ * A gateway's client for its cluster. Implements `KvClient` over the bus. `Writer` and `Reader`
+ * share its routing.
+ */
 import {
   askControl,
   type BackupReport,
@@ -77,7 +80,7 @@ export interface ClusterClientOptions extends ClusterChoiceOptions {
   readonly secret: FrameSecret;
   /** See `FrameIdentity`. */
   readonly localTag?: Uint8Array | undefined;
-  /** The initial members. Later, the members are taken from marks. */
+  /** The initial members. Later, the members are taken from marks (the leader's periodic announcements). */
   readonly nodes: readonly NodeId[];
   readonly home: PreferredHome;
   /** Name of the backup service. */
@@ -342,7 +345,10 @@ export class ClusterClient implements KvClient, FeedSource {
     this.#features.learned(level);
   }
 
-  /** Raises the level to that of this build now, not with the first request that needs it. */
+  /**
+   * Raises the cluster's feature level to this build's level now, without waiting for a request
+   * that needs it.
+   */
   raiseLevel(timeoutMs: number): Promise<Failure | undefined> {
     return this.#features.reach(FEATURE_LEVEL, timeoutMs);
   }
@@ -486,8 +492,8 @@ export class ClusterClient implements KvClient, FeedSource {
   }
 
   /**
-   * Reports this gateway's protection to each consensus process, and returns the reports that they
-   * hold for all gateways.
+   * Tells each consensus process whether this gateway requires credentials, and returns the reports
+   * that they hold for all gateways.
    */
   async exchangeProtection(
     protection: Protection,

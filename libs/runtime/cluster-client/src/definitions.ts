@@ -1,9 +1,9 @@
 /**
- * Stored definitions, as a gateway or the backup service uses them. Reads are linearizable by
- * default. Failures are returned, not thrown.
+ * Reads and changes stored definitions (such as quotas, indexes and schemas), for a gateway or the
+ * backup service. Reads are linearizable by default. Failures are returned, not thrown.
  *
- * Changes need feature level 9, and a single node raises its level for them. While a cluster has a
- * lower one, every call fails with UNAVAILABLE.
+ * Changes need feature level 9, and a single node raises its level for them. While a cluster is
+ * below that level, every call fails with UNAVAILABLE.
  */
 import { type Failure, failure, isFailure } from '@kvstore/contract';
 import {
@@ -81,8 +81,9 @@ export class Definitions {
   }
 
   /**
-   * Makes `holder` the one that does the background work of a definition, for `ttlMs` of log time.
-   * The holder passes the returned version to its next `set`, which fails if another has claimed it since.
+   * Gives `holder` the exclusive right to do a definition's background work, for `ttlMs` of log
+   * time. The holder passes the returned version to its next `set`, which fails if another holder
+   * has claimed the definition since.
    */
   claim(
     id: DefinitionId,

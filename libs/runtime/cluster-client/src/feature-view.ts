@@ -1,9 +1,9 @@
 /**
- * The feature levels of a cluster, from the status of all members: that of the state, and that of every process which works on
- * it. Pure.
+ * Derives feature levels from the status of all members: the level of the cluster's state, and the
+ * highest level that each process supports (`knows`). Does no IO.
  *
- * A process that does not name its level has level 1, because the first builds do not know levels.
- * The same holds for a session that no gateway has claimed.
+ * A process that reports no level counts as level 1, because the earliest builds had no levels. So
+ * does a session that no gateway has claimed as its own.
  */
 import type { GatewayClaim, LiveSession } from '@kvstore/contract';
 import type { NodeStatus } from './kv-client.ts';
@@ -12,7 +12,7 @@ export interface Participant {
   /** The process's name as shown to operators. */
   readonly name: string;
   readonly knows: number;
-  /** The process has answered. Its level changes only with its build. */
+  /** True if the process has answered, so that its level is certain until it is upgraded. */
   readonly isSure: boolean;
 }
 
@@ -63,12 +63,12 @@ function byNode(a: NodeStatus, b: NodeStatus): number {
   return a.node.localeCompare(b.node, 'en', { numeric: true });
 }
 
-/** The highest level that all processes know. */
+/** The highest level that all processes support. */
 export function commonLevel({ participants }: FeatureView): number {
   return Math.min(...participants.map(({ knows }) => knows));
 }
 
-/** The processes that do not know `level`. */
+/** The processes that do not support `level`. */
 export function lacking({ participants }: FeatureView, level: number): readonly Participant[] {
   return participants.filter(({ knows }) => knows < level);
 }
@@ -78,12 +78,15 @@ export function namesOf(participants: readonly Participant[]): readonly string[]
   return [...new Set(participants.map(({ name }) => name))];
 }
 
-/** Whether one of these names is that of an older process. In a new cluster, processes are only missing. */
+/**
+ * Whether any of these names belongs to a process on an older version, as opposed to a process that
+ * has not reported yet, as in a new cluster.
+ */
 export function needsUpgrade(names: readonly string[]): boolean {
   return names.some((name) => ![SILENT, RESTARTED, NAMELESS].some((end) => name.endsWith(end)));
 }
 
-/** Completes "this needs …", for a feature that the processes of these names hold back. */
+/** Completes the sentence "this needs …" for a feature that the named processes are blocking. */
 export function levelRequirement(names: readonly string[]): string {
   const list = names.join(', ');
   if (needsUpgrade(names)) return `the whole cluster upgraded, and some of it is not: ${list}`;

@@ -1,10 +1,11 @@
 /**
- * Knows the feature level of the cluster's state, and raises it to that of this build. It asks all members periodically until
- * every process knows a higher level, then writes the command that raises it.
+ * Tracks the feature level of the cluster's state, and raises it to this build's level. Polls all
+ * members until every process supports a higher level, then writes the command that raises it.
  *
  * Invariants
  *   1. `level` is never above the state's, and never falls.
- *   2. Nothing above `level` is sent to processes that may not know it: callers wait for `reach`.
+ *   2. Nothing above `level` is sent to processes that may not support it: callers wait for
+ *      `reach`.
  *   3. Once the level is this build's own, no requests are sent and no timer runs.
  */
 import { type Failure, failure, type GatewayClaim } from '@kvstore/contract';
@@ -29,11 +30,14 @@ export interface FeaturesOptions {
    * then. If that release already cannot open the data, the level rises at once.
    */
   readonly isAlone: boolean;
-  /** The claim of this gateway, while it has a session. */
+  /** Returns this gateway's name, sessions and level, or undefined while it has no session. */
   readonly own: () => GatewayClaim | undefined;
   /** Asks each member for its status, and sends it `own`. */
   readonly ask: (timeoutMs: number) => Promise<readonly NodeStatus[]>;
-  /** Raises the level if no other session is live. Resolves to whether the state has that level now. */
+  /**
+   * Raises the level if no session outside `sessions` is live. Resolves to whether the state has
+   * that level now.
+   */
   readonly raise: (level: number, sessions: readonly number[] | 'any') => Promise<boolean>;
   /** Called whenever `level` has risen. */
   readonly onRisen?: () => void;
@@ -67,7 +71,7 @@ export class Features {
   #level = LEVEL_MIN;
   #view: FeatureView | undefined;
   #seenAtMs = Number.NEGATIVE_INFINITY;
-  /** Since when every round has found a process that may not know this build's level. */
+  /** The time since which every poll has found a process that may not support this build's level. */
   #heldSinceMs: number | undefined;
   #isLooking = false;
   readonly #backoff = new Backoff(RETRY);

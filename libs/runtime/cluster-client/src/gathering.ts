@@ -1,6 +1,7 @@
 /**
- * Delays work that many requests can share. Requests arrive on many sockets, a few in each turn of
- * the event loop. As long as each turn brings more requests, the work waits for another turn.
+ * Coalesces requests by briefly delaying work that they can share. Requests arrive on many sockets,
+ * a few in each turn of the event loop. As long as each turn brings more requests, the work waits
+ * for another turn.
  */
 import type { Timers } from '@kvstore/std';
 
@@ -16,7 +17,7 @@ export class Gathering {
   readonly #onGathered: () => void;
   #isInProgress = false;
 
-  /** `queued` counts the requests that wait. */
+  /** `queued` returns the number of waiting requests. */
   constructor(timers: Timers, queued: () => number, onGathered: () => void) {
     this.#timers = timers;
     this.#queued = queued;

@@ -1,15 +1,16 @@
 /**
- * Chooses the home of a gateway among the storages that are in good state.
+ * Chooses a gateway's home: the storage that it reads from first, and that sends it the outcomes of
+ * its writes. Only good storages qualify: those that are healthy, responsive and not far behind.
  *
  * A gateway prefers the storage of its own node. Gateways without a local storage are spread over
- * the members by their numbers. While the preferred storage is not good, its gateways are spread
+ * the members by gateway number. While the preferred storage is not good, its gateways are spread
  * over the rest.
  *
  * Invariants
- *   1. A home that is not good is left at once.
- *   2. A good home is left only for a choice that has been the same for a while, and that has sent
- *      a beacon meanwhile. The wait doubles when a home fails soon after a return, so a storage
- *      that sends beacons but does not answer costs few requests.
+ *   1. The gateway leaves its home as soon as the home stops being good.
+ *   2. It leaves a good home only for a storage that has been the best choice for a while, and has
+ *      sent a beacon (a periodic status message) meanwhile. The wait doubles if a home fails soon
+ *      after such a move, so a storage that sends beacons but does not answer costs few requests.
  */
 import { backoffMs, type Clock, type NodeId } from '@kvstore/std';
 

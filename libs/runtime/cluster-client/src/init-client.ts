@@ -1,6 +1,7 @@
 /**
- * The gateway's part of `kvstore init`: it tells the initial members that they may found the cluster,
- * until one has done so. Each of them checks for itself that all known nodes are empty.
+ * The gateway's part of `kvstore init`: it repeatedly tells the initial members that they may found
+ * (bootstrap) the cluster, until one has done so. Each member checks for itself that all known
+ * nodes are empty.
  */
 import { type ConsensusStatus, failure, type Failure, type StatusRequest } from '@kvstore/contract';
 import type { Clock, NodeId, Timers } from '@kvstore/std';
@@ -9,7 +10,7 @@ import type { InitResult } from './kv-client.ts';
 export interface InitClientOptions {
   /** Identifies this run of the gateway process. */
   readonly process: string;
-  /** Resolves with undefined if the consensus of that node does not answer in time. */
+  /** Resolves with undefined if the consensus service of that node does not answer in time. */
   readonly ask: (
     node: NodeId,
     request: StatusRequest,
@@ -28,8 +29,8 @@ const RETRY_AFTER_MS = 500;
 export class InitClient {
   readonly #options: InitClientOptions;
   /**
-   * Part of the request id, which stays the same until a caller gets a result, because the nodes
-   * may found the cluster between two attempts.
+   * The number of results returned so far, used in the request id. The id must stay the same across
+   * retries, because the nodes may found the cluster between two attempts.
    */
   #results = 0;
 

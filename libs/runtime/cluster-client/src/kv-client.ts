@@ -1,5 +1,5 @@
 /**
- * The port of a gateway to its cluster, used by `KvApi`. `ClusterClient` implements it over the
+ * A gateway's interface to its cluster, used by `KvApi`. `ClusterClient` implements it over the
  * bus. Failures are returned as values; a promise rejects only on a bug.
  */
 import type {
@@ -45,7 +45,10 @@ export type Consistency =
 
 /** One of the commands and queries that a client's request needs. */
 export interface RequestStep {
-  /** An earlier step has passed the rate limits, which do not stop a request halfway. */
+  /**
+   * True if an earlier step of the request has passed the rate limits. Later steps are exempt, so
+   * that a request is not stopped halfway.
+   */
   readonly isFollowUp?: boolean | undefined;
 }
 
@@ -55,7 +58,7 @@ export interface GetRequest extends RequestStep {
   readonly consistency: Consistency;
   /** Wait until the store has reached this revision, whatever the consistency. */
   readonly minRevision: Revision | undefined;
-  /** Read the past: the key as it was at this revision. */
+  /** Read the key as it was at this revision. */
   readonly atRevision: Revision | undefined;
 }
 
@@ -167,14 +170,20 @@ export interface KvClient {
   init(timeoutMs: number): Promise<InitResult>;
   /** Applies the requested membership change, and returns the resulting members. */
   members(request: MemberRequest, timeoutMs: number): Promise<MemberList | Failure>;
-  /** Asks the backup service, which begins long work and answers at once. */
+  /**
+   * Sends a request to the backup service, which replies immediately and does long-running work in
+   * the background.
+   */
   backups(request: BackupRequest, timeoutMs: number): Promise<BackupReport | Failure>;
-  /** Undefined when writes and linearizable reads can be served, else why not, in one line. */
+  /** A one-line reason why writes and linearizable reads cannot be served, or undefined if they can. */
   readonly notReady: string | undefined;
   /** Feature level of the cluster's state, as far as this gateway knows. */
   readonly featureLevel: number;
   /** Names of processes that are, or may be, too old for all features of this gateway, as last seen. */
   readonly upgradePending: readonly string[];
-  /** The present log time, to compare stored times with. Until a leader has answered, this machine's clock. */
+  /**
+   * The current log time (the cluster's clock), for comparison with stored times. Falls back to
+   * this machine's clock until a leader has answered.
+   */
   readonly logTimeMs: number;
 }

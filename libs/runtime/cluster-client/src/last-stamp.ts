@@ -1,4 +1,7 @@
-/** Reads the log time of the last committed entry, which every listing reports. */
+/**
+ * Reads the log time of the last committed entry, using a minimal range query: every range result
+ * reports that time.
+ */
 import { isFailure } from '@kvstore/contract';
 import { levelOfQuery, type RangeQuery } from '@kvstore/state-machine';
 import { type KvClient, LINEARIZABLE } from './kv-client.ts';
@@ -18,7 +21,7 @@ const NO_KEYS: RangeQuery = {
   resumeAt: undefined,
 };
 
-/** Returns undefined if the cluster does not answer, or has no listings yet. */
+/** Returns undefined if the cluster does not answer, or its feature level is too low for range queries. */
 export async function lastStamp(client: KvClient, timeoutMs: number): Promise<number | undefined> {
   if (client.featureLevel < levelOfQuery(NO_KEYS)) return undefined;
   const answer = await client.query(NO_KEYS, LINEARIZABLE, timeoutMs);

@@ -1,7 +1,7 @@
 /**
- * A clock whose `wallMs` is log time, for a process that applies no entries (ADR 42). It asks the
- * leader periodically, and runs on the monotonic clock in between. Each request tells the leader this
- * machine's clock, so that it can report a wrong one.
+ * A clock whose `wallMs` is log time (the cluster's clock), for a process that applies no entries
+ * (ADR 42). It asks the leader periodically, and runs on the monotonic clock in between. Each
+ * request tells the leader this machine's clock, so that the leader can report clock skew.
  *
  * Invariants
  *   1. Once the leader has answered, a jump of this machine's clock does not move `wallMs`.
@@ -17,7 +17,10 @@ export interface LogClockOptions {
     wallMs: number,
     timeoutMs: number,
   ) => Promise<Pick<ConsensusStatus, 'role' | 'time'> | undefined>;
-  /** The stamp of the last entry, for a leader of 0.3.0 or earlier, which does not tell the time. */
+  /**
+   * Returns the timestamp of the last entry. Used with a leader on 0.3.0 or earlier, which does not
+   * report its time.
+   */
   readonly lastStamp: (timeoutMs: number) => Promise<number | undefined>;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -64,8 +67,8 @@ export class LogClock implements Clock {
   }
 
   /**
-   * Converts log time for a comparison with other clocks. The two differ after the clocks of a
-   * majority were set back.
+   * Converts log time to Unix time, for comparison with other clocks. Log time runs ahead after the
+   * clocks of a majority of nodes were set back.
    */
   toUnixMs(logTimeMs: number): number {
     return this.#aheadMs > TOLERANCE_MS ? logTimeMs - this.#aheadMs : logTimeMs;

@@ -1,6 +1,6 @@
 /**
- * Sends requests about members to the leader. A request names the state that is wanted, so it can be retried, also at the next
- * leader, until an answer or the deadline comes.
+ * Sends membership requests to the leader. A request describes the desired state, so it is safe to
+ * retry, even with a new leader, until it is answered or the deadline passes.
  *
  * Invariant: "nothing was changed" is answered only when every attempt was refused or certainly never arrived.
  */
@@ -35,7 +35,7 @@ export interface MemberClientOptions {
 type Answer = MemberReply | 'not-sent' | 'no-answer';
 
 const RETRY_MS = 20;
-/** Limit of one attempt: the leader may have stopped in the middle of it. */
+/** Timeout of one attempt, in case the leader stops while handling it. */
 const ATTEMPT_MS_MAX = 2_000;
 /** The part of the timeout that is reserved for the reply's transit. */
 const ANSWER_MS = 50;
@@ -87,7 +87,10 @@ export class MemberClient {
       : (last ?? noLeader());
   }
 
-  /** After a transfer, or the removal of the leader, the new leader knows the state of the members. */
+  /**
+   * If leadership has moved, fetches the list again from the new leader, which knows the members'
+   * current state.
+   */
   async #byTheLeader(list: MemberList, asked: NodeId, deadlineMs: number): Promise<MemberList> {
     const { leader } = list;
     if (leader === asked || leader === undefined) return list;

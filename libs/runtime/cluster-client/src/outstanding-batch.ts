@@ -33,9 +33,12 @@ export interface OutstandingBatch {
   readonly bytesMax: number;
   readonly earliestDeadlineMs: number;
   readonly latestDeadlineMs: number;
-  /** Copies that were handed to the bus and not certainly refused. While it is above 0, the batch may be in the log. */
+  /**
+   * The number of times the batch was sent and not definitely refused. While this is above 0, the
+   * batch may be in the log.
+   */
   copies: number;
-  /** Index at which the batch is committed, by the leader's answer. */
+  /** The index at which the leader reported the batch committed. */
   committedAt: LogIndex | undefined;
   /** The storage that should send the outcome, as named by the last attempt. */
   home: NodeId | undefined;

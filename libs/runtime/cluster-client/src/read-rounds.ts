@@ -2,14 +2,15 @@
  * Decides when reads may be sent: one batch per few event-loop turns, and one ReadIndex round for all linearizable reads that
  * wait.
  *
- * A linearizable read joins the waiting list. A round that starts afterwards gives it an index, and the home storage answers it
- * at or above that index. While a round is open, new reads wait for the next one. Session and eventual reads skip the round.
- * So do `lease` reads while the leader's lease can be read in this process.
+ * A linearizable read joins the waiting list. A round that starts afterwards gives it an index, and
+ * the gateway's preferred storage (its home) answers it at or above that index. While a round is
+ * open, new reads wait for the next one. Session and eventual reads skip the round. So do `lease`
+ * reads while the leader's lease can be read in this process.
  *
  * A single client has no other reads to wait for: after a few reads that each came alone, the next one starts its round at once.
  *
- * No round starts while all its reads would only queue behind the range queries of an earlier
- * round. It starts when those are sent, and so serves more reads.
+ * A round is postponed if all its reads would only queue behind an earlier round's range queries.
+ * It starts once those queries are sent, and by then covers more reads.
  *
  * Invariants
  *   1. A round answers only reads that arrived before it started. The index of a lease is taken
@@ -17,7 +18,8 @@
  *      arrival and their answer, so the lease may expire meanwhile.
  *   2. The reads of a round that is abandoned (overdue, refusal, newer term) join a fresh one. Each takes the first index that
  *      one of its rounds gets, so reads are served even if every answer of a busy leader is overdue.
- *   3. A read keeps its index when it is retried. With a new one, it would never be served by storages that lag steadily.
+ *   3. A read keeps its index when it is retried. With a new index, it would never be served by
+ *      storages that lag steadily.
  */
 import {
   type Bus,
@@ -216,7 +218,7 @@ export class ReadRounds {
     this.#startRound();
   }
 
-  /** The reads join a fresh round, which the sweep or a new leader starts. */
+  /** Requeues the reads for a fresh round, which starts at the next sweep or leader change. */
   #abandon(reads: readonly WaitingRead[]): void {
     this.#round = undefined;
     this.#linearizable.push(...reads);
@@ -242,7 +244,7 @@ export class ReadRounds {
       return reply.kind === 'granted' ? reply.index : undefined;
     } catch (error) {
       if (error instanceof BusError) {
-        // The sweep has called for the leader long before a timeout.
+        // On a timeout, `sweep` has already called `callForLeader`.
         if (error.code !== 'TIMEOUT') routing.callForLeader();
       } else if (!(error instanceof DecodeError)) throw error;
       return undefined;

@@ -1,5 +1,6 @@
 /**
- * Reads of keys, and queries. `ReadRounds` decides when each may be sent, `StorageReads` sends it to a storage.
+ * Handles key reads and queries. `ReadRounds` decides when each may be sent, and `StorageReads`
+ * sends it to a storage.
  *
  * Invariant: every read is answered exactly once, at the latest at its deadline.
  */
@@ -27,7 +28,7 @@ const SWEEP_MS = 10;
 export class Reader {
   readonly #options: ReaderOptions;
   readonly #rounds: ReadRounds;
-  /** All reads that are not answered yet, for deadlines and the bound. */
+  /** All unanswered reads, tracked to enforce their deadlines and `waitingReadsMax`. */
   readonly #all = new Set<WaitingRead>();
   #queries = 0;
   readonly #sweeper: Sweeper;
@@ -110,7 +111,7 @@ export class Reader {
     this.#rounds.add(read);
   }
 
-  /** Returns whether anything waits. */
+  /** Returns whether any read is still waiting. */
   #sweep(): boolean {
     if (this.#all.size === 0) return false;
     const now = this.#options.clock.monotonicMs();

@@ -1,7 +1,8 @@
 /**
  * The batches for which the leader had no room, and when each is proposed again.
  *
- * Invariant: refused batches go one at a time and in order, because a later one may write the same keys.
+ * Invariant: refused batches are retried one at a time and in order, because a later one may write
+ * the same keys.
  */
 import { backoffMs } from '@kvstore/std';
 import type { OutstandingBatch } from './outstanding-batch.ts';

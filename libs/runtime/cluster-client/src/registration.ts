@@ -2,9 +2,9 @@
  * Registers the session of a gateway. A registration is a batch outside any session. A storage sends its outcome to the
  * gateway.
  *
- * Every build can apply the first form of a registration. That form is refused once the state of
- * the cluster has a higher feature level. The next registration then names the level that this
- * gateway knows.
+ * The legacy form of a registration carries no feature level, so every build can apply it. It is
+ * refused once the cluster's feature level is above 1. The next registration then includes the
+ * level that this gateway supports.
  *
  * A registration that is retried because its outcome was slow or lost may begin several sessions.
  * The gateway claims all of them; otherwise they would hold the feature level back until they
@@ -49,26 +49,29 @@ const LEVEL_MIN = 1;
 const ANSWER_MS = 1_000;
 /** Without an outcome after this time the registration is retried. */
 const RETRY_MS = 250;
-/** Interval after a refusal, which lasts until the gateway is upgraded. Long, because each attempt is an entry of the log. */
+/**
+ * Retry interval after a refusal. It is long, because refusals continue until the gateway is
+ * upgraded, and each attempt adds a log entry.
+ */
 const REFUSED_RETRY_MS = 5_000;
 /** Number of registrations and sessions to remember. Older sessions have expired by then. */
 const REMEMBERED_MAX = 32;
 
 export class Registration {
   readonly #options: RegistrationOptions;
-  /** Number of the registration that is in progress. */
+  /** Batch number of the registration in progress. */
   #batchNo: number | undefined;
   /**
-   * A copy of the current registration was sent in the first form, which is refused whatever this
-   * gateway knows.
+   * True if any attempt of the current registration used the legacy form, which may be refused
+   * regardless of this gateway's level.
    */
   #isFirstForm = false;
-  /** Numbers of the last registrations. */
+  /** Batch numbers of recent registrations. */
   #batchNos: readonly number[] = [];
   /** Sessions of the last registrations. */
   #sessions: readonly number[] = [];
   #sentAtMs = Number.NEGATIVE_INFINITY;
-  /** Why this gateway gets no session; undefined while it was not refused. */
+  /** The reason why this gateway was refused a session, if it was. */
   refusal: string | undefined;
 
   constructor(options: RegistrationOptions) {
@@ -94,7 +97,7 @@ export class Registration {
   request(): void {
     const { bus, frames, subjects, routing, gateway, clock, random } = this.#options;
     const { leader, home } = routing;
-    // Why: an idle cluster sends marks and beacons rarely, and the call wakes it.
+    // Why: an idle cluster rarely announces its leader and storages, and `callForLeader` wakes it.
     if (leader === undefined || home === undefined) {
       routing.callForLeader();
       return;

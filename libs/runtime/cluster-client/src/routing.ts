@@ -1,5 +1,7 @@
 /**
- * Knows where to send requests: the leader and the members from marks and refusals, the storages from beacons.
+ * Tracks where to send requests. It learns the leader and the members from marks (the leader's
+ * periodic announcements) and from refusals, and the storages from beacons (their periodic status
+ * messages).
  *
  * The home storage sends the outcomes of this gateway's batches and is asked first. It is chosen
  * (`home-choice.ts`) among those that send beacons, are healthy, not too far behind, and answer.
@@ -53,7 +55,7 @@ export interface RoutingOptions extends ClusterChoiceOptions {
 const LEADER_SILENT_MS = 1_000;
 /** Minimum interval between two calls for a leader. */
 const CALL_MS = 100;
-/** A home that is further behind the best storage than this many entries is given up. */
+/** The gateway leaves a home that lags the most advanced storage by more than this many entries. */
 const LAG_ENTRIES_MAX = 2_000;
 /** How long the order of storages is cached while all are good. A silent one is noticed that much later. */
 const ORDER_MS = 50;

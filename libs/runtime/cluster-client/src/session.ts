@@ -1,10 +1,11 @@
 /**
- * The session of one gateway incarnation: its id, the numbers of its batches, and the window.
+ * The session of one run of a gateway: its id, its batch numbers, and the window of outstanding
+ * batches.
  *
  * Invariants
  *   1. A batch number is used once, for one sequence of bytes.
- *   2. `doneBelow` is at or below every outstanding number. So the state machine keeps the outcome of every batch that may be
- *      sent again.
+ *   2. `doneBelow` is at or below every outstanding number. So the state machine keeps the outcome
+ *      of every batch that may be sent again.
  *   3. At most `sessionBatchesMax` numbers lie between `doneBelow` and the next number.
  */
 import { Limits } from '@kvstore/contract';

@@ -1,6 +1,6 @@
 /**
- * Sends reads to storages: to the home first, and to another one if the home does not answer or
- * lags. Key reads are batched, and queries are sent individually.
+ * Sends reads to storages: first to the gateway's preferred storage (its home), and to another if
+ * the home does not answer or lags. Key reads are batched, and queries are sent individually.
  *
  * Only a few range queries are in flight at a time. Otherwise a busy gateway would fill the queue
  * of its home until attempts time out there, and would then leave a healthy home for a remote one.
@@ -64,7 +64,7 @@ export interface ReadSource {
   onBacklogSent(): void;
 }
 
-/** What a storage waits for, and how long. */
+/** The index and revision that a storage must reach before it answers, and how long it may wait for them. */
 interface Awaited {
   readonly minIndex: LogIndex;
   readonly minRevision: Revision;
@@ -120,7 +120,10 @@ export class StorageReads {
     return this.#hasBacklog && reads.every((read) => this.#isLimited(read));
   }
 
-  /** A read that waits for a revision above any seen so far goes alone, so that it delays no other. */
+  /**
+   * A read that waits for a revision above any seen so far is sent separately, so that it does not
+   * delay other reads.
+   */
   send(reads: readonly WaitingRead[], minIndex: LogIndex): void {
     let together: WaitingGet[] = [];
     let keyBytes = 0;

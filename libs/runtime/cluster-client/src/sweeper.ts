@@ -1,10 +1,11 @@
 /**
- * Calls `sweep` every few milliseconds while something waits, and rarely or never otherwise, so that an idle gateway uses no
- * CPU. `sweep` returns whether anything waits. `wake` reports that something waits from now on.
+ * Calls `sweep` every few milliseconds while work is pending, and rarely or never otherwise, so
+ * that an idle gateway uses no CPU. `sweep` returns whether work is still pending. Call `wake` when
+ * new work arrives.
  */
 import type { Timer, Timers } from '@kvstore/std';
 
-/** The idle interval that turns sweeps off while nothing waits. */
+/** The idle interval that turns sweeps off while no work is pending. */
 export const NEVER = Number.POSITIVE_INFINITY;
 
 export class Sweeper {
@@ -23,7 +24,7 @@ export class Sweeper {
     this.#sweep = sweep;
   }
 
-  /** Cheap when awake: called per request. */
+  /** Called for every request, so it is cheap when already awake. */
   wake(): void {
     if (this.#busy || this.#stopped) return;
     this.#busy = true;
@@ -42,7 +43,7 @@ export class Sweeper {
     this.#timer = this.#timers.after(delayMs, () => {
       if (this.#stopped) return;
       this.#busy = false;
-      // Why `||`: the sweep itself may have called `wake`.
+      // The sweep itself may call `wake`, which sets `#busy` and starts a new timer.
       this.#timer = undefined;
       const busy = this.#sweep() || this.#busy;
       if (this.#timer !== undefined) return;

@@ -7,7 +7,7 @@ import type { Consistency, GetRequest, GetResult, QueryAnswer, QueryOptions } fr
 interface Waiting {
   /** The read needs an index, from a ReadIndex round or from a lease. */
   readonly isLinearizable: boolean;
-  /** The index of a lease will do. */
+  /** The read may take its index from the leader's lease instead of a ReadIndex round. */
   readonly mayUseLease: boolean;
   readonly minRevision: Revision;
   readonly deadlineMs: number;
@@ -115,7 +115,7 @@ function isLinearizable({ kind }: Consistency): boolean {
   return kind === 'linearizable' || kind === 'lease';
 }
 
-/** A read of a past revision without a round waits until the storage has reached that revision. */
+/** A non-linearizable read of a past revision waits until the storage has reached that revision. */
 function minRevisionOf(
   consistency: Consistency,
   minRevision: Revision | undefined,

@@ -1,6 +1,7 @@
 /**
- * Keeps the work limit at what the memory of the smallest member allows, unless an operator has set it.
- * The members are asked when the feature level rises, a storage starts, or the members change.
+ * Keeps the work limit (the cap on the work that one log entry may cause) at the value that the
+ * member with the least memory allows, unless an operator has set it. The members are asked when
+ * the feature level rises, a storage starts, or the members change.
  *
  * Invariants
  *   1. The limit rises only if the storages of all members have answered.
@@ -18,7 +19,7 @@ import type { KvClient, NodeStatus } from './kv-client.ts';
 const ANSWER_MS = 2_000;
 const RETRY = { pauseMsMin: 200, pauseMsMax: 30_000 };
 
-/** The work limit and the memory behind it, as the storages report them. */
+/** The work limit and the memory that it is based on, as the storages report them. */
 export interface WorkLimitView {
   /** The limit reported by the most up-to-date storage. Undefined if none is set yet. */
   readonly limit: WorkLimit | undefined;
@@ -47,7 +48,7 @@ export function workLimitView(nodes: readonly NodeStatus[]): WorkLimitView | und
   };
 }
 
-/** Sets the limit that the view allows, unless an operator has set one. */
+/** Builds the command that sets the limit that the view allows, unless an operator has set one. */
 export function automaticLimit({ safeBytes: bytes }: WorkLimitView): WriteRequest {
   return {
     kind: 'set-work-limit',
@@ -104,7 +105,10 @@ export class WorkLimitTracker {
     }, onFatal);
   }
 
-  /** Resolves with whether the limit was found right. A change is checked again: another gateway may have raced it. */
+  /**
+   * Resolves to true if the limit was already correct. After a change it resolves to false, so that
+   * the limit is checked again: another gateway may have changed it concurrently.
+   */
   async #adjust(): Promise<boolean> {
     const view = workLimitView(await this.#options.ask(ANSWER_MS));
     if (view?.limit === undefined) return false;

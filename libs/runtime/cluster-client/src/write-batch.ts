@@ -11,7 +11,7 @@ export function bytesOf(requests: readonly PendingWrite[]): number {
   return requests.reduce((sum, request) => sum + request.bytesMax, 0);
 }
 
-/** How many requests from `start` make the next batch: at least one. */
+/** Returns how many requests from `start` fit in the next batch, at least one. */
 export function cutBatch(
   queue: readonly PendingWrite[],
   start: number,

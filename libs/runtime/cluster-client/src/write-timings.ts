@@ -1,6 +1,7 @@
 /**
- * Fetches the timings of each hop for traced writes: asks leader and storage how long their entries took there. One question to each of
- * them covers all writes that were answered within `GATHER_MS`. No write waits for it (ADR 24).
+ * Fetches the timings of each hop for traced writes: asks the leader and the storage how long they
+ * spent on each entry. One request to each covers all writes that were answered within `GATHER_MS`.
+ * Writes never wait for these requests (ADR 24).
  */
 import {
   type ConsensusStatus,
@@ -66,7 +67,7 @@ export class WriteTimings {
     return result;
   }
 
-  /** Waiting writes are reported with the timings known here. */
+  /** Reports the pending writes with only the locally known timings. */
   stop(): void {
     this.#timer?.cancel();
     for (const each of [...this.#older.splice(0), ...this.#newer.splice(0)])

@@ -1,15 +1,16 @@
 /**
- * Writes: from the requests of a gateway to batches in the log, and back to outcomes.
+ * Batches a gateway's writes, proposes them to the log, and returns their outcomes.
  *
- * Commands of a few event-loop turns become one batch, cut by the rules of `contract`. A batch goes to the leader. Its
- * outcome comes from the home storage, usually before the leader's answer has been processed. If the outcome is missing,
- * another storage is asked. If the leader's answer is missing, the same bytes are proposed again. That is harmless, because
- * the state machine recognises a batch by its session and number.
+ * Commands of a few event-loop turns become one batch, within the size limits in `contract`. A
+ * batch goes to the leader. Its outcome comes from the gateway's preferred storage (its home),
+ * usually before the leader's answer has been processed. If the outcome is missing, another storage
+ * is asked. If the leader's answer is missing, the same bytes are proposed again. That is harmless,
+ * because the state machine recognises a batch by its session and number.
  *
  * Invariants
  *   1. Every request is answered exactly once, at the latest at its deadline.
  *   2. "Certainly not applied" is answered only when no copy of the batch may be in the log.
- *   3. A batch is never sent under another session, and never again once its number is ended.
+ *   3. A batch is never sent under another session, and never again after `Session.end`.
  *   4. Queue and window are bounded. Above their limits the answer is OVERLOADED at once. A batch for which the
  *      leader has no room waits in the window, and is proposed again until its deadline, but never after a later batch
  *      with one of its keys.
@@ -107,7 +108,7 @@ const SESSION_SURE_SHARE = 0.8;
 const SWEEP_MS = 10;
 const IDLE_SWEEP_MS = 5_000;
 const OUTCOME_PATIENCE_MS = 20;
-/** A storage waits for at most a second until it has applied the batch. */
+/** Timeout of an outcome query. A storage waits up to one second for the batch to be applied. */
 const OUTCOME_ANSWER_MS = 1_100;
 const REPROPOSE = { pauseMsMin: 250, pauseMsMax: 2_000 };
 const LEADER_WAIT_MS = 20;
@@ -214,7 +215,7 @@ export class Writer {
     });
   }
 
-  /** Called on the first mark of a newer term. Batches without an answer are proposed again at once. */
+  /** Called when a leader announces a newer term. Batches without an answer are proposed again at once. */
   onNewTerm(): void {
     if (this.#session === undefined) this.#registration.request();
     for (const batch of this.#outstanding.values()) {
@@ -338,7 +339,10 @@ export class Writer {
     }
   }
 
-  /** A refusal concerns only the copy that it answers: an earlier one may still be in the log. */
+  /**
+   * A refusal applies only to the attempt that it answers: an earlier copy of the batch may still
+   * be in the log.
+   */
   #onReply(
     batch: OutstandingBatch,
     leader: NodeId,
@@ -566,7 +570,7 @@ export class Writer {
 
   // --- deadlines and retries --------------------------------------------------------------------
 
-  /** Returns whether anything waits. */
+  /** Returns whether any work is pending. */
   #sweep(): boolean {
     const now = this.#options.clock.monotonicMs();
     this.#sweepQueue(now);
@@ -641,7 +645,7 @@ export class Writer {
   #notSent(): Failure {
     if (!this.#refusedBatches.isEmpty) return overloaded();
     // Check this before blaming a missing leader, because a heavy entry also delays the leader's
-    // marks.
+    // announcements.
     if (this.#deferrals.isPacing) return lateBehindHeavyWrites();
     const { leader, conflict = 'no leader was found in time' } = this.#options.routing;
     return leader === undefined

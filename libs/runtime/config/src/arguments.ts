@@ -1,6 +1,6 @@
 /**
- * The command-line parser of every program. Options may stand anywhere before `--`. Negative numbers are positional arguments:
- * `kvstore incr stock -5`.
+ * The command-line parser of every program. Options may appear anywhere before `--`. Negative
+ * numbers are positional arguments: `kvstore incr stock -5`.
  *
  * Input that a command would ignore is refused before the command runs: an unknown option, an empty
  * value (an unset shell variable), an option with two different values, and options that exclude
@@ -18,7 +18,7 @@ export interface Option {
   readonly short?: string;
   /** The option may be given several times, and `all` has each value. */
   readonly isRepeatable?: boolean;
-  /** An empty value has a meaning, which `text` states. */
+  /** An empty value is allowed, and `text` explains what it means. */
   readonly mayBeEmpty?: boolean;
   /** Options that contradict this option, or that have no effect with it. */
   readonly excludes?: readonly string[];
@@ -194,7 +194,10 @@ function optionOf(given: string, options: Options): readonly [string, Option] {
   throw new UsageError(`there is no option ${given}${hint}`, given);
 }
 
-/** The end of a message about an unknown option, variable or key. A name that ends with the given one is preferred. */
+/**
+ * Returns the suggestion to append to a message about an unknown option, variable or key. A name
+ * that ends with the given one is preferred.
+ */
 export function nearestHint(given: string, known: readonly string[]): string {
   const end = given.replace(/^(--|KVSTORE_)/, '');
   const longer = known.filter((name) => ['.', '-', '_'].some((mark) => name.endsWith(mark + end)));

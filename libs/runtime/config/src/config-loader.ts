@@ -4,7 +4,7 @@
  *
  * Nothing is ignored silently. An unknown flag, variable or key is an error that suggests the
  * nearest name. An invalid value is an error too. All inputs come in through `ConfigSources`, so
- * that a test owns them; nothing is read when this module is imported.
+ * that tests can control them; nothing is read when this module is imported.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
@@ -79,7 +79,7 @@ export function processSources(): ConfigSources {
   return { argv, env: process.env, readFile: readIfPresent, exists: existsSync };
 }
 
-/** Throws `StartError` with code CONFIGURATION, one line that says what to correct. */
+/** Throws `StartError` with code CONFIGURATION and a one-line message that says what to correct. */
 export async function loadConfig<Values>(
   features: FeatureOptions<Values>,
   sources: ConfigSources,
@@ -258,7 +258,7 @@ async function settingsIn(
   return settings;
 }
 
-/** Flags and file keys of a secret name a file; those of other options hold the value. */
+/** For a secret, the flag or YAML key holds a file path. For other options it holds the value itself. */
 function settingOf(
   sources: ConfigSources,
   [field, option]: Entry,

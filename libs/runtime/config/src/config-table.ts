@@ -1,7 +1,7 @@
 /**
- * Every option of the services, once: key, type, default, meaning. Flags, environment variables,
- * file paths, validation, `--help` and the reference page are derived from this table. An option
- * is listed only when something uses it.
+ * The single definition of every service option: key, type, default and description. Flags,
+ * environment variables, file paths, validation, `--help` and the reference page are derived from
+ * this table. An option is listed only when something uses it.
  */
 import type {
   FeatureOptions,

@@ -12,7 +12,7 @@ export const STANDALONE = 'standalone';
 export const RECOVERED = 'recovery.ready';
 /** Where `kvstore restore` works. While it exists without `STANDALONE`, no node may start. */
 export const RESTORING = 'restore.new';
-/** The folders in which `kvstore recover` keeps the old data begin with this. */
+/** Name prefix of the folders in which `kvstore recover` keeps the old data. */
 export const BEFORE_RECOVERY = 'before-recovery';
 /**
  * Part of the name of the copy that `kvstore recover` keeps of the old secret:
@@ -22,7 +22,10 @@ export const FORMER_SECRET_MARK = '.before-';
 /** Where `kvstore cluster` keeps the data of removed nodes. */
 export const REMOVED = 'removed';
 
-/** One line about data that the process in `folder` does not serve. `dataDir` is absolute. */
+/**
+ * Returns a one-line warning about any data that the process in `folder` does not serve. `dataDir`
+ * is absolute.
+ */
 export function dataBeside(dataDir: string, folder: string): string | undefined {
   if (folder !== STANDALONE) {
     if (!existsSync(join(dataDir, STANDALONE, 'identity.json'))) return undefined;

@@ -100,7 +100,7 @@ export class Fields {
     return Object.fromEntries(headers);
   }
 
-  /** `hasTls`: whether the address of the mapping is an encrypted one. */
+  /** `hasTls` says whether the destination's address uses TLS. */
   tlsFiles(hasTls: boolean, read: ReadFile): TlsFiles {
     const [ca, cert, key] = TLS_FIELDS.map((field) => {
       if (!this.names.includes(field)) return undefined;

@@ -1,13 +1,13 @@
 /**
- * Variables that Kubernetes adds to every pod for each Service of its namespace, and Docker to a
- * container for each link. Their names begin with the name of the Service: one called
+ * Recognizes the variables that Kubernetes adds to every pod for each Service of its namespace, and
+ * Docker to a container for each link. Their names begin with the name of the Service: one called
  * `kvstore-gateway` makes `KVSTORE_GATEWAY_SERVICE_HOST`, `KVSTORE_GATEWAY_PORT` and
  * `KVSTORE_GATEWAY_PORT_8080_TCP_ADDR`, which are not KVStore options. One called `kvstore-http`
  * makes `KVSTORE_HTTP_PORT`, which collides with an option.
  */
 import type { ValueFault } from './value-fault.ts';
 
-/** Names that only such variables have, whatever the value. */
+/** Name patterns that identify a Service or link variable, whatever its value. */
 const NAMES = [
   /_SERVICE_(HOST|PORT(_[A-Z0-9_]+)?)$/,
   /_PORT_\d{1,5}_(TCP|UDP|SCTP)(_[A-Z_]+)?$/,

@@ -1,6 +1,6 @@
 /**
- * Flags that would have no effect. Only flags are checked: a file or a variable is often shared by processes that use different
- * parts of it.
+ * Detects flags that would have no effect. Only flags are checked: a file or a variable is often
+ * shared by processes that use different parts of it.
  */
 import { StartError } from '@kvstore/lifecycle';
 import type { FeatureOptions, OptionRow } from '@kvstore/options';
@@ -153,7 +153,10 @@ export function refuseClusterFlags(argv: readonly string[]): void {
   );
 }
 
-/** A warning, not an error: the same command line serves once the node has become a member. */
+/**
+ * Returns a warning about `--backup-node` on a standalone node. This is not an error, because the
+ * same command line is valid once the node has joined a cluster.
+ */
 export function unusedAlone(argv: readonly string[]): string | undefined {
   if (!hasFlag(argv, flagOf(CORE_OPTIONS.backupNode))) return undefined;
   return 'flag --backup-node has no effect on a node that runs alone';

@@ -1,4 +1,4 @@
-/** Figures for each of the last 60 whole minutes of the wall clock, without a timer. */
+/** Keeps statistics for each of the last 60 complete wall-clock minutes. Driven by `tick`, not by a timer. */
 
 export const HOUR_MINUTES = 60;
 export const MINUTE_MS = 60_000;
@@ -10,7 +10,7 @@ export class HourHistory<Figures extends object> {
   readonly #minutes: (Figures & { readonly atMs: number })[] = [];
   #minute: number;
 
-  /** `measure` is called when a minute has ended, for the figures of that minute. */
+  /** `measure` is called at the end of each minute, and returns that minute's statistics. */
   constructor(nowMs: number, measure: () => Figures) {
     this.#measure = measure;
     this.#minute = Math.floor(nowMs / MINUTE_MS);

@@ -1,4 +1,7 @@
-/** metrics: counters and histograms that cost a request two additions, and the port that serves them. */
+/**
+ * metrics: cheap counters and histograms (two additions per request), and the HTTP server that
+ * exposes them.
+ */
 export { observeBuild } from './build-info.ts';
 export { HOUR_MINUTES, HourHistory, MINUTE_MS } from './hour-history.ts';
 export { joinMetrics } from './join-metrics.ts';

@@ -151,7 +151,7 @@ export class MetricRegistry {
     this.#family(name, help, kind).observed.push(read);
   }
 
-  /** The present values. Observers run now. */
+  /** Returns the current values, calling every observer. */
   families(): readonly MetricFamily[] {
     return Array.from(this.#families, ([name, family]) => {
       const series: Series[] = [];
@@ -179,7 +179,7 @@ export class MetricRegistry {
     const family = this.#family(name, help, kind);
     const identity = JSON.stringify(Object.entries(labels).sort());
     const found = family.stored.get(identity);
-    // Invariant: one name has one kind, so the stored metric is of the asked class.
+    // Invariant: one name has one kind, so the stored metric is of the requested class.
     if (found !== undefined) return found.metric as M;
     const metric = create();
     family.stored.set(identity, { labels, metric });

@@ -1,10 +1,11 @@
 /**
- * `/metrics` on a port of its own, in Prometheus' text format, by the serializer of OpenTelemetry's exporter. `/livez` and
- * `/readyz` are there, too: probes need no certificate and no token.
+ * Serves `/metrics` on a dedicated port in the Prometheus text format, using the serializer from
+ * OpenTelemetry's exporter. Also serves `/livez` and `/readyz`, so that probes need no certificate
+ * or token.
  *
- * Why not the exporter itself: its server takes port 0 for "unset" and answers every path with a full collection
- * before it looks at limits. The registry is handed to the serializer in OpenTelemetry's data model, so no meter,
- * view or aggregation of the SDK runs.
+ * Why not the exporter's own server: it treats port 0 as "unset", and runs a full collection for
+ * every path before it checks any limits. The registry is passed to the serializer in
+ * OpenTelemetry's data model, so none of the SDK's meters, views or aggregations run.
  */
 import { createServer, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -119,7 +120,8 @@ async function serialize(families: readonly MetricFamily[]): Promise<string> {
   // Why the cast: `Resource` is an interface with methods that the serializer never calls.
   const collection = { resource, scopeMetrics: [{ scope: { name: 'kvstore' }, metrics }] };
   let text = serializer.serialize(collection as unknown as ResourceMetrics);
-  // The serializer knows no summaries. Their series read like those of gauges; only the type differs.
+  // The serializer does not support summaries. Their series look like gauges, so only the type line
+  // is patched.
   for (const { name } of families.filter(({ kind }) => kind === 'summary')) {
     text = text.replace(`# TYPE ${name} gauge\n`, `# TYPE ${name} summary\n`);
   }

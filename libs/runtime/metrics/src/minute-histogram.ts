@@ -1,6 +1,7 @@
 /**
- * Durations of the last minute, second by second, without a timer. Buckets grow by a fifth each, so a quantile is within a
- * tenth of the true one. Times are those of `performance.now()`.
+ * A histogram of the durations recorded in the last minute, with one slot per second and no timer.
+ * Each bucket is about 20% wider than the previous one, so quantiles are accurate to 10%.
+ * Timestamps come from `performance.now()`.
  */
 
 export const MINUTE_SECONDS = 60;
@@ -61,7 +62,7 @@ export class MinuteHistogram {
     if (durationMs > (this.#maxMs[slot] as number)) this.#maxMs[slot] = durationMs;
   }
 
-  /** Adds what was recorded from the second `first` to the second `last`. */
+  /** Adds the slots for seconds `first` through `last` to `sum`. */
   addTo(sum: Durations, first: number, last: number): Durations {
     for (let second = Math.max(0, first); second <= last; second++) {
       const slot = second % SLOTS;
@@ -77,7 +78,7 @@ export class MinuteHistogram {
     return sum;
   }
 
-  /** Adds the present second and the 59 before it. */
+  /** Adds the current second and the 59 before it. */
   lastMinute(nowMs: number, sum = new Durations()): Durations {
     const second = secondOf(nowMs);
     return this.addTo(sum, second - MINUTE_SECONDS + 1, second);

@@ -1,5 +1,5 @@
 /**
- * File descriptors of this process: metrics, and a log line when connections take the last ones.
+ * Exports file descriptor metrics, and logs an error when connections use up the last descriptors.
  *
  * There is no error to catch: when no descriptor is left, libuv accepts a connection and closes it
  * at once, and Node is never notified. But the system always gives the lowest free number. So a

@@ -1,8 +1,8 @@
 /**
- * Quantiles of what a histogram has recorded lately. Reading them resets nothing that another reader still needs:
- * whatever was recorded shows for at least a minute, and to every reader that comes once a minute.
+ * Quantiles of a histogram's recent values. Readers do not interfere with each other: every value
+ * stays visible for at least a minute, so a reader that polls once a minute misses nothing.
  *
- * The histogram is reset once a minute, when it is read: no timer wakes an idle process for it.
+ * The histogram is reset on read, at most once a minute, so no timer has to wake an idle process.
  * Each quantile is the maximum over the current and the previous interval.
  */
 import type { Observation } from './metric-registry.ts';

@@ -102,7 +102,10 @@ export class BackupThread {
     return this.#thread.stop();
   }
 
-  /** Resolves to undefined if the thread does not answer in time. */
+  /**
+   * Asks whether the backup destination has a problem. Resolves to undefined if the thread does not
+   * answer in time.
+   */
   async trouble(): Promise<DestinationTrouble | 'none' | undefined> {
     const answer = await this.#thread.ask((id) => ({ kind: 'trouble', id }));
     return answer as DestinationTrouble | 'none' | undefined;
@@ -114,8 +117,9 @@ export class BackupThread {
 }
 
 /**
- * Returns the other thread's end. The server lives as long as its port, and publishes the bus
- * status only once: the backup service does not read it.
+ * Exposes `bus` over a message port, and returns the end for the other thread. The server lives as
+ * long as its port. It publishes the bus status only once, because the backup service does not read
+ * the status.
  */
 function served(bus: Bus): PortEnd {
   const [here, there] = openPort();

@@ -3,8 +3,8 @@
  *
  * Most of the write path runs once for each entry of the log, a few hundred times a second. With
  * V8's thresholds it stays unoptimized for the first ten thousand entries, and takes twice the
- * time. Only the quick compiler (Maglev) comes sooner: the slow one would take the cores that serve
- * (ADR 28).
+ * time. Only the thresholds of the fast compiler (Maglev) are lowered: the slower top-tier compiler
+ * would take CPU away from requests (ADR 28).
  */
 import { setFlagsFromString } from 'node:v8';
 

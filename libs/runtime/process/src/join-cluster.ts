@@ -1,6 +1,6 @@
 /**
- * Connects a process to its cluster over NATS: the secret, the two lanes, metrics, subjects and
- * frames.
+ * Connects a process to its cluster over NATS: the secret, the two connections ("lanes") for data
+ * and control, metrics, subjects and frames.
  */
 import { resolve } from 'node:path';
 import {

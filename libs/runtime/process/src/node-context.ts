@@ -22,7 +22,7 @@ export interface NodeContext {
   readonly secret: FrameSecret;
   /** See `FrameIdentity`. */
   readonly localTag?: Uint8Array | undefined;
-  /** The founding members of the group. A node that is not among them asks them about the cluster. */
+  /** The founding members of the group. Nodes that join later contact them to discover the cluster. */
   readonly nodes: readonly NodeId[];
   readonly lanes: Lanes;
   /**

@@ -1,4 +1,4 @@
-/** The configured names of members as node ids. */
+/** Converts configured member names to node ids, and derives gateway names from them. */
 import { isNodeId, type NodeId } from '@kvstore/std';
 import type { Config } from '@kvstore/config';
 import { StartError } from '@kvstore/lifecycle';
@@ -25,7 +25,7 @@ export function withGatewayOfNode<
   return { ...config, gatewayName: gatewayNameOf(config.nodeId) };
 }
 
-/** The founding members of the cluster. A node that is not among them asks them about the cluster. */
+/** The founding members of the cluster. Nodes that join later contact them to discover the cluster. */
 export function initialNodes({
   initialCluster,
 }: Pick<Config, 'initialCluster'>): readonly NodeId[] {

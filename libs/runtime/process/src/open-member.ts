@@ -1,7 +1,7 @@
 /**
- * Opens a member's data directory for one process: locks it, begins an incarnation in it, and puts
- * the process's `NodeContext` together. The one place where a service meets the machine's clock,
- * timers and randomness.
+ * Opens a member's data directory for one process: locks it, increments its incarnation number, and
+ * builds the process's `NodeContext`. This is where a service is given the real clock, timers and
+ * randomness.
  */
 import { join, resolve } from 'node:path';
 import type { FrameSecret, Lanes } from '@kvstore/contract';

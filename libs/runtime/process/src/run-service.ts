@@ -1,4 +1,7 @@
-/** What every `main` does: reads the configuration, answers --help and --version, listens to signals. */
+/**
+ * The startup code shared by every `main`: loads the configuration, handles --help and --version,
+ * and installs signal handlers.
+ */
 import { availableParallelism } from 'node:os';
 import {
   configHelp,
@@ -54,7 +57,7 @@ export interface ServiceStart<Values = unknown> {
    * machine.
    */
   readonly memory: MemoryBudget;
-  /** The options that do not have their default. Absent in a worker thread. */
+  /** The options that were set explicitly. Absent in a worker thread. */
   readonly set?: ReadonlySet<ConfigField>;
   readonly log: KvLogger;
   readonly shutdown: Shutdown;
@@ -70,8 +73,8 @@ export interface ServiceStart<Values = unknown> {
 }
 
 /**
- * `parts`: the services in this process. `start` resolves when it serves; an exception from it ends
- * the process.
+ * `parts`: the services in this process. `start` must resolve once they are serving. If it throws,
+ * the process exits.
  */
 export function runService<Values>(
   features: FeatureOptions<Values>,
@@ -169,7 +172,7 @@ function memoryOf(
   });
 }
 
-/** How the user has started the program. The installed package puts that into `argv`. */
+/** Returns the command that the user typed, for the help text. The installed package passes it in `argv`. */
 function commandOf(program: ServiceProgram): string {
   const [, named = ''] = process.argv;
   if (named.startsWith('kvstore ')) return named;

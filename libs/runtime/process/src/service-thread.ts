@@ -104,7 +104,7 @@ export class ServiceThread<To, From extends { readonly kind: string }> {
     return (families as readonly MetricFamily[] | undefined) ?? [];
   }
 
-  /** Throws when a step of its shutdown failed. */
+  /** Rejects if a step of the thread's shutdown failed. */
   async stop(): Promise<void> {
     if (this.#hasEnded) return;
     this.#isStopping = true;

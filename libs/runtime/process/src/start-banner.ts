@@ -1,4 +1,4 @@
-/** What `npm start` and `kvstore start` print when the node serves. */
+/** The banner that `npm start` and `kvstore start` print once the node is ready. */
 import { resolve } from 'node:path';
 import type { Config } from '@kvstore/config';
 import { certifiedOrigin } from '@kvstore/outbound';
@@ -15,7 +15,7 @@ import { version } from './version.ts';
 
 export interface Addresses {
   readonly rest: string;
-  /** The address from this machine, if the node listens on all addresses. */
+  /** The REST address to use from this machine. Differs from `rest` if the node listens on all addresses. */
   readonly nearRest: string;
   readonly grpc: string;
   /** Undefined if there is no etcd port. */

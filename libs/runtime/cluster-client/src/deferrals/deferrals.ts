@@ -1,11 +1,11 @@
 /**
- * Paces a gateway whose writes the state machine has deferred, because their entry reached its work
- * limit.
+ * Throttles a gateway after the state machine has deferred its writes, which happens when a log
+ * entry reaches its work limit.
  *
  * Invariants
- *   1. After a deferral nothing is sent until all outstanding batches have ended. The state machine
- *      defers those too, so the writes go back to the queue in their order.
- *   2. Then one batch is outstanding at a time, and twice as many after each that is applied in full. So
+ *   1. After a deferral nothing is sent until all outstanding batches have finished. The state
+ *      machine defers those batches too, so the writes are requeued in their original order.
+ *   2. Sending resumes with a window of one batch, which doubles after each fully applied batch. So
  *      deferred writes add little to the log.
  */
 import { Limits } from '@kvstore/contract';
@@ -16,12 +16,12 @@ import { type Flow, flowOf, othersFirst } from './flows.ts';
 const NONE: readonly PendingWrite[] = [];
 
 export class Deferrals {
-  /** Writes that were deferred so far. */
+  /** The number of writes deferred so far. */
   count = 0;
   /** The batch of each write that was deferred since the queue was last ordered. */
   readonly #batchOf = new Map<PendingWrite, number>();
   #window: number = Limits.sessionBatchesMax;
-  /** The flow of the last applied write, which has probably used up the work of its entry. */
+  /** The flow (see `flows.ts`) of the last applied write, which probably exhausted its entry's work limit. */
   #lastFlow: Flow | undefined;
 
   /** Removes the deferred writes from an applied batch. The caller queues them again. */

@@ -1,7 +1,7 @@
 /**
- * Lets light writes pass heavy ones. A flow is the items of one batch request, or else the writes
- * of one kind, principal and namespace. The flow that has exhausted the work limit of an entry goes
- * to the end of the queue.
+ * Lets light writes overtake heavy ones. A flow is a group of related writes: the items of one
+ * batch request, or otherwise all writes with the same kind, principal and namespace. The flow that
+ * has exhausted the work limit of an entry goes to the end of the queue.
  *
  * Invariant: the writes of one principal to one key keep their order, as pipelined requests expect.
  */
@@ -13,7 +13,7 @@ export interface Flow extends Pick<WriteRequest, 'kind' | 'principal' | 'namespa
   readonly partOf: object | undefined;
 }
 
-/** One key, or a range. An empty `end` has no bound. */
+/** One key, or a range. An empty `end` means unbounded. */
 interface Span {
   readonly key: Uint8Array;
   readonly end?: Uint8Array | undefined;
@@ -22,14 +22,17 @@ interface Span {
 const UNBOUNDED = new Uint8Array(0);
 const ALL_KEYS: Span = { key: UNBOUNDED, end: UNBOUNDED };
 
-/** Undefined for the commands of a session. */
+/** Returns undefined for session management commands. */
 export function flowOf(command: Encodable): Flow | undefined {
   if (!('principal' in command)) return undefined;
   const { kind, principal, namespace, partOf } = command;
   return { kind, principal, namespace, partOf };
 }
 
-/** Moves the writes of the flow to the end, with those that have to follow one of them. */
+/**
+ * Moves the flow's writes to the end of the queue, along with later writes by the same principal
+ * that may touch the same keys.
+ */
 export function othersFirst(queue: readonly PendingWrite[], flow: Flow): PendingWrite[] {
   const first: PendingWrite[] = [];
   const last: PendingWrite[] = [];
@@ -76,7 +79,10 @@ function spansOf(command: WriteRequest): readonly Span[] {
   return [...compares, ...leaves];
 }
 
-/** A set of keys and ranges with tests in constant time. A false match only makes a write wait longer. */
+/**
+ * An approximate set of keys and ranges, with constant-time overlap tests. A false positive only
+ * delays a write.
+ */
 class HeldKeys {
   readonly #hashes = new Set<number>();
   /** Two bounding spans: one over all ranges, and one over all keys and ranges. */
@@ -106,7 +112,7 @@ function touches(a: Span | undefined, b: Span): boolean {
   return a !== undefined && reaches(a, b.key) && reaches(b, a.key);
 }
 
-/** Counts the end as a part of the span. */
+/** Whether the span extends at least to `other`, treating its end as inclusive. */
 function reaches({ key, end = key }: Span, other: Uint8Array): boolean {
   return end.length === 0 || compareBytes(other, end) <= 0;
 }

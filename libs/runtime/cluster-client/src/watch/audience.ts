@@ -1,7 +1,7 @@
 /**
- * Finds the watchers of a key among thousands. Watchers of one range are a group, so that a
+ * Finds the watchers of a key among thousands. Watchers of the same range form a group, so that a
  * revision's changes to the range are collected and rendered once for all of them. Keys are
- * compared as Latin-1 texts of their bytes, which `Map` finds quickly.
+ * compared as Latin-1 strings, which make fast `Map` keys.
  */
 import type { Change } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';

@@ -9,13 +9,13 @@ export interface ChangeSource {
     options: QueryOptions,
     timeoutMs: number,
   ): Promise<QueryAnswer<Asked>>;
-  /** All changes from `at` on, as soon as there is one, but no later than `waitMs` from now. */
+  /** Long-polls for the changes from `at` on. Resolves as soon as there is a change, or after `waitMs`. */
   nextChanges(at: ChangePosition, waitMs: number): Promise<NextChanges>;
 }
 
-/** What the feed of changes needs besides a `KvClient`. */
+/** The operations that the change feed needs in addition to `KvClient`. */
 export interface FeedSource extends Pick<ChangeSource, 'nextChanges'> {
-  /** The `clusterTagOf` of the cluster's id. Undefined until a leader's mark is received. */
+  /** The `clusterTagOf` of the cluster's id. Undefined until a leader has announced it. */
   readonly clusterTag: number | undefined;
 }
 
@@ -24,7 +24,7 @@ export type NextChanges =
   | { readonly kind: 'changes'; readonly result: ChangesResult; readonly revision: Revision }
   /** No change occurred within `waitMs`. */
   | { readonly kind: 'none'; readonly revision: Revision }
-  /** The changes from `at` on are gone, or `at` is above the present. */
+  /** The changes from `at` on have been compacted, or `at` is in the future. */
   | { readonly kind: 'unreadable' }
   /** No storage answered. */
   | { readonly kind: 'failed' };

@@ -1,6 +1,6 @@
 /**
- * Reads revisions that are larger than one answer, for watchers that catch up. One revision is
- * assembled at a time, and all watchers of its range that wait for it share it.
+ * Reads revisions that do not fit in one response, for watchers that are catching up. Revisions are
+ * assembled one at a time. Watchers waiting for the same revision and range share the result.
  */
 import { type Failure, isFailure } from '@kvstore/contract';
 import type { Change, ChangePosition, ChangesQuery } from '@kvstore/state-machine';

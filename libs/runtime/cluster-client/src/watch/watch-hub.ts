@@ -1,13 +1,16 @@
 /**
- * All watchers of one gateway. One request at a time asks the home storage for the next changes,
- * whatever the number of watchers; the answer is delivered to those whose range it concerns. A
- * watcher that is behind reads by itself until it has caught up (`watcher.ts`).
+ * Fans changes out to all watchers of one gateway. A single long poll fetches the next changes from
+ * the gateway's preferred storage, however many watchers there are. Each change goes to the
+ * watchers whose range contains it. A watcher that is behind reads by itself until it has caught up
+ * (`watcher.ts`).
  *
  * Invariants
- *   1. `delivered` never goes back while a watcher listens, and all that is at or below it was delivered to every watcher that listens.
+ *   1. While any watcher is listening, `delivered` never decreases, and every listening watcher has
+ *      received all revisions up to it.
  *   2. A watcher joins at `delivered` or above, so it misses nothing; it skips revisions that it
  *      already has.
- *   3. The hub and `LargeRevisions` each hold one revision. All others are held by the sinks, which say when they are full.
+ *   3. The hub and `LargeRevisions` each buffer one revision. All others are buffered by the sinks,
+ *      which signal when they are full.
  */
 import { type Failure, failure } from '@kvstore/contract';
 import type { Change, ChangesQuery } from '@kvstore/state-machine';
@@ -226,7 +229,7 @@ export class WatchHub {
     this.#isFollowing = false;
   }
 
-  /** Returns the most watchers that one of the revisions concerned. */
+  /** Returns the largest number of watchers notified for any one revision. */
   async #deliverAll(revisions: readonly (readonly Change[])[]): Promise<number> {
     if (!this.#live.isEmpty) await this.#live.prepare(revisions);
     let most = 0;
@@ -235,7 +238,7 @@ export class WatchHub {
     return most;
   }
 
-  /** Returns how many watchers the revision concerned. */
+  /** Returns the number of watchers notified. */
   async #deliver(changes: readonly Change[]): Promise<number> {
     const revision = changes[0]?.record.modRevision as Revision;
     const count = this.#audience.deliver(revision, changes) + this.#live.deliver(revision, changes);

@@ -5,8 +5,9 @@ import type { WatchRange } from './watch-range.ts';
 import type { WatchedRevision } from './watched-revision.ts';
 
 /**
- * True if the sink wants more. Otherwise it gets nothing until `resume` is called. After false the
- * revision counts as delivered, and after 'declined' it is delivered again.
+ * True if the sink wants more. False means that it accepted this revision but is now full.
+ * 'declined' means that it did not accept the revision, which will be delivered again. In both of
+ * these cases delivery pauses until `resume` is called.
  */
 export type Delivered = boolean | 'declined';
 

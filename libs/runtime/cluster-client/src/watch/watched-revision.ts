@@ -21,7 +21,7 @@ export class WatchedRevision {
   readonly changes: readonly WatchedChange[];
   /** Set if the changes are a page of the current keys. */
   readonly snapshot: SnapshotMarks | undefined;
-  /** The entry before each change, if the watch has asked for it. */
+  /** The entry before each change, if the watch requested previous values. */
   readonly previous: readonly (Omit<ValueRecord, 'kind'> | undefined)[] | undefined;
   readonly #shown = new Map<unknown, unknown>();
 

@@ -2,7 +2,8 @@
  * One watcher: it catches up by reading history, then receives live changes from the hub, and goes
  * back to reading if it falls behind. It keeps no queue: its position is a revision.
  *
- * Invariant: it delivers all revisions of the range above the one that `open` named, in order, each once and whole.
+ * Invariant: it delivers all revisions of the range after the revision passed to `open`, in order,
+ * each exactly once and in full.
  */
 import { errorRow, type Failure, isFailure } from '@kvstore/contract';
 import type { ChangePosition, ChangesQuery } from '@kvstore/state-machine';
@@ -150,7 +151,7 @@ export class Watcher implements Watch, Listener {
     }
     if (changes.at(-1)?.record.modRevision === next.revision) {
       // The answer ends within a revision. The partial revision is not kept, because thousands of
-      // watchers may be here.
+      // watchers might each hold a copy.
       const { revision } = next;
       return revision === at?.revision ? { large: revision } : { at: { revision, taken: 0 } };
     }

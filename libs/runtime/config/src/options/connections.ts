@@ -1,4 +1,4 @@
-/** The options of the connections of clients. */
+/** Options for client connections. */
 import { integer, interval, optionalRow, optionType, row } from '@kvstore/options';
 
 const THREADS_MAX = 16;

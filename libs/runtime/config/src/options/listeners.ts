@@ -1,4 +1,4 @@
-/** The options of the addresses that a gateway listens on, and of the origins and proxies that it trusts. */
+/** Options for a gateway's listen addresses, and for the origins and proxies that it trusts. */
 import {
   host,
   networks,

@@ -2,7 +2,7 @@
  * The `OTEL_*` variables of a process, and the warnings about those that have no effect.
  *
  * These are never errors: platforms set the variables for every program, so they must not keep a
- * store from starting. No warning repeats a value, which may be a credential.
+ * store from starting. No warning prints a value, which may be a credential.
  */
 import { Invalid, type OptionType } from '@kvstore/options';
 

@@ -1,7 +1,7 @@
 /**
  * Selects the `OTEL_*` variables that the export thread reads itself, and warns of all others. They
- * are validated here because the SDK drops some invalid values silently, and names no variable for
- * others.
+ * are validated here because the SDK drops some invalid values silently, and reports others without
+ * naming the variable.
  */
 import { integer, oneOf, type OptionType, optionType, text } from '@kvstore/options';
 import { manualPage } from '@kvstore/std';
@@ -32,7 +32,7 @@ const TYPES: Readonly<Record<string, OptionType<string | number>>> = {
   OTEL_SPAN_ATTRIBUTE_VALUE_LENGTH_LIMIT: POSITIVE,
 };
 
-/** Values that ask for what the store does anyway. */
+/** Values that match what the store does anyway, and so need no warning. */
 const SATISFIED: Readonly<Record<string, RegExp>> = {
   OTEL_TRACES_EXPORTER: /^otlp$/i,
   OTEL_METRICS_EXPORTER: /^none$/i,

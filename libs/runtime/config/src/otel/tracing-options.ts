@@ -17,7 +17,7 @@ type Sampling = Pick<Config, 'tracingSampleRate' | 'tracingParentBased'>;
 
 export interface OtelSettings {
   readonly options: Partial<Receiver & Sampling>;
-  /** A variable switches tracing off, whatever `options` has. */
+  /** True if a variable disables tracing, regardless of `options`. */
   readonly isDisabled: boolean;
   /** The variables that the export thread may see. */
   readonly sdkVariables: Readonly<Record<string, string>>;

@@ -1,4 +1,7 @@
-/** The encryption of one service's data, as the control plane and the metrics show it. At most one reseal runs at a time. */
+/**
+ * Reports the encryption state of one service's data to the control plane and the metrics. Also
+ * runs reseals, which bring all data under the current master key, one at a time.
+ */
 import type { EncryptionRequest, EncryptionState } from '@kvstore/contract';
 import { KeyUnavailableError, type RotatingKeyring, type SealedData } from '@kvstore/encryption';
 import type { EventLog } from '@kvstore/lifecycle/logs';

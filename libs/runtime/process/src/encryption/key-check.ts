@@ -1,10 +1,11 @@
 /**
  * Keeps a process without the cluster's master key out of an encrypted cluster.
  *
- * Invariant: a consensus with a new disk becomes a member only after it has unwrapped the data key
- * that each answering member shows in its `hello`. Until then it encrypts no file, and its storage
- * fetches nothing. So a refused start leaves no plain text, and nothing that needs the wrong key.
- * Directories of existing members are not checked: members get a key, or change it, one at a time.
+ * Invariant: a consensus service with a new disk becomes a member only after it has unwrapped the
+ * data key that each responding member reports in its `hello`. Until then it encrypts no file, and
+ * its storage fetches nothing. So a refused start leaves no plain text, and nothing that needs the
+ * wrong key. Directories of existing members are not checked: members get a key, or change it, one
+ * at a time.
  */
 import type { MemberHello } from '@kvstore/contract';
 import {
@@ -39,7 +40,7 @@ export async function requireKeysOf(
     const key = decodeWrappedKey(Buffer.from(dataKey, 'base64'));
     const names = { node, member, masterKey: key.masterKey };
     requireMasterKey(keyring, names);
-    // Unwrap the key too, because two key services may each have a different key with the same
+    // Also unwrap the key, because two key services may each have a different key with the same
     // name.
     await keyring?.open(key).catch((error: unknown) => {
       throw error instanceof KeyUnavailableError ? refusal(names, error.message) : error;

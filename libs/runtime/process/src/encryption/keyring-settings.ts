@@ -1,6 +1,6 @@
 /**
  * Builds a keyring from the `encryption.*` options. Incomplete options are refused: they must never
- * mean plain text.
+ * silently disable encryption.
  */
 import { closeSync, existsSync, globSync, openSync, readSync, statSync } from 'node:fs';
 import { resolve, sep } from 'node:path';
@@ -93,7 +93,10 @@ function currentFileKey(path: string, dataDir: string): MasterKey {
   return fileKey('encryption.key_file', path, remedy, 'wrap');
 }
 
-/** The `checked` operation fails while the file lacks the key. A pipe is not checked, because it can be read only once. */
+/**
+ * The operation named by `checked` first verifies that the file still holds the key. A pipe is not
+ * checked, because it can be read only once.
+ */
 function fileKey(
   option: string,
   path: string,

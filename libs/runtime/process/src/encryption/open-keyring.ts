@@ -1,4 +1,7 @@
-/** Makes the keyring of a process, or of one of its threads. Without encryption options nothing more is loaded. */
+/**
+ * Creates the keyring for a process or thread. The encryption code is loaded only if encryption is
+ * configured.
+ */
 import { type Config, hasEncryption } from '@kvstore/config';
 import type { RotatingKeyring } from '@kvstore/encryption';
 import type { EventLog } from '@kvstore/lifecycle/logs';

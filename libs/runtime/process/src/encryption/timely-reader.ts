@@ -8,7 +8,7 @@ const READ_MS_MAX = 5_000;
 
 class LateRead extends Error {}
 
-/** Calls share a read, because each one that hangs occupies a thread of libuv's pool. */
+/** Concurrent calls share one read, because every hanging read occupies a thread in libuv's pool. */
 export function timelyReader(path: string): () => Promise<Buffer> {
   let reading: Promise<Buffer> | undefined;
   return async () => {
@@ -19,7 +19,7 @@ export function timelyReader(path: string): () => Promise<Buffer> {
   };
 }
 
-/** The words that follow the name of a file in a message. */
+/** Describes a read error as a phrase to append to the file name. */
 export function whyUnreadable(error: unknown): string {
   const hasWords = error instanceof DecodeError || error instanceof LateRead;
   return hasWords ? error.message : `cannot be read (${errorCode(error)})`;

@@ -1,4 +1,7 @@
-/** Reloads certificates, and lists them as in use. A valid certificate stays if its replacement is not valid now. */
+/**
+ * Reloads certificates when their files change, and registers them with `CertificatesInUse`. A
+ * valid certificate is never replaced by an expired or not yet valid one.
+ */
 import { StartError } from '@kvstore/lifecycle';
 import {
   type Certificates,
@@ -12,9 +15,12 @@ interface Options<Content> extends FollowOptions<Content> {
   /** The section of the configuration that names the files. */
   readonly owner: string;
   readonly certificatesOf: (content: Content) => Certificates;
-  /** The peers verify this certificate with the same authorities. */
+  /** Whether peers verify this certificate against the same CAs that this process trusts. */
   readonly sharesAuthorities?: boolean;
-  /** Says why peers will refuse a replacement. It is used nevertheless, because the change may be intended. */
+  /**
+   * Returns why peers will refuse a new certificate. The certificate is still used, because the
+   * change may be intended.
+   */
   readonly mismatchOf?: (next: Content) => string | undefined;
 }
 

@@ -6,20 +6,21 @@
  *   identity.json   {format, cluster, node, incarnation, disk, established,
  *                    cluster_id?, founders?, cluster_tag?, yielded_to?, checksum?}
  *
- * `disk` is random and made with the directory: it distinguishes this directory from a later one
- * under the same name. `cluster_id` and `founders` are set once the cluster is founded
- * (`cluster_tag` in a storage, which learns the cluster from its first mark). `established` is set
- * before the member first takes part: from then on its log and its term and vote must exist, and a
- * directory without them is damaged, not new. `yielded_to` names the node for whose older cluster
- * an empty store has stopped for good.
+ * `disk` is a random id generated with the directory: it distinguishes this directory from a later
+ * one under the same name. `cluster_id` and `founders` are set once the cluster is founded (a
+ * storage sets `cluster_tag` instead, from the first commit announcement, or "mark", that it
+ * receives). `established` is set before the member first takes part: from then on its log and its
+ * term and vote must exist, and a directory without them is damaged, not new. `yielded_to` is set
+ * when an empty store stops permanently in favor of an older cluster, and names a node of that
+ * cluster.
  *
  * `checksum` is the CRC-32C of all other fields: a flipped bit in the name of an optional field
  * would make the member forget its cluster.
  *
  * `format` is 2 once the data has a feature level that the first release cannot read. That release
  * then refuses the directory and says that a later version wrote it, instead of reporting its files
- * as damaged. `format` becomes 3 before the first encrypted byte is written, so that `540eda48`
- * refuses the directory in the same way.
+ * as damaged. `format` becomes 3 before the first encrypted byte is written, so that a version
+ * without encryption (`540eda48`) refuses the directory in the same way.
  *
  * The file is replaced atomically (temporary file, fsync, rename, fsync of the directory) before
  * anything of the new incarnation leaves the process.
@@ -128,7 +129,10 @@ export class DataDirectory {
     return this.#identity;
   }
 
-  /** The cluster of the data here: learned from a mark, or known to a consensus in the same directory. */
+  /**
+   * The tag of the cluster that owns this data. Learned from a mark, or derived from the cluster id
+   * if a consensus service uses the same directory.
+   */
   get clusterTag(): number | undefined {
     const { clusterTag, clusterId } = this.#identity;
     return clusterTag ?? (clusterId === undefined ? undefined : clusterTagOf(clusterId));

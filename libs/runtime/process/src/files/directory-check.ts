@@ -1,7 +1,7 @@
 /**
  * Checks that the data path still leads to the files that this process has opened. Open files keep
- * accepting writes after they are deleted, moved or hidden by a mount, and the next start lacks
- * those writes.
+ * accepting writes after they are deleted, moved or hidden by a mount, and those writes would be
+ * lost at the next start.
  *
  * Invariant: a fault is reported only if it is certain. Any other error of the file system is
  * passed on.
@@ -21,7 +21,7 @@ export class DirectoryCheck {
   readonly #pinned: FileHandle[] = [];
   #isClosed = false;
 
-  /** `folder` has the `identity.json` of this start. */
+  /** `folder` contains the `identity.json` that this process wrote at startup. */
   constructor(folder: string, start: Start) {
     this.#checks = [identityCheck(join(folder, 'identity.json'), start)];
   }
@@ -40,7 +40,10 @@ export class DirectoryCheck {
     });
   }
 
-  /** From now on, `path` has to exist while `isInUse`. For a file that this process replaces at times. */
+  /**
+   * From now on, `path` has to exist while `isInUse`. Use this instead of `pin` for a file that the
+   * process itself replaces.
+   */
   require(path: string, isInUse: () => boolean): void {
     this.#checks.push(async () => {
       const isMissing = isInUse() && (await statOf(path)) === undefined && isInUse();
@@ -59,7 +62,10 @@ export class DirectoryCheck {
   }
 }
 
-/** Finds files that were overwritten in place with those of another disk or start. Reads the identity only after a change. */
+/**
+ * Detects a directory that was overwritten in place with files from another disk or incarnation.
+ * Rereads the identity file only if it has changed.
+ */
 function identityCheck(path: string, own: Start): Check {
   let verifiedNs: bigint | undefined;
   return async () => {

@@ -76,7 +76,10 @@ class FileReloader<Content> {
     );
   }
 
-  /** Asks for the content of the main thread, which has read the files at another time. */
+  /**
+   * Requests the main thread's content, which may differ because the threads read the files at
+   * different times.
+   */
   catchUp(): void {
     this.#threads?.post(0, undefined);
   }
@@ -85,7 +88,7 @@ class FileReloader<Content> {
     return this.#fault || undefined;
   }
 
-  /** Never rejects for a fault of the files. */
+  /** Invalid or unreadable files are logged, and do not cause a rejection. */
   async check(): Promise<void> {
     // A network drive may take longer than the poll interval.
     if (this.#beganMs !== undefined) return this.#reportHang(this.#beganMs);

@@ -1,7 +1,7 @@
 /**
- * A `Disk` whose calls wait while the data directory is missing or replaced. So the process does not
- * stop at its next flush, when its memory may hold the last copy, and changes no file of another directory.
- * Open files are not guarded, so appends cost nothing more.
+ * A `Disk` whose calls wait while the data directory is missing or replaced. Without this, the next
+ * flush could stop the process while its memory holds the last copy of the data, or modify files in
+ * the wrong directory. Open files are not guarded, so appends cost nothing more.
  */
 import type { Disk } from '@kvstore/std';
 

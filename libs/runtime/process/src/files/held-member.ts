@@ -3,8 +3,8 @@
  * list can be older than the data directory, as after `helm rollback`. The directory then wins, so
  * that the node does not start with an empty folder next to a member's data.
  *
- * Several nodes may share one data directory. So a member is another node's if `peers` has it at another address, unless it last ran
- * at this one.
+ * Several nodes may share one data directory. So a stored member belongs to another node if `peers`
+ * lists it at a different address, unless the member last ran at this node's address.
  */
 import { existsSync, readdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';

@@ -1,9 +1,9 @@
 /**
- * `peers.json` of a node without nats-servers: the nodes that it knows, and their link addresses.
- * With it a node finds its cluster again when the configured peers are gone, and keeps its own
- * address.
+ * Reads and writes `peers.json`, where a node that runs without NATS servers stores its known peers
+ * and their link addresses. The file lets the node keep its own address, and find its cluster even
+ * if all configured peers are gone.
  *
- * It is only a hint: if it is missing or damaged, the node starts from its configuration.
+ * The file is only a hint: if it is missing or damaged, the node starts from its configuration.
  */
 import type { LinkEndpoint, MeshPeers } from '@kvstore/bus';
 import { AtomicFile } from '@kvstore/files';
@@ -67,7 +67,7 @@ export interface KeptPeers {
   readonly linkAddress?: string | undefined;
 }
 
-/** Writes the file after each change from now on. */
+/** Writes the file now, and again after each change. */
 export function keepPeers(
   { cluster, peers, own, linkAddress }: KeptPeers,
   disk: Disk,

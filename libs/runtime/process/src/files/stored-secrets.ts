@@ -4,7 +4,10 @@ import { dirname, join } from 'node:path';
 
 const FILES = ['cluster-secret', 'cluster-secret-also'];
 
-/** `dataPath` is the folder of a node in `data_dir`. A file counts even if this process reads another: it may be a copy. */
+/**
+ * `dataPath` is the folder of a node in `data_dir`. A file is reported even if this process gets
+ * its secret elsewhere, because the file may be a copy of that secret.
+ */
 export function storedSecrets(dataPath: string): readonly string[] {
   return FILES.map((name) => join(dirname(dataPath), name)).filter((path) => {
     const file = lstatSync(path, { throwIfNoEntry: false });

@@ -13,7 +13,10 @@ const LIMIT_BYTES_PER_THREAD = 512 * 1024 ** 2;
 /** More gateway threads would only wait for the storage thread. */
 const AUTO_THREADS_MAX = 8;
 
-/** The choice of `gateway_threads: auto`. One core is left to the storage and the consensus. */
+/**
+ * Returns the thread count for `gateway_threads: auto`. One core is reserved for the storage and
+ * consensus services.
+ */
 export function autoThreads({ cores, limitBytes }: Machine): number {
   const affordable = Math.min(cores - 1, Math.floor(limitBytes / LIMIT_BYTES_PER_THREAD));
   return Math.max(1, Math.min(affordable, AUTO_THREADS_MAX));

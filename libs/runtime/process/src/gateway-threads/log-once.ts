@@ -1,6 +1,7 @@
 /**
- * Every gateway thread notices the same things, such as a new certificate, and the node logs them once.
- * The first thread that logs a line owns it for a minute, and the others drop their copies meanwhile.
+ * Deduplicates log lines across gateway threads, which all see the same events, such as a new
+ * certificate. The first thread that logs a line owns it for a minute, and the others drop their
+ * copies meanwhile.
  */
 import type { GatewayThread } from '@kvstore/lifecycle';
 import type { LogFields } from '@kvstore/lifecycle/logs';
@@ -9,7 +10,10 @@ import { crc32c, encodeUtf8 } from '@kvstore/std';
 const SLOTS = 1_024;
 const OWNED_SECONDS = 60n;
 
-/** Returns the test for `KvLogger.isDuplicate`. Lines about a request or an exception are never duplicates. */
+/**
+ * Returns the predicate for `KvLogger.isDuplicate`. Lines about a request or an exception are never
+ * duplicates.
+ */
 export function duplicateLines(
   thread: GatewayThread,
   uptimeSeconds = () => process.uptime(),
@@ -24,7 +28,7 @@ export function duplicateLines(
     const isOfSibling = (slot: bigint): boolean =>
       slot >> 32n === BigInt(hash) &&
       BigInt.asUintN(8, slot >> 24n) !== own &&
-      // One second more, because a sibling may have read the clock after this thread.
+      // Add one second, because a sibling may have read the clock after this thread.
       BigInt.asUintN(24, now + 1n - slot) <= OWNED_SECONDS;
     const seen = Atomics.load(slots, hash % SLOTS);
     const claim = (BigInt(hash) << 32n) | (own << 24n) | now;

@@ -5,7 +5,7 @@ import { errorCode } from '@kvstore/lifecycle';
 import type { ServicePart } from '../memory/memory-budget.ts';
 import { autoThreads, type Machine } from './auto-threads.ts';
 
-/** `warning` says why there is one thread although more are wanted. */
+/** `warning` explains why only one thread is used although more were requested. */
 export function chooseThreads(
   option: number | 'auto',
   parts: readonly ServicePart[],

@@ -1,12 +1,12 @@
 /**
  * Starts the collections that `GcMonitor` asks for, one at a time.
  *
- * Buffers that a scavenge found dead are freed by another thread, so they still count as held when
- * it ends, and may alone reach the limit. So the size is checked again a moment later, unless
- * the process is near its memory limit.
+ * Dead buffers found by a scavenge are freed by another thread. They still count as held when the
+ * scavenge ends, and could trigger a needless collection. So the size is checked again a moment
+ * later, unless the process is near its memory limit.
  *
- * The last collection of a series is followed by one more. Memory that was still in use then, such
- * as a memtable during its flush, would otherwise stay until the next load.
+ * One extra collection runs a few seconds after the last one. Memory that was still in use before,
+ * such as a memtable during its flush, would otherwise stay until the next burst of traffic.
  */
 import { type Clock, crash, type Timer, type Timers } from '@kvstore/std';
 import type { GcMonitor } from './gc-monitor.ts';

@@ -5,8 +5,8 @@
  * young generation, which grows to 64 MiB under load: a gateway with 37 MiB of live objects then
  * starts marking after every second scavenge (ADR 28).
  *
- * Off the heap, where requests, frames and blocks live, V8 tolerates about 130 MiB of garbage, and
- * on it several times what is live. So collections are started earlier (ADR 28).
+ * V8 tolerates about 130 MiB of off-heap garbage (requests, frames and blocks), and heap garbage of
+ * several times the live size. So collections are started earlier (ADR 28).
  */
 import { constants, type PerformanceEntry, PerformanceObserver } from 'node:perf_hooks';
 import {
@@ -41,7 +41,7 @@ const YOUNG_HEAP_BYTES = 32 * MIB;
 
 /**
  * Called once, in the main thread: V8's flags apply to all threads. They also invalidate compiled
- * code that was cached under other flags, so it is best called when the code is loaded.
+ * code that was cached under other flags, so it is best called after all code has been loaded.
  *
  * Half of `garbageBytes` may be young buffers, and `limitGarbage` bounds the rest.
  */

@@ -3,7 +3,7 @@
  * settings in, sizes out.
  *
  * The baseline of a process without data is measured (`NEED_MIB`). The rest is divided by weight,
- * and each size is capped at its default, which all reach on a large machine. Sizes that the
+ * and each size is capped at its default, so a large machine gets the defaults. Sizes that the
  * operator has set are kept, and the others share the remainder.
  */
 import { autoThreads } from '../gateway-threads/auto-threads.ts';
@@ -39,7 +39,7 @@ export interface MemoryBudget extends MemorySettings {
   readonly cacheSizedBy: 'option' | 'limit' | 'default';
   /** Maximum bytes of log that one memtable covers. */
   readonly memtableLogBytes: number;
-  /** Memory of the segment files that are open at a time; any number of them may exist. */
+  /** The memory for open segment files. Does not limit the number of files on disk. */
   readonly openSegmentBytes: number;
   /** Size of the segments that compactions build in memory. */
   readonly segmentBytes: number;
@@ -54,13 +54,13 @@ export interface MemoryBudget extends MemorySettings {
   readonly requestBytes: number;
   /** The in-flight part of `requestBytes`, which is held in several copies. */
   readonly sentBytes: number;
-  /** Answers in a gateway, until their sockets have taken them. Further answers wait. */
+  /** Responses buffered in a gateway until they are written to their sockets. Further responses wait. */
   readonly answerBytes: number;
   /** Proposals that are not committed. */
   readonly proposalBytes: number;
   /** Garbage allowed before a GC is started. */
   readonly garbageBytes: number;
-  /** Whether the allocator must be told to give memory back. */
+  /** Whether memory is tight enough that the allocator must be tuned to return freed memory. */
   readonly isShort: boolean;
   /** Above this resident size, the main thread pauses to collect garbage. Set only if `isShort` is true. */
   readonly pauseAboveBytes: number | undefined;
@@ -142,7 +142,7 @@ const SEGMENT_SHARE = 1 / 32;
  */
 const PER_COMPACTOR = { bytes: 2048 * MIB, cores: 2 } as const;
 
-/** How the remaining memory is divided. */
+/** The weights by which the remaining memory is divided. */
 const WEIGHTS = {
   memtables: 8,
   blockCache: 3,

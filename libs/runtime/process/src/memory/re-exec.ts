@@ -1,11 +1,11 @@
 /**
  * When memory is short, the process re-executes itself once, with the same pid and arguments.
  *
- * These settings can only be made at startup. After the first large buffer is freed, glibc's
- * allocator serves buffers of up to 32 MiB from one heap, which fragments: 30 MiB of live buffers
- * were seen to hold 110 MiB. With a fixed mmap threshold each large buffer is a separate mapping,
- * returned when it is freed. And code in large pages cannot be reclaimed, whereas file-backed code
- * is part of the page cache.
+ * This tunes the allocator and turns off large pages, which is only possible at startup. After the
+ * first large buffer is freed, glibc's allocator serves buffers of up to 32 MiB from one heap,
+ * which fragments: 30 MiB of live buffers were seen to hold 110 MiB. With a fixed mmap threshold
+ * each large buffer is a separate mapping, returned when it is freed. And code in large pages
+ * cannot be reclaimed, whereas file-backed code is part of the page cache.
  */
 import { readProc } from '@kvstore/system';
 
@@ -34,7 +34,7 @@ export function lowMemoryCommand({ args, env }: CommandLine): CommandLine | unde
 
 /** Does not return if it re-executes. Linux only. */
 export function reExecForLowMemory(): void {
-  // Why not `process.argv`: a program may have changed it for what it runs.
+  // Not `process.argv`, which the CLI may have rewritten.
   const words = readProc('self/cmdline')?.toString().split('\0').slice(0, -1);
   if (words === undefined || process.execve === undefined) return;
   const lean = lowMemoryCommand({ args: words, env: process.env });

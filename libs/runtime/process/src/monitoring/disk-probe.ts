@@ -1,10 +1,11 @@
 /**
- * Gathers evidence that the disk of a data directory works, also while the store is idle: the
+ * Periodically checks that a data directory's disk works, even while the store is idle: the
  * directory is in place, and a small write becomes durable.
  *
  * Invariants
  *   1. One round runs at a time, so a stalled disk does not collect blocked threads.
- *   2. It counts ticks, not time: a paused or busy process, or a wrong clock, is not a stalled disk.
+ *   2. Stalls are measured in ticks, not time: a paused or busy process, or a wrong clock, is not a
+ *      stalled disk.
  */
 import type { DirectoryFault, DiskFault } from '@kvstore/contract';
 import { errorCode } from '@kvstore/lifecycle';
@@ -73,7 +74,7 @@ export class DiskProbe {
 
   /** Checks again, because the directory may have been replaced since the last round. */
   async #isInPlace(): Promise<boolean> {
-    // The caller's own call reports any other error.
+    // Ignore errors: the caller's own disk operation will report them.
     await this.#locate().catch(() => undefined);
     return this.#directoryFault === undefined;
   }

@@ -1,10 +1,9 @@
 /**
  * Whether this process is alive and ready, as determined by named checks.
  *
- * A check is synchronous and cheap: it reads a state that its owner keeps, it measures nothing.
- * Live means that the process need not be restarted; ready, that it can serve requests now. An
- * inquiry is a check that may query other processes. It runs only when a request asks for the full
- * list.
+ * A check is synchronous and cheap: it only reads state that its owner maintains. Live means that
+ * the process need not be restarted; ready, that it can serve requests now. An inquiry is a check
+ * that may query other processes. It runs only when a request asks for the full list.
  */
 export interface Check {
   readonly name: string;
@@ -62,7 +61,10 @@ export class HealthRegistry {
     this.#inquiries.push({ name, failing });
   }
 
-  /** An inquiry that `/readyz?caught-up` waits for. Without it, a process that is ready has caught up. */
+  /**
+   * Sets the inquiry that `/readyz?caught-up` waits for. If none is set, a ready process counts as
+   * caught up.
+   */
   setCatchUp(failing: () => Promise<string | undefined>): void {
     this.addInquiry(CAUGHT_UP, failing);
   }

@@ -1,9 +1,9 @@
-/** Reports the host names for which the resolver does not answer, in any thread of this process. */
+/** Reports the host names whose DNS lookups time out, in any thread of this process. */
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import type { MetricRegistry } from '@kvstore/metrics';
 import { type NameEvent, onNameEvent } from '@kvstore/outbound';
 
-/** A name that no connection asks for any more is no longer reported after this time. */
+/** A name stops being reported after this long without another timeout. */
 const REPORTED_MS = 60_000;
 
 export class NameMonitor {

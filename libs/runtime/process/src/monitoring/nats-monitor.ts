@@ -1,6 +1,7 @@
 /**
- * Reports the nats-servers that fail, and the expiry of their certificates. Neither shows otherwise: processes move to another
- * server, and a connection outlives the certificate that it was made with.
+ * Reports the nats-servers that fail, and the expiry of their certificates. Both would otherwise go
+ * unnoticed: processes fail over to another server, and a connection outlives the certificate that
+ * it was made with.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { NatsProbe } from '@kvstore/bus';
@@ -12,7 +13,10 @@ import { crash } from '@kvstore/std';
 type Probe = Pick<NatsProbe, 'address' | 'certificate' | 'fault'>;
 
 const PROBE_MS = 10_000;
-/** A fault counts if it is still there after this time, which outlasts a reload of the server's users. */
+/**
+ * A fault is reported only if it persists this long, which is longer than the server takes to
+ * reload its users.
+ */
 const CONFIRM_MS = 1_000;
 
 export class NatsMonitor {
@@ -37,7 +41,7 @@ export class NatsMonitor {
     for (const probe of probes) this.#run(probe).catch(crash);
   }
 
-  /** Returns the monitor that writes to `log`. Only a consensus has one. */
+  /** Returns the monitor that writes to `log`. Only a consensus process has a monitor. */
   static of(log: EventLog): NatsMonitor | undefined {
     return this.#byLog.get(log);
   }

@@ -1,6 +1,6 @@
 /**
  * The alarm for traffic from another store with the same cluster name: a gauge, and an error in the
- * log at most once a minute. It only reports. Neither store gives up its data for it.
+ * log at most once a minute. The alarm only reports the conflict: neither store discards any data.
  */
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import type { MetricRegistry } from '@kvstore/metrics';

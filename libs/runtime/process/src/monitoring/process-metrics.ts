@@ -61,7 +61,10 @@ export async function serveMetrics(
   return port;
 }
 
-/** Tells the health check of the container image where to ask: options may move the port. See `deploy/image`. */
+/**
+ * Writes the probe address for the container image's health check, because the port is
+ * configurable. See `deploy/image`.
+ */
 async function writeProbeFile(host: string, port: number): Promise<void> {
   const path = process.env['KV_PROBE_FILE'];
   if (path !== undefined) await writeFile(path, `${reachableHost(host)} ${port}\n`);

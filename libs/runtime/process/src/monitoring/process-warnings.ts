@@ -1,4 +1,7 @@
-/** The faults of keys, certificates, host names and nats-servers that a service reports in its status while it still serves. */
+/**
+ * Collects the non-fatal problems that a service reports in its status. They concern keys, secrets,
+ * certificates, DNS and NATS servers.
+ */
 import type { ProcessWarning } from '@kvstore/contract';
 import type { RotatingKeyring } from '@kvstore/encryption';
 import type { EventLog } from '@kvstore/lifecycle/logs';

@@ -78,7 +78,7 @@ export class RefusalReport {
 }
 
 function sum(codecs: RefusedFramesOptions['codecs']): Readonly<Record<string, number>> {
-  // Why zeros: a rate needs a series before its first event.
+  // Start every reason at zero, because `rate()` needs the series to exist before its first event.
   const total: Record<string, number> = {};
   for (const reason of Object.values(FrameRefusal)) total[reason] = 0;
   for (const { refused } of codecs) {

@@ -1,4 +1,7 @@
-/** Reports the secret files that are lost under a running process. They are read only at the start, so the next one would fail. */
+/**
+ * Reports secret files that are lost while the process runs. Secrets are loaded only at startup, so
+ * the next restart would fail.
+ */
 import { statSync } from 'node:fs';
 import type { ConfigField } from '@kvstore/config';
 import { errorCode } from '@kvstore/lifecycle';
@@ -34,9 +37,9 @@ export class SecretMonitor {
       parse(read, inUse) {
         const secret = secretIn(path, read);
         if (inUse === undefined || secret === inUse) return secret;
-        // The rotation of a secret ends by emptying the file of its predecessor.
+        // An empty `…Also` file is normal: a rotation ends by emptying the old secret's file.
         if (secret === '' && !field.endsWith('Also')) throw new Error('the file is empty');
-        // Nothing that is stored depends on the other secrets.
+        // Only the backup key must stay the same. No stored data depends on the other secrets.
         if (field === 'backupKey')
           throw new Error('the file holds a different key from the one that encrypts the backups');
         return inUse;

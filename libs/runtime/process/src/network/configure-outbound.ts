@@ -29,14 +29,14 @@ export function configureOutbound<Values>(
   setProxy({ url, noProxy, login: user === undefined ? undefined : { user, password } });
 }
 
-/** S3 and KMS have no `ca_file`, and rely on this file. Node.js reads it only at the start. */
+/** S3 and KMS have no `ca_file`, and rely on `NODE_EXTRA_CA_CERTS`, which Node.js reads only at startup. */
 function listExtraAuthorities(path: string | undefined, log: EventLog): void {
   if (!path) return;
   try {
     const files = { ca: readFileSync(path) };
     CertificatesInUse.of(log).add('NODE_EXTRA_CA_CERTS', { current: () => files });
   } catch {
-    // Node.js warns of a file that it cannot read.
+    // Node.js already warns if it cannot read the file.
   }
 }
 

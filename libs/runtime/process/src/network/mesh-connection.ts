@@ -59,7 +59,7 @@ export interface MeshConnectionOptions {
   readonly onStatus: () => void;
 }
 
-/** Throws `StartError`. What it opens is closed by `shutdown`. */
+/** Throws `StartError`. `shutdown` closes everything that is opened here. */
 export async function connectToMesh(
   { config, log, shutdown }: ServiceStart,
   { group, node, localTag, onStatus }: MeshConnectionOptions,
@@ -141,8 +141,8 @@ export async function connectToMesh(
 }
 
 /**
- * Stops the process when another one has its name. It waits first, because after a crash the others
- * need a few seconds to notice that this node's previous process is gone.
+ * Stops the process if another process has the same node name. It waits first, because after a
+ * crash the others need a few seconds to notice that this node's previous process is gone.
  */
 class NameConflictMonitor {
   readonly #node: NodeId;

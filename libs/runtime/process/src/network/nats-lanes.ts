@@ -1,6 +1,6 @@
 /**
  * The two NATS lanes of a process: one connection for bulk data, one for votes, heartbeats and
- * marks. Their events are logged, and refusals are counted.
+ * marks (the leader's commit announcements). Their events are logged, and refusals are counted.
  */
 import { Subjects, type SenderRole, type Lanes } from '@kvstore/contract';
 import {
@@ -51,7 +51,8 @@ export async function connectLanes(options: LaneOptions): Promise<NatsLanes> {
       connectLane(options, 'data', tls),
       connectLane(options, 'control', tls),
     ]);
-    // Why: heartbeats alone do not show that the cluster is busy again.
+    // Let data traffic count as activity on the control lane too: heartbeats alone do not show that
+    // the cluster is busy again.
     data.companion = control;
     options.shutdown.add('bus', async () => {
       await Promise.all([data.close(), control.close()]);

@@ -1,7 +1,7 @@
 /**
- * Direct links between the consensus processes of a cluster, for the messages of Raft: `raft` on
- * the lane `data`, `vote` on `control`. Everything else stays on the lanes that are given, and so
- * do messages for a peer without a link.
+ * Direct links between the consensus processes of a cluster, for Raft messages. Each of the two
+ * NATS connections ("lanes") gets a link: `data` for `raft` messages, and `control` for `vote`
+ * messages. All other traffic stays on NATS, and so do messages for a peer without a link.
  *
  * Each process announces its link address in its reply to `hello`, and is asked again before each
  * dial. So no list of members is needed, and processes without links still work.
@@ -61,7 +61,10 @@ const OPERATIONS: Readonly<Record<keyof Lanes, ConsensusOperation>> = {
   control: ConsensusOperation.vote,
 };
 const HELLO_MS = 500;
-/** A process ignores requests under its own name, and no process has this one. */
+/**
+ * The sender name in `hello` requests. A process ignores requests under its own name, so this is a
+ * name that no process has.
+ */
 const REQUESTER_NAME = 'links';
 
 /** Without `link_port` the lanes stay as they are. Throws `StartError`. `shutdown` closes links and lanes. */

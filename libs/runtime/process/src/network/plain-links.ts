@@ -1,7 +1,7 @@
 /**
- * Decides whether a consensus process still accepts links in plain text. It does while a member may
- * be of a version that cannot encrypt them. Gateways report the feature level; once that rules such
- * members out, an empty file records it for every later start.
+ * Decides whether a consensus process still accepts unencrypted links. They are accepted as long as
+ * some member may run a version that cannot encrypt. Once a gateway reports a feature level that
+ * rules out such members, an empty marker file makes the refusal permanent.
  */
 import { join, resolve } from 'node:path';
 import { NodeDisk } from '@kvstore/disk';

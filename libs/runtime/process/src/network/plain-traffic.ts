@@ -1,4 +1,7 @@
-/** Names what a process sends or receives in plain text beyond its machine, for its log and the status. */
+/**
+ * Lists the unencrypted network traffic of a process, for its log and status. Loopback traffic is
+ * ignored.
+ */
 import type { NatsBus } from '@kvstore/bus';
 import type { Config } from '@kvstore/config';
 import type { EventLog } from '@kvstore/lifecycle/logs';

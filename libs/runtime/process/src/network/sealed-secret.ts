@@ -1,7 +1,7 @@
 /**
  * Encrypts a secret for one receiver, over a connection that others may read. The receiver creates
- * an ephemeral key pair. AES-256-GCM with a key of X25519 and HKDF; as the key is never used again,
- * its nonce is zero.
+ * an ephemeral key pair. The cipher is AES-256-GCM, with a key derived by X25519 and HKDF. Each key
+ * is used only once, so the nonce can be zero.
  *
  *   sealed: public key of the sender (44 bytes, SPKI) · ciphertext · 16 bytes tag, in base64
  */

@@ -1,4 +1,7 @@
-/** Wraps the NATS lanes of a process that has a local tag, so that every outgoing frame has a MAC. */
+/**
+ * Signs frames as they leave the process over its NATS connections ("lanes"). Within the process,
+ * frames carry a local tag instead of a MAC.
+ */
 import { SigningBus } from '@kvstore/bus';
 import { frameSigner, type Lanes } from '@kvstore/contract';
 import type { NatsClusterConnection } from '../join-cluster.ts';

@@ -1,6 +1,7 @@
 /**
- * The live queries of one index, found by the prefix of a key and then by a term. Listeners with the same query are a group,
- * and share their events. A query that a change does not match is not visited.
+ * The live queries of one index, looked up by key prefix and then by term (an indexed value).
+ * Listeners with the same query form a group and share their events. Queries that a change does not
+ * match are never visited.
  */
 import type { Change, TermRange } from '@kvstore/state-machine';
 import { type Random, type Revision, sharesPrefix } from '@kvstore/std';
@@ -20,7 +21,7 @@ export class Matches {
   size = 0;
   comparisons = 0;
 
-  /** A group takes only the first event of a change. */
+  /** Adds the event to each group that has no event for the same change yet. */
   add(groups: readonly Group[], event: WatchedChange): void {
     const { size } = this;
     for (const group of groups) {
@@ -40,7 +41,7 @@ const ELEMENT_BYTES = 8;
 export class IndexAudience {
   readonly index: WatchedIndex;
   readonly listeners = new Set<Listener>();
-  /** The previous terms that were read for the revisions that are being delivered. */
+  /** Each key's terms before its change, read from a storage for the revisions being delivered. */
   readonly previousTerms = new Map<Change, readonly string[]>();
   readonly #random: Random;
   /** The groups by the length of their prefix, then by the prefix. */

@@ -1,4 +1,7 @@
-/** The filter of a live query, and the events that it makes of changes. */
+/**
+ * The filter of a live query (a watch on the result of an index query), and the conversion of
+ * changes into its events.
+ */
 import {
   type Change,
   type IndexBuild,

@@ -1,7 +1,7 @@
 /**
- * The live queries that listen to the hub (ADR 39). A change concerns the queries that match its
- * key before or after it. The new terms come from the change, and the previous terms are cached or
- * read from a storage, once for all queries of an index.
+ * The live queries subscribed to `WatchHub` (ADR 39). A change affects the queries that match its
+ * key before or after the change. The new terms (indexed values) come from the change, and the
+ * previous terms are cached or read from a storage, once for all queries of an index.
  *
  * Invariants
  *   1. Memory does not grow with the results.
@@ -191,7 +191,7 @@ export class LiveQueries {
   }
 }
 
-/** The versions before the changes from `start` on, as many as fit one query. */
+/** Returns the key version preceding each change from `start` on, as many as fit in one query. */
 function previousVersions(changes: readonly Change[], start: number): KeyVersion[] {
   const versions: KeyVersion[] = [];
   let bytes = 0;

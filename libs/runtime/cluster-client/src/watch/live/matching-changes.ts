@@ -1,4 +1,4 @@
-/** Reads history for one live query that catches up. The storage filters the changes. */
+/** Reads history for one live query that is catching up. The storage filters the changes. */
 import { type Failure, failure, isFailure } from '@kvstore/contract';
 import type { ChangesQuery, IndexBuild, IndexChangesQuery } from '@kvstore/state-machine';
 import { LINEARIZABLE, type QueryAnswer, type QueryOptions } from '../../kv-client.ts';
@@ -22,7 +22,8 @@ export async function readMatchingChanges(
     const matched = page.changes.map((change) => matchedChange(match, change));
     return { ...answer, result: { next: page.next, changes: matched } };
   }
-  // A definition takes no revision, so a storage that has reached the revision may still lack a new index.
+  // Creating an index does not advance the revision, so a storage at the right revision may not
+  // know a new index yet. Only a linearizable read proves that the index is gone.
   if (options.consistency.kind === 'linearizable') return removed(build);
   return readMatchingChanges(source, match, changes, LINEARIZABLE, timeoutMs);
 }

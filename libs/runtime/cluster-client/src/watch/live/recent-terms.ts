@@ -1,6 +1,7 @@
 /**
- * The terms of recently changed keys. An audience matches every change under its index, in order, so the terms after one change
- * of a key are the terms before the next one, and need not be read from a storage.
+ * Caches the index terms of recently changed keys. An `IndexAudience` sees every change covered by
+ * its index, in order, so the terms after one change of a key are the terms before the next one,
+ * and need not be read from a storage.
  */
 
 /** The limit for all indexes together. */
@@ -33,7 +34,7 @@ export class RecentTerms {
     return former;
   }
 
-  /** Makes room for the next page of changes. */
+  /** Clears the cache if it is more than three quarters full, to make room for the next page of changes. */
   trim(): void {
     if (this.#bytes <= RECENT_BYTES_MAX * 0.75) return;
     this.#byAudience = new WeakMap();
