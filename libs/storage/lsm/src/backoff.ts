@@ -1,4 +1,4 @@
-/** Pauses between attempts of work that is retried until it succeeds: 0.5 to 5 s. */
+/** Exponential backoff, from 0.5 to 5 s, for work that is retried until it succeeds. */
 import { backoffMs, type Timer, type Timers } from '@kvstore/std';
 
 const RETRY = { pauseMsMin: 500, pauseMsMax: 5_000 };

@@ -25,7 +25,7 @@ export class CursorEntry implements PlacedEntry {
   isSeparated = false;
   referrer: Referrer | undefined;
 
-  /** Keeps the first `kept` bytes of the key, and appends `length` of `bytes`. */
+  /** Keeps the first `kept` bytes of the key, and appends `bytes[at, at + length)`. */
   setKey(kept: number, bytes: Uint8Array, at: number, length: number): void {
     if (kept + length > this.key.length) {
       const grown = new Uint8Array(2 * (kept + length));
@@ -78,7 +78,7 @@ export class CursorEntry implements PlacedEntry {
     return this.placed() as Stored;
   }
 
-  /** Reads a separated value from its file. Throws `SegmentError` if that is damaged. */
+  /** Reads a separated value from its file. Throws `SegmentError` if the file is damaged. */
   load(): void {
     if (!this.isSeparated) return;
     const reference = this.placed();

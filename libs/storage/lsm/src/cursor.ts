@@ -8,7 +8,7 @@ import type { Stored } from './stored.ts';
 
 export interface Cursor {
   readonly done: boolean;
-  /** The present entry, until `done`. */
+  /** The current entry. Valid until `done` is true. */
   readonly entry: CursorEntry;
   /**
    * Moves to the next entry. When ascending, a non-zero `sharing` skips all entries that share that

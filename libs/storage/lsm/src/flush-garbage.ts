@@ -1,8 +1,8 @@
 /**
- * Decides when flushed memtables are worth a garbage collection. V8 does not count shared memory,
- * so the last memtables of a load would stay in memory until the next load. While flushes follow
- * each other closely, the load causes collections by itself, unless small requests write much, as
- * with index rows.
+ * Decides when to request a garbage collection to free flushed memtables. V8 does not count shared
+ * memory, so after a burst of writes the last memtables would stay allocated until the next burst.
+ * During a burst, request handling normally triggers enough collections. The exception is small
+ * requests that write a lot of data, such as index rows.
  */
 import type { Timer, Timers } from '@kvstore/std';
 

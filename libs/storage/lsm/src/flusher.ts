@@ -1,11 +1,11 @@
 /**
- * Writes sealed memtables to segments and makes these live. It works on one at a time, in the order
- * in which they were sealed. So the manifest's position never passes an entry whose writes are not
- * in a live segment.
+ * Writes sealed memtables to segments and commits the segments to the manifest. Memtables are
+ * flushed one at a time, in the order in which they were sealed. So the manifest's position never
+ * passes an entry whose writes are not in a live segment.
  *
  * After a failure the memtable is kept, and the step is retried after 0.5 to 5 s, without limit:
- * the data is in the log and in memory. If a failure leaves it unknown what is on the disk,
- * flushing ends, and `onFatal` is called once.
+ * the data is in the log and in memory. If a failure leaves the disk in an unknown state, flushing
+ * stops, and `onFatal` is called once.
  */
 import { InvariantError, type LogPosition, type Timers } from '@kvstore/std';
 import { Backoff } from './backoff.ts';
@@ -27,7 +27,7 @@ export interface SealedMemtable {
   readonly position: LogPosition;
   /** Size of the memtable's entries in the log. */
   readonly logBytes: number;
-  /** The state of the owner after that entry. */
+  /** The state of the engine's owner (the state machine) after that entry. */
   readonly owner: OwnerState;
 }
 
@@ -46,7 +46,7 @@ export interface FlusherOptions {
    * has none.
    */
   onLive(sealed: SealedMemtable, segments: readonly SegmentReader[], edit: ManifestEdit): void;
-  /** Called once, when flushing has ended for good. */
+  /** Called once, when flushing has stopped permanently. */
   onEnd(error: Error): void;
   onFatal(error: Error): void;
 }
@@ -66,9 +66,7 @@ export class Flusher {
    * retried.
    */
   #written: readonly SegmentReader[] = [];
-  /**
-   * The ids of the present segment and its value file. A retry reuses them, and replaces the files.
-   */
+  /** The ids of the current segment and its value file. A retry reuses them, and replaces the files. */
   #ids: { readonly segment: number; readonly values: number | undefined } | undefined;
 
   constructor(options: FlusherOptions) {
@@ -89,8 +87,8 @@ export class Flusher {
   }
 
   /**
-   * Called when something waits for the queued memtables. Also when the queue grows, because writes
-   * will wait when it is full.
+   * Speeds up flushing. Called when a caller is waiting for the queued memtables, and when a
+   * backlog forms, because a full queue stalls writes.
    */
   hurry(): void {
     if (this.#queue.length === 0) return;

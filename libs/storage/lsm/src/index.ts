@@ -1,7 +1,7 @@
 /**
  * lsm: the storage engine of a replica, a log-structured merge tree. The replicated log is its
- * write-ahead log. Begin at `LsmEngine`; DESIGN.md explains the whole. The lib does no IO itself:
- * the `sqlite` lib implements its ports `SegmentStore` and `Manifest`.
+ * write-ahead log. Start at `LsmEngine`, and see DESIGN.md for an overview. The lib does no IO
+ * itself: the `sqlite` lib implements its ports `SegmentStore` and `Manifest`.
  */
 export type { Cursor, Layer } from './cursor.ts';
 export { mergeRuns } from './compaction/merge.ts';

@@ -1,9 +1,9 @@
 /**
- * What the engine must know of the keys that it stores, as plain data: worker threads get a copy,
- * and a function cannot be sent to them. The owner of the keys defines it.
+ * Describes the layout of the stored keys to the engine. The engine's owner (the state machine)
+ * defines these rules. They are plain data, because functions cannot be sent to worker threads.
  *
- * The rules say which prefix of a key the filters cover, which entries are versions of an earlier
- * time, and where the owner stores how far such history may be dropped.
+ * The rules say which prefix of a key the filters cover, which entries are historical versions, and
+ * where the owner stores the watermark below which history may be dropped.
  */
 
 export interface KeyRules {
@@ -44,7 +44,10 @@ export interface HistoryRules {
     readonly watermarkAt: number;
     /** Offset of the u16 feature level in its value. */
     readonly levelAt: number;
-    /** From this feature level on, every process can read levels, and files of format 2. */
+    /**
+     * From this feature level on, every process can read a tree with several levels, and files of
+     * format 2.
+     */
     readonly levelOfFormat2: number;
     /** From this feature level on, every process can read encrypted files. Defaults to `levelOfFormat2`. */
     readonly levelOfEncryption?: number;

@@ -1,6 +1,7 @@
 /**
- * Notices the end of a burst of large values. Small writes would take minutes to fill the memtable that
- * holds the last of them, so the engine flushes it then. Sets no timer without large values.
+ * Detects the end of a burst of large values, so that the engine can flush right away. Otherwise
+ * the last large values would stay in the memtable for minutes, until small writes fill it. No
+ * timer runs unless large values are written.
  */
 import type { Timer, Timers } from '@kvstore/std';
 

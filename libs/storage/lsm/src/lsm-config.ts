@@ -19,8 +19,8 @@ export interface LsmConfig {
   /** `block_cache_size`. 0: no cache. */
   readonly blockCacheBytes: number;
   /**
-   * `tuning: auto`: memory that memtables and the block cache share. The cache has what writes do
-   * not use, and at least `blockCacheBytes`. 0: its size is fixed.
+   * `tuning: auto`: memory that memtables and the block cache share. The cache gets whatever writes
+   * do not use, but at least `blockCacheBytes`. If 0, the cache has a fixed size.
    */
   readonly poolBytes: number;
   /** `index_cache_size`: cache for block indexes and filters. */
@@ -38,8 +38,8 @@ export interface LsmConfig {
   /** `value_threshold`: values of at least this many bytes go to value files. */
   readonly valueThreshold: number;
   /**
-   * `value_log_file_size`: a compaction ends a value file when it has this many bytes. A flush
-   * writes one.
+   * `value_log_file_size`: a compaction closes a value file at this size. A flush always puts its
+   * values in a single file.
    */
   readonly valueFileBytes: number;
 }

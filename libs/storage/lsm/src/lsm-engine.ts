@@ -8,7 +8,7 @@
  *   2. durable ≤ applied. Both only grow, and the manifest holds `durable` durably.
  *   3. Every write up to `durable` is in a live segment.
  *   4. At most `numMemtables` sealed memtables exist. At that limit, a full memtable stays active.
- *      One that a heavy entry has made several times too large counts as several.
+ *      If a large entry grows a memtable to n times its limit, it counts as n memtables.
  *
  * Reads and writes are synchronous, for one writer. Flushing and compaction run in the background.
  */
@@ -74,7 +74,7 @@ export class LsmEngine {
   readonly #filterPrefixLength: FilterPrefixLength;
   #version: SuperVersion;
   #applied: LogPosition;
-  /** Whether the present entry has writes and has not ended. */
+  /** Whether the current entry has writes and has not ended. */
   #withinEntry = false;
   /** Counts writes, so that a scan that continues after a write is noticed. */
   #writes = 0;
@@ -132,7 +132,7 @@ export class LsmEngine {
     throw new ManifestError('MANIFEST_CORRUPT', 'manifest', detail);
   }
 
-  /** The last entry that has ended. Right after the open, equal to `durable`. */
+  /** The last fully applied entry. Equals `durable` right after opening. */
   get applied(): LogPosition {
     return this.#applied;
   }
@@ -204,7 +204,7 @@ export class LsmEngine {
 
   /**
    * The first pair at or after `from` that shares its first `prefixLength` bytes. If the filter
-   * prefix of `from` lies within these, filters exclude segments.
+   * prefix of `from` is no longer than that, filters are used to skip segments.
    */
   first(from: Uint8Array, prefixLength: number): KeyValue | undefined {
     assert(prefixLength <= from.length, 'prefix longer than its key');
@@ -233,7 +233,7 @@ export class LsmEngine {
     return stored;
   }
 
-  /** In byte order, descending with `reverse`. Continuing after a write throws `InvariantError`. */
+  /** Iterates in byte order, descending with `reverse`. Continuing after a write throws `InvariantError`. */
   scan(bounds: ScanBounds): Iterable<KeyValue> {
     const pairs = pairsOf(() => this.cursor(bounds), bounds);
     return bounds.isOnePass === true ? inOnePass(pairs, this.#caches.blocks) : pairs;
@@ -285,14 +285,14 @@ export class LsmEngine {
     this.#resizeCache();
   }
 
-  /** Resolves when `stalled` is false. Rejects if flushing has ended for good. */
+  /** Resolves when `stalled` is false. Rejects if flushing has stopped permanently. */
   async whenWritable(): Promise<void> {
     await this.#wait(() => !this.stalled);
   }
 
   /**
    * Seals and flushes all ended entries. Resolves when they are durable. Waits while flushing fails
-   * and is retried, and rejects if it has ended for good.
+   * and is retried, and rejects if flushing has stopped permanently.
    */
   async flush(): Promise<void> {
     const target = this.#applied.index;
@@ -302,9 +302,10 @@ export class LsmEngine {
   }
 
   /**
-   * Resolves when no file is in plain text, and the manifest has only keys that `rewrap` leaves as
-   * they are. The segment store must encrypt. Waits like `flush`, and for snapshots that hold files
-   * in plain text. Resolves to false if the owner's state does not allow encryption yet.
+   * Encrypts all plaintext files, and rewraps all data keys in the manifest with `rewrap`. The
+   * segment store must have encryption enabled. Waits like `flush`, and also until snapshots
+   * release their plaintext files. Resolves to false if the owner's state does not allow encryption
+   * yet.
    */
   async reseal(rewrap: Rewrap): Promise<boolean> {
     await this.flush();
@@ -445,8 +446,8 @@ export class LsmEngine {
 
   #ownerState(): OwnerState {
     const owner = ownerState(this.#options.keys, (key) => this.get(key));
-    // A store that began with a key is encrypted at any feature level: a new cluster takes writes
-    // before its level rises, and no older version has to read such a store.
+    // A store that was created with an encryption key is encrypted at any feature level: a new
+    // cluster takes writes before its level rises, and no older version has to read such a store.
     const beganWithKey = this.#options.segments.encrypts && !this.live.segments.some(isPlain);
     return beganWithKey ? { ...owner, format: 2, mayEncrypt: true } : owner;
   }

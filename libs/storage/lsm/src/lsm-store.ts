@@ -37,7 +37,7 @@ export interface LsmStoreOptions {
   /** Names the cluster, group and node. Stored in every segment that is written here. */
   readonly label: string;
   readonly keys: KeyRules;
-  /** Whether data that is found damaged at open is set aside. If not, open rejects. */
+  /** Whether damaged data found while opening is moved aside. If false, `open` rejects. */
   readonly setsAside: boolean;
   /** Called when flushed memtables are worth a garbage collection. */
   readonly onGarbage?: (() => void) | undefined;
@@ -197,8 +197,8 @@ export class LsmStore {
   }
 
   /**
-   * Reads every live file as a whole. Rejects with `SegmentError` if one is not what was written.
-   * Nothing may be written meanwhile.
+   * Reads every live file in full, and rejects with `SegmentError` if a file is corrupt. No writes
+   * are allowed meanwhile.
    */
   verify(): Promise<void> {
     return this.#open.segments.verify(this.#engine.live.segments);
@@ -317,8 +317,8 @@ export class LsmStore {
   }
 
   /**
-   * Waits while the machine lacks memory or file descriptors: without its files the store is
-   * useless.
+   * Retries while the machine is short of memory or file descriptors, because the store cannot work
+   * without its files.
    */
   async #reopenWithRetries(): Promise<void> {
     for (let tries = 1; ; tries++) {

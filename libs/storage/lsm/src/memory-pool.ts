@@ -1,7 +1,7 @@
 /**
- * One pool of memory for the memtables and the block cache (ADR 29). A budget reserves for memtables
- * what they take at worst, when flushes fall behind. Most of the time they take a fraction of that,
- * and the cache has the rest.
+ * One pool of memory for the memtables and the block cache (ADR 29). The memory budget covers the
+ * memtables' worst case, when flushes fall behind. They usually need only a fraction of that, so
+ * the cache borrows the rest.
  *
  * Invariant: after each entry, the cache and `writeBytes` together are within the pool, unless the
  * cache is at its minimum.

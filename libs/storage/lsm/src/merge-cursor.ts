@@ -1,5 +1,5 @@
 /**
- * Merges sorted cursors with a binary heap on (key, age). Of several entries with the same key,
+ * Merges sorted cursors with a binary heap on (key, age). If several entries have the same key,
  * only the newest is returned. Tombstones are returned, too; the reader hides them.
  *
  * A cursor leaves the heap when it leaves the bounds. So all keys in the heap begin with the common
@@ -71,8 +71,7 @@ export class MergeCursor implements Cursor {
   }
 
   /**
-   * Whether the run at heap index `place` is on the current key, or on a key that is skipped along
-   * with it.
+   * Whether the run at `place` is on the current key, or on a key that is skipped along with it.
    */
   #isPassed(place: number, sharing: number): boolean {
     if (place >= this.#heap.length) return false;
@@ -82,7 +81,7 @@ export class MergeCursor implements Cursor {
     return entry.keyLength === keyLength && entry.begins(key, keyLength);
   }
 
-  /** `place` is the index of the heap's root or of one of its children. */
+  /** `place` must refer to the heap's root or one of its children. */
   #advance(place: number, sharing: number): void {
     const heap = this.#heap;
     const run = heap[place] as Run;

@@ -1,4 +1,4 @@
-/** Which failures of background work must not be retried. */
+/** Decides which failures of background work are fatal and must not be retried. */
 import { InvariantError } from '@kvstore/std';
 import { SegmentError } from './segment/segment-error.ts';
 import { ManifestError } from './version/manifest-error.ts';

@@ -1,6 +1,7 @@
 /**
- * The facts that the engine reads from its owner's state (`KeyRules`): how far history may be
- * dropped, and whether every process of the cluster can read the newest formats.
+ * The facts that the engine reads from the state of its owner, the state machine (see `KeyRules`):
+ * how far history may be dropped, and whether every process of the cluster can read the newest
+ * formats.
  */
 import { ByteReader } from '@kvstore/std';
 import type { KeyRules } from './key-rules.ts';
@@ -9,13 +10,13 @@ import type { SegmentFormat } from './segment/segment-metadata.ts';
 export interface OwnerState {
   /** The oldest revision that can be read. 0: no history may be dropped. */
   readonly watermark: number;
-  /** The format of new segments. With format 2 there are levels, too. */
+  /** The format of new segments. Format 2 also enables the levels below level 0. */
   readonly format: SegmentFormat;
   /** Whether new segments may be encrypted. */
   readonly mayEncrypt: boolean;
 }
 
-/** `get` must read the store as of the point whose state is wanted. */
+/** Reads the state through `get`, which determines the point in time that the result describes. */
 export function ownerState(
   { history }: KeyRules,
   get: (key: Uint8Array) => Uint8Array | undefined,

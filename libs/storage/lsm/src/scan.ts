@@ -1,6 +1,6 @@
 /**
- * Reads the pairs within bounds: in place with a `PairCursor`, or as objects with `pairsOf`.
- * `OrderedStore` of the state machine has the contract.
+ * Reads the pairs within bounds: in place with a `PairCursor`, or as objects with `pairsOf`. The
+ * contract is documented on the state machine's `OrderedStore`.
  */
 import { assert } from '@kvstore/std';
 import type { CursorEntry, Referrer } from './cursor-entry.ts';

@@ -1,7 +1,7 @@
 /**
  * Reads the files of all live segments repeatedly, one at a time, and compares them with their
- * checksums. So damage is found while other storages still have the data, also in segments that
- * no request reads.
+ * checksums. So damage is found while other storages still have the data, even in segments that no
+ * request reads.
  */
 import { crash, type Timer, type Timers } from '@kvstore/std';
 import type { SegmentMetadata } from './segment/segment-metadata.ts';
@@ -22,7 +22,7 @@ export interface ScrubberOptions {
 
 export class Scrubber {
   readonly #options: ScrubberOptions;
-  /** Ids of the segments that were read in the present pass. */
+  /** Ids of the segments that were read in the current pass. */
   readonly #read = new Set<number>();
   #timer: Timer | undefined;
   #isStopped = false;
@@ -32,7 +32,7 @@ export class Scrubber {
     this.#pause(0);
   }
 
-  /** A file that is being read is read to its end, but nothing is reported any more. */
+  /** A check in progress runs to completion, but its result is not reported. */
   stop(): void {
     this.#isStopped = true;
     this.#timer?.cancel();

@@ -3,8 +3,8 @@ import type { LsmConfig } from './lsm-config.ts';
 import type { ValueOptions } from './segment/segment-writer.ts';
 
 /**
- * Values of older versions are separated from this size on. A reference with its key takes about a
- * third of it.
+ * Values of older versions are separated if they are at least this large. A reference and its key
+ * take about a third of this size.
  */
 const HISTORY_VALUE_BYTES = 64;
 /** The amount of data that justifies a value file, as a fraction of a full memtable. */

@@ -1,6 +1,7 @@
 /**
- * Counts the consensus nodes that sent a next entry which does not continue this replica's chain. One such node may be wrong
- * itself. If two say so, the replica's own data is wrong.
+ * Decides whether this replica's data has diverged, by counting the consensus nodes whose next
+ * entry does not continue its hash chain. A single node may be wrong itself. If two nodes disagree
+ * with the replica, the replica is wrong.
  */
 import type { Chain, NodeId } from '@kvstore/std';
 

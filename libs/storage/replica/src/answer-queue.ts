@@ -1,7 +1,7 @@
 /**
- * Runs potentially slow answers one after another. Entries and other requests need the same thread,
- * so a turn of the event loop begins answers only for a short time. The others wait for later
- * turns, in order.
+ * Schedules the work of answering potentially slow reads. The same thread also applies entries and
+ * serves other requests, so each event-loop turn spends only a short time slice on answers. The
+ * remaining answers wait for later turns, in order.
  */
 import type { Clock, Timers } from '@kvstore/std';
 import { TurnTime } from './turn-time.ts';
@@ -26,7 +26,7 @@ export class AnswerQueue {
     this.#time = new TurnTime({ clock, timers, restingTurns: RESTING_TURNS, onRenewed });
   }
 
-  /** Whether an answer may be given now: no other waits, and this turn has time. */
+  /** Whether an answer may run now: the queue is empty, and this turn has time left. */
   get isFree(): boolean {
     return this.#waiting.length === 0 && !this.#time.isUp;
   }

@@ -2,10 +2,11 @@
  * Applies committed entries to the state machine, strictly in order.
  *
  * Invariants
- *   1. An entry is applied only at `applied + 1` and only when it continues this replica's chain.
- *   2. The writes of an entry and its position end together (`endEntry`), so a replay from the durable position repeats
- *      whole entries.
- *   3. An entry with another chain is not applied: this replica and the log have diverged.
+ *   1. An entry is applied only at `applied + 1` and only when it continues this replica's hash
+ *      chain.
+ *   2. An entry's writes and its position are stored atomically (`endEntry`), so a replay from the
+ *      durable position repeats whole entries.
+ *   3. An entry with a mismatching hash is not applied: this replica and the log have diverged.
  */
 import { decodeBatch, decodeEntryBody, type LogEntry } from '@kvstore/contract';
 import { type LogPosition, type LogTimeMs, nextChain } from '@kvstore/std';

@@ -1,7 +1,8 @@
 /**
- * Publishes the state of this storage. A beacon goes out in answer to marks, for which this process
- * and the receivers wake in any case, and earlier when something changes that others wait for.
- * While a leader rests, beacons are rare. While no marks arrive, a timer triggers the beacons.
+ * Publishes beacons: periodic messages with this storage's state. A beacon is normally sent in
+ * response to a mark (the leader's commit announcement), because all processes are awake then
+ * anyway. It is sent earlier when something changes that others wait for. While the leader is idle
+ * ("resting"), beacons are rare. If no marks arrive, a timer triggers them.
  */
 import {
   type Beacon,
@@ -107,7 +108,7 @@ export class Beacons {
   }
 
   #look(sameMs: number): void {
-    // Why a millisecond: timers may be that much early.
+    // Add a millisecond, because timers may fire that much early.
     const nowMs = this.#options.clock.monotonicMs() + 1;
     const hasChanged = nowMs >= this.#changeDueMs && this.#summary() !== this.#sent;
     if (hasChanged || nowMs >= this.#sentAtMs + sameMs) this.publish();

@@ -1,10 +1,11 @@
 /**
  * Closes the gap between what this replica has applied and what it knows to be committed.
  *
- * Live entries may get lost. When the target is above what is applied and nothing was applied for
- * `PATIENCE_MS`, entries are pulled: from the consensus of the local node, then of the others in
- * turn, then from the archive. After a full round without success there is a pause. After two such
- * rounds, if consensus says that its log begins above the needed entry, a snapshot is requested.
+ * Entries broadcast by the leader may get lost. When the target is above what is applied and
+ * nothing was applied for `PATIENCE_MS`, entries are pulled: from the consensus of the local node,
+ * then of the others in turn, then from the archive. After a full round without success there is a
+ * pause. After two such rounds, if consensus says that its log begins above the needed entry, a
+ * snapshot is requested.
  */
 import { Limits, type LogEntry } from '@kvstore/contract';
 import { logIndex, type LogIndex, type NodeId, type Timers } from '@kvstore/std';
@@ -42,7 +43,10 @@ export class CatchUp {
   #stopped = false;
   /** The number of consecutive rounds in which the needed entry was already compacted. */
   #cutRounds = 0;
-  /** Epoch of the archive, from the newest mark. 0: there is none. Undefined: no mark has come yet. */
+  /**
+   * Epoch of the archive, from the leader's latest mark (commit announcement). 0: there is none.
+   * Undefined: no mark has come yet.
+   */
   #epoch: number | undefined;
   archiveReads = 0;
 
@@ -158,7 +162,7 @@ export class CatchUp {
     return pulls.nodes.length + (archive === undefined || !this.#epoch ? 0 : 1);
   }
 
-  /** Pulls from the present source. Returns the first entry that its log still has, if it reports. */
+  /** Pulls from the current source. Returns the first index in the source's log, if the source reports it. */
   async #pullOnce(from: LogIndex): Promise<LogIndex | undefined> {
     const { pulls, archive, offer } = this.#options;
     const node = pulls.nodes[this.#source];

@@ -2,19 +2,21 @@
  * Continuously compares the data of the storages, slice by slice. Nothing else detects a storage
  * that applied the log incorrectly, or whose data changed without breaking a checksum.
  *
- * The storage on the leader's node asks the others for their checksums. If one differs, it notifies
- * all of them. Each storage then compares that slice itself (a "look"), and decides only about
- * itself: it discards its data if that differs from the majority's. So a faulty storage cannot get
- * a correct one rebuilt.
+ * The storage on the leader's node asks the others for their checksums. If a checksum differs, it
+ * notifies all storages. Each storage then compares that slice itself (a recheck, requested by a
+ * `look` message), and decides only about itself: it discards its data if that differs from the
+ * majority's. So a faulty storage cannot get a correct one rebuilt.
  *
  * Invariants
- *   1. A storage discards its data only after two consecutive looks of its own, the second at a
+ *   1. A storage discards its data only after two consecutive rechecks of its own, the second at a
  *      later revision if there is one.
  *   2. A silent member counts for neither side. While it could tip the result, no data is
  *      discarded.
  *   3. If no majority has the same data, all storages stop, and keep reminding the others for a
- *      while. A storage started later ignores the reminders, because an operator has chosen it.
- *   4. At most one pass and one look run at a time. `SliceSums` limits their share of the thread.
+ *      while. A storage started later ignores the reminders, because an operator has chosen to keep
+ *      its data.
+ *   4. At most one pass and one recheck run at a time. `SliceSums` limits their share of the
+ *      thread.
  */
 import {
   type Bus,
@@ -102,7 +104,7 @@ const LOOKS = 2;
  */
 const REMINDERS = 20;
 const REMINDER_MS = 3_000;
-/** How long the second look waits for a new revision. */
+/** How long the second recheck waits for a new revision. */
 const NEWS_MS = 2_000;
 
 export class Comparison {
@@ -133,8 +135,8 @@ export class Comparison {
   }
 
   /**
-   * Called for each mark. Only the storage on the leader's node runs passes, so that job moves with
-   * the leadership.
+   * Called for each mark (the leader's commit announcement). Only the storage on the leader's node
+   * runs passes, so that job moves with the leadership.
    */
   heardLeader(isBeside: boolean): void {
     this.#isBesideLeader = isBeside;
@@ -234,7 +236,7 @@ export class Comparison {
     }
   }
 
-  // --- looks ------------------------------------------------------------------------------------
+  // --- rechecks ---------------------------------------------------------------------------------
 
   /** The slice differed between storages at revision `at`. Finds out whether the data here is wrong. */
   async #look(from: Uint8Array, at: Revision): Promise<void> {

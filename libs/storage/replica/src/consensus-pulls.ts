@@ -14,7 +14,10 @@ import {
 import { logIndex, type LogIndex, type NodeId, term } from '@kvstore/std';
 
 export interface ConsensusPullsOptions {
-  /** The initial nodes to pull from, the local one first. Later, marks supply the members. */
+  /**
+   * The initial nodes to pull from, the local one first. Replaced later by the members listed in
+   * the leader's marks (commit announcements).
+   */
   readonly nodes: readonly NodeId[];
   readonly bus: Bus;
   readonly frames: FrameCodec;
@@ -23,10 +26,7 @@ export interface ConsensusPullsOptions {
   readonly clusterTag: () => number | undefined;
 }
 
-/**
- * A lost pull delays catching up by this much. If the disk was only slow, a later pull is answered
- * all the same.
- */
+/** A lost pull delays catching up by this much. If the disk was only slow, a later pull still succeeds. */
 const PULL_TIMEOUT_MS = 200;
 
 export class ConsensusPulls {

@@ -4,8 +4,8 @@ import type { LogIndex } from '@kvstore/std';
 
 export interface EntryArchive {
   /**
-   * Entries of the stream of `epoch` from exactly `from` on, in order, about `maxBytes` of them. Empty when the archive does
-   * not have `from` or cannot be reached.
+   * Returns about `maxBytes` of consecutive entries from the stream for `epoch`, starting exactly
+   * at `from`. Returns none if the archive does not have `from` or cannot be reached.
    */
   read(epoch: number, from: LogIndex, maxBytes: number): Promise<readonly LogEntry[]>;
 }

@@ -1,6 +1,6 @@
 /**
- * Entries that arrived ahead of a gap, by index, until the missing ones have been pulled. Bounded in number and bytes:
- * entries that do not fit are dropped and pulled later.
+ * Buffers entries that arrived out of order, until the missing entries have been pulled. Bounded in
+ * number and bytes: entries that do not fit are dropped and pulled later.
  */
 import type { LogEntry, OutcomeRoute } from '@kvstore/contract';
 import { type LogIndex, logIndex } from '@kvstore/std';
@@ -8,7 +8,10 @@ import { type LogIndex, logIndex } from '@kvstore/std';
 const ENTRIES_MAX = 1024;
 const BYTES_MAX = 16 * 1024 * 1024;
 
-/** An entry that waits to be applied. Pulled entries have no routes. */
+/**
+ * An entry that waits to be applied. `routes` names the gateways that wait for its outcomes, and is
+ * empty for pulled entries.
+ */
 export interface Arrived {
   readonly entry: LogEntry;
   readonly routes: readonly OutcomeRoute[];

@@ -21,8 +21,8 @@ import { SLICE_MS, TurnTime } from './turn-time.ts';
 const SLOW_ENTRY_MS = 5;
 const SLOW_COMMAND_MS = 0.1;
 /**
- * This many entries after a slow one are read ahead. Reading what is in a cache costs them up to a
- * quarter more, so an entry that needed no file counts once for each of its commands.
+ * The number of entries that are read ahead after a slow entry. Reading ahead adds up to 25% if the
+ * keys are already cached. So a fully cached entry uses up this count faster: by one per command.
  */
 const READ_AHEAD_ENTRIES = 1_000;
 
@@ -47,7 +47,10 @@ export class EntryPace {
   #toReadAhead = 0;
   /** `fileReads` of the store after the previous entry. */
   #earlierFileReads = 0;
-  /** The entry that is being read ahead, named by its chain, and its keys that were not read yet. */
+  /**
+   * The entry that is being read ahead, identified by its chain hash, and its keys that were not
+   * read yet.
+   */
   #reading: { readonly chain: Chain; readonly keys: UserKey[] } | undefined;
 
   /**
@@ -100,8 +103,8 @@ export class EntryPace {
   #readAhead(entry: LogEntry, machine: StateMachine, startMs: number): boolean {
     try {
       const { chain } = entry;
-      // Compare by chain, not by identity: the same entry may have arrived both on the live lane
-      // and by a pull.
+      // Compare by chain, not by identity: the same entry may have arrived both by broadcast and by
+      // a pull.
       if (this.#reading?.chain !== chain) {
         const content = contentOf(entry);
         this.#decoded = { entry, content };

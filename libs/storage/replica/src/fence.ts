@@ -1,6 +1,7 @@
 /**
- * Whether the data of a store can be trusted, and what may be done with the store until it can: a state machine without IO.
- * `Recovery` carries out the steps. The replica only asks what it may do.
+ * A pure state machine that tracks whether a store's data can be trusted, and what is allowed while
+ * it cannot (the store is "fenced"). `Recovery` carries out the steps. The replica only asks what
+ * it may do.
  *
  *     sound, pulling ── fence ─► found ── attend ─► asking ── a snapshot is installed ─► sound
  *                                  ▲                 │ │
@@ -13,13 +14,14 @@
  *   pulling   the store is filled from the start of the log    yes             yes    no
  *   any       while the store is being replaced                no              no     no
  *
- * takes: the store may be read and written. Live entries are applied, the chain of a mark is compared, and beacons name the
- * next expiry. pulls: missing entries are requested. serves: reads, outcome queries and snapshot requests are answered, and
- * beacons say healthy.
+ * takes: the store may be read and written. Live entries are applied, the hash chain is compared
+ * with the leader's, and beacons (status messages) report the next expiry. pulls: missing entries
+ * are requested. serves: reads, outcome queries and snapshot requests are answered, and beacons say
+ * healthy.
  *
  * Invariants
- *   1. A replica that serves also pulls, and one that pulls also takes. Data that the store `keeps` is not touched until it
- *      is replaced.
+ *   1. A replica that serves also pulls, and one that pulls also takes. Untrusted data that is
+ *      still in the store (`keeps`) is not touched until it is replaced.
  *   2. Damage that is found while earlier damage is being handled is handled as well: only `attend` leaves `found`.
  */
 import { assert } from '@kvstore/std';
@@ -29,7 +31,10 @@ export type FenceState =
   | {
       readonly kind: 'found' | 'asking';
       readonly why: Error;
-      /** The store holds data that is damaged or not the leader's. False: it is empty, or was replaced since. */
+      /**
+       * True if the store still holds the damaged or diverged data. False if it is empty or has
+       * been replaced.
+       */
       readonly keeps: boolean;
     }
   | { readonly kind: 'pulling'; readonly why: Error };

@@ -1,4 +1,7 @@
-/** Selects the outcomes of an entry that this storage sends: those of gateways that have chosen it as their home. */
+/**
+ * Selects the outcomes of an entry that this storage must send. Each gateway chooses one storage,
+ * its "home", to send it the outcomes of its writes.
+ */
 import {
   type BatchOutcomeBytes,
   Limits,

@@ -1,6 +1,7 @@
 /**
- * replica: one node's copy of one group's data. `Replica` applies the log to the state machine over
- * a `ReplicaStore`, whose port it owns, and serves outcomes and reads over the `Bus`.
+ * replica: one node's copy of one group's data. `Replica` applies the log to the state machine on
+ * top of a `ReplicaStore` (a port defined here), and serves reads and write outcomes over the
+ * `Bus`.
  */
 export { Applier, DivergedError } from './applier.ts';
 export { ConsensusPulls } from './consensus-pulls.ts';

@@ -1,6 +1,6 @@
 /**
- * Keeps the outcomes of pulled entries until the same entries arrive on the live lane, because only
- * live messages name the gateways that wait for them.
+ * Keeps the outcomes of pulled entries until the same entries arrive in the leader's live
+ * broadcast, because only that message names the gateways waiting for the outcomes.
  *
  * A gateway can query the missing outcomes of its batches, but not the outcome of a session's
  * registration: it would have to register another session.

@@ -5,7 +5,8 @@
  * Readers are watches, session reads, and frequent eventual reads. Rare eventual reads do not count, because each request
  * for the status makes one. Neither do linearizable reads: the leader sends their entries when it grants their index.
  *
- * Invariant: the first reader after a pause is reported at once, and so are recent readers to a new leader.
+ * Invariant: the first reader after a pause is reported immediately, and a new leader is told
+ * immediately about recent readers.
  */
 import type { Clock, NodeId } from '@kvstore/std';
 import type { Awaited } from './waiters.ts';
@@ -39,7 +40,7 @@ export class Readers {
     if (this.#leader !== undefined) this.#report(this.#leader);
   }
 
-  /** Called for each mark. */
+  /** Called for each mark (the leader's commit announcement). */
   heardLeader(leader: NodeId): void {
     if (leader === this.#leader) return;
     this.#leader = leader;

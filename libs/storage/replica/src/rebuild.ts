@@ -1,6 +1,6 @@
 /**
- * Gets a snapshot from another storage. Possible sources are asked one after another: the highest durable index first, those
- * that failed lately last. Only one attempt runs at a time.
+ * Gets a snapshot from another storage. Sources are tried in descending order of durable index,
+ * except that recently failed sources come last. Only one attempt runs at a time.
  *
  * An interrupted transfer resumes at the same source, as long as it makes progress. Each storage has files of its own, so
  * another source would have to send everything.

@@ -1,11 +1,11 @@
 /**
- * Rebuilds the data of a replica that has fallen behind the start of the log or is fenced (`Fence`
- * says what is allowed in which state).
+ * Rebuilds the data of a replica that has fallen behind the start of the log or is fenced as
+ * untrustworthy (`Fence` says what is allowed in which state).
  *
- * A fenced store is marked first, so that a crash does not bring it back. Then the other storages
- * are asked for a snapshot, which replaces the data. If there is none, and the log is available
- * from its first entry, the log is pulled instead. The old data is kept until then, because perhaps
- * no other storage has all of it, and most of it can still be read.
+ * The fence is persisted first, so that the data is not trusted again after a crash. Then the other
+ * storages are asked for a snapshot, which replaces the data. If there is none, and the log is
+ * available from its first entry, the log is pulled instead. The old data is kept until then,
+ * because perhaps no other storage has all of it, and most of it can still be read.
  */
 import type { Beacon, Bus, FrameCodec, Mark, Subjects } from '@kvstore/contract';
 import { type Clock, logIndex, type LogIndex, type NodeId, type Timers } from '@kvstore/std';
@@ -38,7 +38,7 @@ export interface RecoveryOptions {
   readonly withdraw: () => void;
   /** Called when the store was replaced, or was reset to its durable state after a failed replacement. */
   readonly renew: () => void;
-  /** Called when the content of the beacon has changed. */
+  /** Called when the content of the beacon (this storage's status message) has changed. */
   readonly changed: () => void;
   /** Called when missing entries may be pulled and applied again. */
   readonly resume: () => void;

@@ -16,7 +16,10 @@ export interface ReplicaOptions {
   readonly localTag?: Uint8Array | undefined;
   /** Tag of the founded cluster to which the data belongs. Undefined if not known yet. */
   readonly clusterTag: number | undefined;
-  /** Nodes from which entries can be pulled before the first mark, the local one first. */
+  /**
+   * Nodes from which entries can be pulled before the first mark (the leader's commit announcement)
+   * arrives, the local one first.
+   */
   readonly consensusNodes: readonly NodeId[];
   /** Read when no consensus process has an entry any more. */
   readonly archive?: EntryArchive;
@@ -37,11 +40,14 @@ export interface ReplicaOptions {
 }
 
 export type ReplicaNotice =
-  /** The first mark said to which cluster this storage belongs. The process stores that forever. */
+  /** The first mark has identified this storage's cluster. The process must persist the tag. */
   | { readonly kind: 'cluster-learned'; readonly clusterTag: number }
-  /** The data here belongs to another founded cluster than the one that `leader` leads. */
+  /** The local data belongs to a different cluster from the one that `leader` leads. */
   | { readonly kind: 'foreign-data'; readonly leader: string }
-  /** The data here is damaged or not the leader's. The storage serves nothing until it is rebuilt. */
+  /**
+   * The local data is damaged or has diverged from the leader's. The storage serves nothing until
+   * it is rebuilt.
+   */
   | { readonly kind: 'fenced'; readonly reason: string }
   /**
    * The storages differ, and no majority of them has the same data. None serves until an operator

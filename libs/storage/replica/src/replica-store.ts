@@ -105,8 +105,8 @@ export interface ReplicaStore extends OrderedStore {
   /** Seals and flushes all ended entries. Resolves when `durable` has reached them. */
   flush(): Promise<void>;
   /**
-   * Why the data must not be served. It was found at open, or given to `fence` or `setAside`, by this process or an earlier
-   * one that did not call `unfence`.
+   * Why the data must not be served: damage found while opening, or the reason passed to `fence` or
+   * `setAside`. Survives restarts until `unfence` is called.
    */
   readonly damage: Error | undefined;
   /** Whether an error of any call means that the stored data is damaged, so that only a rebuild helps. */
@@ -125,7 +125,7 @@ export interface ReplicaStore extends OrderedStore {
    * data. The data stays, and is kept aside when it is replaced.
    */
   fence(why: Error): Promise<void>;
-  /** Marks the data as sound. Resolves when that is durable. */
+  /** Marks the data as trusted again. Resolves when that is durable. */
   unfence(): Promise<void>;
   /**
    * Empties the store, which then is at the start of the log and is fenced. The old data is kept aside for an operator,

@@ -1,17 +1,19 @@
 /**
  * The replica: one node's copy of the data of one group.
  *
- * It applies committed entries in order, from the live lane or, if the lane lost some, by pulling
- * them. It sends the outcomes of batches whose home it is. It serves reads and outcome queries once
- * it has applied the entries that they depend on. It acknowledges nothing and decides nothing.
- * While its data cannot be trusted, `Fence` says what it may do, and `Recovery` replaces the data.
+ * The replica applies committed entries in order. They arrive on the live lane (the leader's
+ * broadcast), and lost entries are pulled. The leader announces its commit index in "marks", and
+ * storages report their state in "beacons". The replica sends write outcomes to the gateways that
+ * chose it as their "home". It serves reads and outcome queries once it has applied the entries
+ * that they depend on. It acknowledges nothing and decides nothing. While its data cannot be
+ * trusted, `Fence` says what it may do, and `Recovery` replaces the data.
  *
  * Invariants
  *   1. Entries are applied in log order, each once. Entries already applied are dropped; those
  *      after a gap are buffered.
  *   2. A read is answered from one state between two entries, at or above the index and revision that it waits for.
- *   3. A replica whose chain differs from the leader's, or whose store is damaged, serves nothing until it is rebuilt from
- *      the others. If there are no others, it stops.
+ *   3. A replica whose hash chain differs from the leader's, or whose store is damaged, serves
+ *      nothing until it is rebuilt from the others. If there are no others, it stops.
  *   4. The data belongs to one founded cluster. Before the replica knows which one, it accepts no
  *      entries. If it receives marks of another cluster that has its node as a member, it serves
  *      nothing.
@@ -688,8 +690,8 @@ export class Replica {
   }
 
   /**
-   * Storages send all their requests to each other on one subject, which the permissions of every
-   * release allow.
+   * Storages send all their requests to each other on one subject, because the NATS permissions of
+   * every release allow that subject.
    */
   #onStorageRequest(message: BusMessage): void {
     const isComparison = claimedKind(message.payload) === FrameKind.compareRequest;

@@ -13,8 +13,8 @@ export class SessionNames {
   readonly #known = new Map<number, LiveSession>();
 
   /**
-   * Remembers the sessions of one entry's batches. Only the leader's storage and the homes of the
-   * batches are guaranteed to receive the routes.
+   * Remembers the sessions of one entry's batches. Only the leader's storage and the storages that
+   * send a batch's outcomes are guaranteed to receive its route, which names the gateway.
    */
   note(routes: readonly OutcomeRoute[], { batches, result }: Applied): void {
     for (const [place, { session, batchNo }] of batches.entries()) {

@@ -2,13 +2,13 @@
  * Fetches a snapshot from one other storage and installs it.
  *
  * Invariants
- *   1. A snapshot is installed only if consensus has confirmed its chain at its position, and it ends above what this storage
- *      has applied.
+ *   1. A snapshot is installed only if consensus has confirmed its hash chain at its position, and
+ *      it ends above what this storage has applied.
  *   2. One piece is in memory at a time. Every file is verified before any becomes live.
  *   3. Received pieces are kept for the next attempt, from any source.
- *   4. A large snapshot that the log overtakes during its transfer is followed by a newer one of
- *      the same source, of which only the new files are fetched. Installing the older snapshot
- *      would consume its files, and the next transfer would take as long again.
+ *   4. If the log is compacted past a large snapshot during its transfer, a newer snapshot is
+ *      requested from the same source, and only its new files are fetched. Installing the older
+ *      snapshot would consume its files, and the next transfer would take as long again.
  */
 import {
   type Bus,
@@ -71,7 +71,7 @@ export interface SnapshotReceiverOptions {
   readonly frames: FrameCodec;
   readonly subjects: Subjects;
   readonly pulls: ConsensusPulls;
-  /** The commit index and chain from the latest mark. */
+  /** The commit index and chain from the leader's latest mark (commit announcement). */
   readonly marked: () => { readonly commitIndex: LogIndex; readonly chain: Chain } | undefined;
   /** Reports the first entry that will be needed from the log, or undefined once none is needed. */
   readonly needs: (from: LogIndex | undefined) => void;
@@ -87,8 +87,8 @@ const OPEN_TIMEOUT_MS = 8_000;
 const PIECE_TIMEOUT_MS = 2_000;
 const PIECE_TRIES = 3;
 /**
- * Maximum number of snapshots per attempt. The last one is installed even if the log has overtaken
- * it, because the archive may have the entries that follow.
+ * Maximum number of snapshots per attempt. The last one is installed even if the log was compacted
+ * past it, because the archive may have the entries that follow.
  */
 const ROUNDS_MAX = 8;
 const LARGE_BYTES = 64 * 1024 * 1024;

@@ -1,4 +1,7 @@
-/** Tracks the other storages of the group by their beacons, to find those that could send a snapshot. */
+/**
+ * Tracks the other storages of the group by their beacons (periodic status messages), to find those
+ * that could send a snapshot.
+ */
 import { type Beacon, STORAGE_SILENT_MS } from '@kvstore/contract';
 import { type LogIndex, type NodeId } from '@kvstore/std';
 

@@ -1,6 +1,7 @@
 /**
- * The time that one kind of work may take in a turn of the event loop. Everything else on the thread waits until the turn
- * ends, so work that may be long is done in pieces: an answer, an entry.
+ * The time that one kind of work may take in a turn of the event loop. Everything else on the
+ * thread waits until the turn ends, so work that may be long is split into pieces, such as
+ * answering one request or applying one entry.
  *
  * Invariant: no piece begins in a turn in which the earlier ones have taken `SLICE_MS`.
  *

@@ -1,6 +1,6 @@
 /**
  * Snappy and LZ4 in their standard block formats, using the packages `snappy` and `lz4-napi`. Each
- * is a native addon, which is loaded by the first block that needs it.
+ * is a native addon, which is loaded on first use.
  *
  * Both allocate as much memory as a block claims, so the claim is checked here first.
  */
@@ -33,7 +33,7 @@ export function decompressSnappy(bytes: Uint8Array, rawLength: number): Uint8Arr
   return snappy.uncompressSync(bytes, COPIED) as Buffer;
 }
 
-/** The memory of the result is freed after the present turn of the event loop, at the earliest. */
+/** The memory of the result is freed after the current turn of the event loop, at the earliest. */
 export function compressLz4(bytes: Uint8Array): Uint8Array {
   lz4 ??= load('lz4-napi') as typeof Lz4;
   const input = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
@@ -51,7 +51,7 @@ export function decompressLz4(bytes: Uint8Array, rawLength: number): Uint8Array 
   return lz4.uncompressSync(prefixed);
 }
 
-/** The varint of at most five bytes that a block begins with. */
+/** Reads the uncompressed length, a varint of at most five bytes at the start of a Snappy block. */
 function snappyLength(block: Uint8Array): number | undefined {
   let length = 0;
   for (let at = 0; at < Math.min(5, block.length); at++) {

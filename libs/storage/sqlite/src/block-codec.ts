@@ -14,10 +14,13 @@ import {
   decompressSnappy,
 } from './block-codec-addons.ts';
 
-/** A block that would save less than this part of its size is not worth its decompression. */
+/** Compression must save at least this fraction of a block to be worth the cost of decompressing it. */
 const SAVING_MIN = 1 / 8;
 
-/** From this size on, samples decide whether a block is compressed. Such a block holds a large value. */
+/**
+ * Blocks of at least this size hold a large value, and are sampled first to decide whether to
+ * compress them.
+ */
 const SAMPLED_BYTES_MIN = 128 * 1024;
 const SAMPLES = 8;
 const SAMPLE_BYTES = 2 * 1024;

@@ -1,6 +1,6 @@
 /**
- * The data keys of one store. Every key of a live file is opened before the file is used, so reads,
- * flushes and merges never wait for the keyring, and never fail because of a missing key.
+ * The data keys of one store. The key of every live file is unwrapped before the file is used, so
+ * reads, flushes and merges never wait for the keyring, and never fail because of a missing key.
  */
 import {
   decodeWrappedKey,
@@ -24,7 +24,10 @@ export interface NewFileKey {
 type KeyedFile = Pick<SegmentMetadata, 'dataKey' | 'bytes'>;
 type Bounds = Pick<SegmentMetadata, 'firstKey' | 'lastKey'>;
 
-/** The salt is the SHA-256 of the file, so its key encrypts only these bounds. */
+/**
+ * A fixed nonce is safe: the key is derived with the file's SHA-256 as the salt, so it only ever
+ * encrypts these bounds.
+ */
 const BOUNDS_NONCE = new Uint8Array(NONCE_BYTES);
 
 export class DataKeys {

@@ -7,7 +7,10 @@ import { assert } from '@kvstore/std';
 
 const VERSION_MIN = [3, 51, 3] as const;
 
-/** Passed to TypeORM, which would otherwise look for a package of this name. */
+/**
+ * The SQLite driver, passed to TypeORM explicitly. TypeORM would otherwise try to load the
+ * `better-sqlite3` package itself.
+ */
 export const driver: unknown = Database;
 
 export type Connection = Database.Database;

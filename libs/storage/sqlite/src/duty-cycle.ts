@@ -1,7 +1,8 @@
 /**
- * Splits long work in a worker thread into slices, with pauses between them. So threads that run
- * only briefly find a free core. Without pauses, on a machine with few cores, each of them could
- * wait for a whole time slice of the scheduler, and one request passes through a dozen threads.
+ * Splits long work in a worker thread into slices, with pauses between them, so that other threads
+ * with brief work find a free core. Without pauses, on a machine with few cores, each such thread
+ * could wait for a whole time slice of the scheduler, and one request passes through a dozen
+ * threads.
  *
  * When something waits for the work, a flag in shared memory disables the pauses.
  */

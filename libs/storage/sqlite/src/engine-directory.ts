@@ -7,10 +7,10 @@
  *   g0.fenced                              exists while the data must not be served
  *   g0.aside-20261125T141350Z              the data that was damaged or wrong; only the last is kept
  *
- * Data that was set aside is not removed before its fence has ended. Until then nothing else is set
- * aside.
+ * To fence the directory is to mark its data as unusable until it is rebuilt. While the fence is in
+ * place, the data that was set aside is kept, and no second copy is set aside.
  *
- * Open checks the whole manifest, and the size and properties of every live segment. It removes
+ * Opening checks the whole manifest, and the size and properties of every live segment. It removes
  * files that a crash has left. The SHA-256 of whole files is compared later, in the background.
  */
 import { access, constants, copyFile, link, mkdir, readdir, rename, rm } from 'node:fs/promises';
@@ -33,7 +33,7 @@ export interface EngineDirectoryOptions {
   readonly directory: string;
   readonly label: string;
   readonly clock: Pick<Clock, 'wallMs'>;
-  /** A thread that the caller owns and closes. Without it, the directory has its own. */
+  /** A thread that the caller owns and closes. Without it, the directory creates its own. */
   readonly thread?: SegmentThread;
   readonly openSegmentBytes?: number | undefined;
   readonly keyring?: Keyring | undefined;

@@ -1,7 +1,7 @@
 /**
- * The file beside an engine's directory that marks its data as not to be served, also after a
- * crash. Its first line is the name under which the data is set aside, its second one the reason.
- * It is replaced as a whole by a rename.
+ * The fence marker: a file next to an engine's directory that says its data must not be served,
+ * even after a crash. The first line is the name under which the data is set aside, and the second
+ * line is the reason. The file is replaced atomically by a rename.
  */
 import { readFile, rm } from 'node:fs/promises';
 import { replaceFile } from '@kvstore/files';
@@ -12,7 +12,7 @@ export interface Fence {
 }
 
 /**
- * Undefined if there is no marker. A marker that cannot be read still fences the directory; then
+ * Undefined if there is no marker. A marker that cannot be parsed still fences the directory; then
  * `aside` is empty.
  */
 export async function readFence(path: string): Promise<Fence | undefined> {

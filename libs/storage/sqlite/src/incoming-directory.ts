@@ -2,8 +2,8 @@
  * The directory of files that are received from another storage: `IncomingFiles` over a `Disk`.
  *
  * A file is named by its SHA-256. When it is complete, synced and verified, it is renamed. So a
- * file with the suffix `.whole` needs no further check. After a power cut a partial one may hold
- * anything; it is verified when it is complete. Adopted files move to the segments before the
+ * file with the suffix `.whole` needs no further check. After a power cut a `.partial` file may
+ * hold anything; it is verified when it is complete. Adopted files move to the segments before the
  * manifest lists them. A crash in between leaves them unlisted, and the next open removes them.
  */
 import { join } from 'node:path';

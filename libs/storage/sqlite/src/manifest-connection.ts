@@ -1,6 +1,6 @@
 /**
- * Opens the manifest's database. A damaged one, or one of an unknown format, is refused before
- * TypeORM uses it. Failures of SQLite become errors of the engine.
+ * Opens the manifest's database. A database that is damaged or has an unknown format is refused
+ * before TypeORM uses it. Failures of SQLite become errors of the engine.
  */
 import { chmodSync } from 'node:fs';
 import { KeyUnavailableError } from '@kvstore/encryption';
@@ -57,8 +57,8 @@ function prepare(connection: Connection): void {
     const detail = `format version ${version} is not ${MANIFEST_FORMAT_VERSION}`;
     throw new ManifestError('UNKNOWN_FORMAT', MANIFEST_FILE, detail);
   }
-  // TRUNCATE syncs the journal after cutting it, so a power cut cannot revert a commit. With DELETE
-  // it could until the directory is synced.
+  // TRUNCATE syncs the journal after truncating it, so a power failure cannot revert a commit. With
+  // DELETE, a commit could be reverted until the directory is synced.
   connection.pragma('journal_mode = TRUNCATE');
   connection.pragma('synchronous = EXTRA');
   // On macOS, a plain fsync leaves the data in the drive's cache. Node.js flushes that for our other files.

@@ -26,8 +26,8 @@ export function formatFor({ format, segments }: ManifestState): TableFormat {
 }
 
 /**
- * Does what TypeORM does with a migration, but not in a transaction of its own. So a crash leaves
- * the old format with the old state, or the new one with the new state.
+ * Runs and records migrations as TypeORM would, but inside the caller's transaction. So a crash
+ * leaves the old format with the old state, or the new one with the new state.
  */
 export async function changeFormat(manager: EntityManager, format: TableFormat): Promise<void> {
   const { queryRunner: runner } = manager;

@@ -114,7 +114,7 @@ export function stateRow(label: string, state: ManifestState, keys: DataKeys): S
   };
 }
 
-/** The keys of encrypted segments must be open. */
+/** The data keys of encrypted segments must already have been unwrapped with `DataKeys.open`. */
 export function stateOf(
   row: StateRow,
   segments: readonly SegmentRow[],

@@ -13,7 +13,7 @@ import { EntitySchema, type MigrationInterface, type QueryRunner } from 'typeorm
 export type TableFormat = ManifestFormat | 4;
 
 export const MANIFEST_FORMAT_VERSION = 4;
-/** Version 1 had no labels of segments. The migration adds them. */
+/** Version 1 had no segment labels. The migration adds them. */
 export const MANIFEST_FORMAT_VERSION_MIN = 1;
 
 export interface SegmentRow {

@@ -1,4 +1,4 @@
-/** Combines the engine with the files of one directory (`EngineDirectory`). */
+/** Opens an `LsmStore` on the files in one directory (`EngineDirectory`). */
 import type { Keyring } from '@kvstore/encryption';
 import { lsmConfig, LsmStore, type KeyRules, type LsmConfig } from '@kvstore/lsm';
 import type { Clock, Disk, Timers } from '@kvstore/std';
@@ -16,15 +16,21 @@ export interface LsmStoreOptions {
   readonly clock: Pick<Clock, 'wallMs'>;
   readonly keys: KeyRules;
   readonly config?: Partial<LsmConfig>;
-  /** Encrypts new files as soon as `keys` allow it. Without it, encrypted files are refused. */
+  /**
+   * The keyring that encrypts new files, once the rules in `keys` allow encryption. Without a
+   * keyring, encrypted files are refused.
+   */
   readonly keyring?: Keyring | undefined;
   /** Shared by all stores of a process. The caller closes the thread after closing the stores. */
   readonly thread?: SegmentThread;
   /** The memory that open segment files may take. */
   readonly openSegmentBytes?: number;
-  /** Whether a damaged directory is set aside, because other replicas have the data. If not, open rejects. */
+  /**
+   * If true, a damaged directory is moved aside, because other replicas have the data. If false,
+   * opening it fails.
+   */
   readonly setsAside: boolean;
-  /** Called when flushed memtables are worth a garbage collection. */
+  /** Called when enough memtables have been flushed to make a garbage collection worthwhile. */
   readonly onGarbage?: (() => void) | undefined;
   /**
    * Called after a failed fsync or commit, after which the process must stop, or when damage is

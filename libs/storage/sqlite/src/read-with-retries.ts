@@ -1,6 +1,6 @@
 /**
- * Decides what a failed read of a segment file means. Neither a lack of memory or file descriptors
- * nor a single failed read counts as damage.
+ * Retries failed reads of a segment file, and decides whether the file is damaged. Neither a lack
+ * of memory or file descriptors nor a single failed read counts as damage.
  */
 import { SegmentError } from '@kvstore/lsm';
 import type { DiskError } from '@kvstore/std';

@@ -1,4 +1,7 @@
-/** `SealedData` for a store: how much of it is encrypted under which master key, and its reseal. */
+/**
+ * Implements `SealedData` for an `LsmStore`: reports how much data is encrypted under each master
+ * key, and moves the data to the current master key (reseal).
+ */
 import {
   decodeWrappedKey,
   encodeWrappedKey,

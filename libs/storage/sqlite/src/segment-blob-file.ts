@@ -107,7 +107,7 @@ export class SegmentBlobFile implements SegmentSource {
     }
   }
 
-  /** Reads bytes of the data, and strips the page links between them. */
+  /** Reads from the segment's data area, and strips the SQLite page links that interrupt it. */
   #data(descriptor: number, place: number, length: number): Uint8Array {
     const page = Math.floor(place / PAGE_DATA_BYTES);
     const inPage = place % PAGE_DATA_BYTES;

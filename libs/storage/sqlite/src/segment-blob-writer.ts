@@ -1,5 +1,5 @@
 /**
- * Makes a segment file of format 2 (`segment-layout.ts`) in memory, front to back, as a list of
+ * Builds a segment file of format 2 (`segment-layout.ts`) in memory, front to back, as a list of
  * pieces. Each byte is copied once, and the pieces can be transferred to another thread.
  */
 import type { Compression, SegmentPart, SegmentSink } from '@kvstore/lsm';
@@ -52,7 +52,7 @@ export class SegmentBlobWriter implements SegmentSink {
     this.#cipher = secret && new SegmentCipher(secret);
   }
 
-  /** Size of the blocks as they are stored, and of the parts. */
+  /** The stored size of the blocks and of the parts (index, filter and properties). */
   get storedBytes(): number {
     return this.#storedBytes;
   }

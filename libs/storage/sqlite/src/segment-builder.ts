@@ -1,5 +1,5 @@
 /**
- * Builds a segment file of a memtable in memory. This is synchronous and takes long (a third of a
+ * Builds a segment file in memory from a memtable. This is synchronous and slow (a third of a
  * second for 41 MB), so it runs in the worker thread, with pauses.
  */
 import {
@@ -19,7 +19,7 @@ import { SEGMENT_SCHEMA } from './segment-schema.ts';
 
 const PIECE_BYTES = 1024 * 1024;
 
-/** `hurry` is the memory of the `Hurry` that can end the pauses. `secret` encrypts the files. */
+/** `hurry` is the shared buffer of the `Hurry` that can end the pauses. `secret` encrypts the files. */
 export function buildSegment(
   memtable: SharedMemtable,
   options: SegmentOptions,

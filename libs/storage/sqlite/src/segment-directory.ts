@@ -155,8 +155,8 @@ export class SegmentDirectory implements SegmentStore {
   /**
    * Reads whole files in the worker thread, one at a time, and compares their SHA-256 with the
    * manifest. Rejects with `SegmentError` SEGMENT_CORRUPT at the first difference. Resolves early
-   * if the directory is closed, and leaves out files that are removed meanwhile. If resources are lacking, a file is tried again for a minute before
-   * that error is thrown.
+   * if the directory is closed, and leaves out files that are removed meanwhile. If the system is
+   * out of resources, a file is retried for a minute before that error is thrown.
    */
   async verify(segments: readonly SegmentMetadata[]): Promise<void> {
     for (const { file } of segments) this.#unverified.add(file);
@@ -170,7 +170,7 @@ export class SegmentDirectory implements SegmentStore {
     }
   }
 
-  /** Resolves when no merge runs any more. Their segments are not published. */
+  /** Cancels the running merges and waits for them to stop. Their segments are not published. */
   async close(): Promise<void> {
     this.#closed = true;
     this.abandonMerge();

@@ -1,6 +1,6 @@
 /**
- * A segment file of format 1, opened for reading: SQLite reads its rows. If it cannot, the file is
- * damaged. The engine checks by checksum whether the returned bytes are right.
+ * A segment file of format 1, opened for reading: its rows are read through SQLite. An unreadable
+ * row means that the file is damaged. The engine verifies the checksums of the returned bytes.
  */
 import type { ChecksummedBytes, SegmentPart, SegmentSource } from '@kvstore/lsm';
 import { openConnection, type Connection, type Statement } from './driver.ts';

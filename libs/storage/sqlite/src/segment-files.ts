@@ -1,4 +1,4 @@
-/** Makes the files of format 2 for a segment and its large values, in memory. */
+/** Builds the format 2 files for a segment and its large values, in memory. */
 import { createHash } from 'node:crypto';
 import type { SegmentOptions, SegmentProperties, SegmentSinks } from '@kvstore/lsm';
 import type { DutyCycle } from './duty-cycle.ts';
@@ -40,7 +40,10 @@ export class SegmentFiles implements SegmentSinks {
     return (this.#values = new SegmentBlobWriter(compression, this.#duty, this.#secret));
   }
 
-  /** The files to which `properties` belong: the segment, and its value file if there is one. */
+  /**
+   * Finishes the segment file, and its value file if there is one. `properties` describes them in
+   * that order.
+   */
   finish(properties: readonly SegmentProperties[]): readonly BuiltSegment[] {
     const writers = this.#values === undefined ? [this.segment] : [this.segment, this.#values];
     return properties.map((each, n) => ({

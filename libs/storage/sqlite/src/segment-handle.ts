@@ -73,7 +73,8 @@ export class SegmentHandle<Opened> implements OpenSegment {
   }
 
   /**
-   * If descriptors or memory are lacking, closes the other segments. The next try can then succeed.
+   * Opens the file. On failure, closes the other segments to free descriptors and memory, so that a
+   * retry can succeed.
    */
   #openOrRelease(): Opened {
     try {

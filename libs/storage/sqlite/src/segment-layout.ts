@@ -13,14 +13,14 @@
  *            before it
  *   directory
  *            per block, then for index, filter, properties: u64 place, u32 stored bytes, u32 bytes,
- *            u32 checksum of lsm over the uncompressed bytes
+ *            u32 checksum of the uncompressed bytes, computed by the LSM engine
  *
  * A place is an offset within the data, not counting page links. A block whose stored size equals
  * its uncompressed size is stored raw.
  *
- * Encryption is 0 (none, and the salt is 0) or 1 (AES-256-GCM, `segment-cipher.ts`). Then each block,
- * each part and the directory is encrypted after compression, and followed by a tag of 16 bytes,
- * which its stored size does not count.
+ * Encryption is 0 (none, and the salt is 0) or 1 (AES-256-GCM, `segment-cipher.ts`). With 1, each
+ * block, each part and the directory is encrypted after compression, and followed by a tag of 16
+ * bytes, which its stored size does not count.
  */
 import { compressionOf, SegmentPart, type Compression } from '@kvstore/lsm';
 import { ByteReader, ByteWriter, crc32c, DecodeError } from '@kvstore/std';

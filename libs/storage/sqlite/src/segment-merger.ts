@@ -23,8 +23,8 @@ export interface MergeSecrets {
 }
 
 /**
- * `directory` is the absolute path of the segments. `hurry` is the memory of the `Hurry` that can
- * end the pauses.
+ * `directory` is the absolute path of the segments. `hurry` is the shared buffer of the `Hurry`
+ * that can end the pauses.
  */
 export function mergeSegments(
   task: MergeTask,

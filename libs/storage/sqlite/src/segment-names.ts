@@ -1,4 +1,4 @@
-/** The names of segment files, and the meaning of a failed fsync. */
+/** Names segment files, and turns a failed fsync into a fatal error. */
 import { SegmentError } from '@kvstore/lsm';
 import { DiskError } from '@kvstore/std';
 

@@ -1,6 +1,7 @@
 /**
- * The tables of a segment file. Blocks are rows by number; index, filter and properties are parts,
- * by `SegmentPart`. The reader verifies the checksums, because SQLite has none.
+ * The tables of a segment file. In format 1, `block` has one row per block, keyed by its number.
+ * `part` holds the index, filter and properties, keyed by `SegmentPart`. The reader verifies the
+ * checksums, because SQLite has none.
  */
 export const SEGMENT_APPLICATION_ID = 0x6b_76_73_67;
 

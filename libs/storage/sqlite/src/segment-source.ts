@@ -11,8 +11,8 @@ import { SegmentBlobFile } from './segment-blob-file.ts';
 import { SegmentFile } from './segment-file.ts';
 
 /**
- * `directory` is absolute, and `secret` is the data key of an encrypted file. Throws `SegmentError`,
- * or `DiskError` if resources are lacking.
+ * `directory` is absolute, and `secret` is the data key of an encrypted file. Throws
+ * `SegmentError`, or `DiskError` if the system is out of resources.
  */
 export function openSegment(
   directory: string,

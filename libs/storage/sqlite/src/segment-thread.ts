@@ -3,7 +3,8 @@
  * writes may wait, then merges, then hashes. If the worker dies, its task fails, and the next task
  * starts a new worker. An idle worker does not keep the process alive.
  *
- * Each further part of a compaction (`MergeTask.part`) has a worker of its own, from its first task on.
+ * A compaction may be split into parts (`MergeTask.part`). Each part after the first gets its own
+ * worker, started on first use.
  */
 import { Worker } from 'node:worker_threads';
 import {

@@ -42,7 +42,7 @@ export type SegmentTaskResult =
   | { readonly kind: 'built'; readonly segments: readonly BuiltSegment[] }
   | { readonly kind: 'merged'; readonly merge: BuiltMerge }
   | { readonly kind: 'hashed'; readonly sha256: string }
-  /** `disk` is set if the system refused something, `segment` if a file is damaged. */
+  /** `disk` is set for a file system error, `segment` if a file is damaged. */
   | {
       readonly kind: 'failed';
       readonly message: string;

@@ -27,7 +27,7 @@ interface Meaning {
   readonly writing?: DiskErrorCode;
   /**
    * Whether to probe the file system for the real reason. If so, `code` applies only when the probe
-   * succeeds.
+   * finds no error.
    */
   readonly asks: boolean;
 }

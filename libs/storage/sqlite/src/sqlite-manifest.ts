@@ -49,7 +49,7 @@ export interface ManifestOptions {
   /** Names the cluster, group and node. A manifest with another label is refused. */
   readonly label: string;
   /**
-   * Whether the directory has segment files. If it has and the manifest is empty, the manifest was
+   * Whether the directory has segment files. If it does and the manifest is empty, the manifest was
    * lost.
    */
   readonly hasSegments: boolean;

@@ -1,12 +1,12 @@
 /**
  * Runs one compaction after another, as long as the picking policy finds one. It runs concurrently
- * with the flusher; the manifest applies the edits of both to its present state. A large merge is
+ * with the flusher; the manifest applies the edits of both to its current state. A large merge is
  * divided by key range into at most `compactors` parts, which run at the same time and are
  * committed together.
  *
  * Invariant: the inputs of a compaction stay live until one commit replaces them all by the
- * outputs. If anything fails before, the outputs are removed. Once a commit was tried, it is
- * unknown which of them the manifest lists, so none is removed, and only the commit is retried.
+ * outputs. If anything fails before the commit, the outputs are removed. Once a commit was tried,
+ * it is unknown which files the manifest lists, so none is removed, and only the commit is retried.
  *
  * A failed step is retried after 0.5 to 5 s, without limit. If a failure leaves it unknown what is
  * on the disk, or a segment is damaged, compaction ends, and `onFatal` is called.
@@ -143,7 +143,7 @@ export class Compactor {
   }
 
   async #run(): Promise<void> {
-    // Why: `wake` may be called in the middle of a change of the levels.
+    // Yield first, because `wake` may be called while the levels are being changed.
     await Promise.resolve();
     while (!this.#stopping) {
       try {

@@ -1,10 +1,10 @@
 /**
- * Decides which entries a merge drops: history that nothing can read any more, and, where nothing
- * older lies below, tombstones and removals.
+ * Decides which entries a merge drops: history that nothing can read any more, and, if no lower
+ * level has older data, tombstones and removals.
  *
- * Reads happen at the watermark or later. Each needs the newest version at or before its revision.
- * So of the versions up to the watermark, only the newest is needed. The versions of a key follow
- * each other, the newest first.
+ * Reads happen at the watermark or later. Each read needs the newest version at or before its
+ * revision. So of the versions up to the watermark, only the newest is needed. The versions of a
+ * key follow each other, the newest first.
  */
 import { ByteWriter } from '@kvstore/std';
 import { NOT_HISTORY, REVISION_BYTES, revisionIn } from '../history-keys.ts';
@@ -14,7 +14,10 @@ import type { MergeTask } from './merge-task.ts';
 
 const TWO_32 = 0x1_0000_0000;
 
-/** `drop changes`: no change before `firstChange` is needed. They need not be read. */
+/**
+ * `drop changes`: all change-log entries before `firstChange` are obsolete, so the merge can skip
+ * them without reading them.
+ */
 export type Verdict = 'keep' | 'drop' | 'drop changes';
 
 export class HistoryFilter {

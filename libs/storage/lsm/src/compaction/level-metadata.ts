@@ -4,7 +4,7 @@
  *
  * Keys are compared by their stem: the stem of a version is its key without the revision. So a
  * boundary between two segments can split the versions of one user key, but overlaps are still
- * found.
+ * found. A "clean cut" is a boundary that does not split them.
  */
 import { compareBytes } from '@kvstore/std';
 import { REVISION_BYTES } from '../history-keys.ts';
@@ -21,9 +21,9 @@ export type Segments = readonly SegmentMetadata[];
 export class LevelMetadata {
   readonly all: readonly Segments[];
   /**
-   * Like `all`, without segments that contain only change records. No merge needs these, and they
-   * overlap nothing, whatever the bounds of other segments say: changes are only appended, and each
-   * is stored once.
+   * Like `all`, but without the segments that contain only change records. Changes are append-only
+   * and stored once, so these segments never need merging and never overlap another, even if its
+   * key bounds enclose them.
    */
   readonly merged: readonly Segments[];
   readonly #keys: KeyRules;
@@ -107,7 +107,7 @@ export class LevelMetadata {
   /** Whether the segments can be stored in `level` as they are. */
   fit(level: number, segments: Segments): boolean {
     if (this.overlapped(level, segments).length > 0) return false;
-    // Why: below level 0, changes have segments of their own.
+    // Why: below level 0, change records must be in separate segments.
     if (segments.some((segment) => endsWithChanges(segment, this.#keys))) return false;
     const ranges = segments.map((segment) => this.#hullOf([segment]));
     ranges.sort((a, b) => compareBytes(a.first, b.first));

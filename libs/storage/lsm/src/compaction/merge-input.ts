@@ -1,10 +1,11 @@
 /**
- * One run of a merge: the entries of its segments, one after the other, without an object for each.
+ * Iterates over one sorted run of a merge, segment by segment, without allocating an object per
+ * entry.
  *
- * Blocks are used only after their checksum was verified. If the layout is invalid all the same,
+ * Blocks are used only after their checksum was verified. If the layout is still invalid,
  * SEGMENT_CORRUPT is thrown: every length is checked, keys must ascend, and the restarts and the
  * first and last key of a segment must be where the writer puts them. Each step goes forward in its
- * block, so damage cannot make the walk endless.
+ * block, so damage cannot cause an infinite loop.
  *
  * Keys are compared by offset-value codes (Graefe and Do 2023). The code of an entry is relative to
  * a key before it: how many bytes both share, and the next byte of the entry. Of two entries whose
@@ -24,7 +25,7 @@ import { KEY_BYTES_MAX } from '../stored.ts';
 
 /** The code of an entry that has the same key as the one before. */
 export const DUPLICATE = 0;
-/** The code of a run that is at its end. */
+/** The code of an exhausted run. */
 export const END = 0x3fff_ffff;
 const SHARED_MAX = KEY_BYTES_MAX + 1;
 const VALUE_BITS = 9;
@@ -60,7 +61,7 @@ export class MergeInput implements PlacedEntry {
   #next = 0;
   /** Where the entries end. At least eight bytes follow. */
   #restartsAt = 0;
-  /** Where the offset of the next restart is. */
+  /** Position of the next element in the block's array of restart offsets. */
   #nextRestart = 0;
   #untilRestart = 0;
   /** The block index of the current segment, loaded on first use. */
@@ -244,7 +245,7 @@ export class MergeInput implements PlacedEntry {
     return compareSlice(this.key, 0, this.keyLength, key) < 0;
   }
 
-  /** Whether the present entry has this key. */
+  /** Whether the current entry has this key. */
   isAt(key: Uint8Array): boolean {
     return this.code !== END && compareSlice(this.key, 0, this.keyLength, key) === 0;
   }

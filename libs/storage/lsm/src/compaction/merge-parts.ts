@@ -1,8 +1,8 @@
 /**
  * Divides a merge into key ranges that can be merged at the same time (subcompactions, as in RocksDB).
  *
- * Invariant: all versions of a user key are in one part. A part that saw only the older ones would
- * keep a version whose removal another part drops.
+ * Invariant: all versions of a user key are in one part. Otherwise one part could drop the version
+ * that deletes a key, while another keeps its older versions.
  */
 import { compareBytes } from '@kvstore/std';
 import type { KeyRules } from '../key-rules.ts';

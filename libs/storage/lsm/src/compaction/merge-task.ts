@@ -23,9 +23,9 @@ export interface MergeTask {
   /** The part of the compaction, by default 0. Tasks of different parts may run at the same time. */
   readonly part?: number;
   /**
-   * The segment is closed when its blocks have this many bytes, as they are stored. It is also
-   * closed before the first change (`HistoryRules`): later changes come after it, so a compaction
-   * can leave segments of changes alone, and drop them unread.
+   * The segment is closed when its stored blocks reach this size. It is also closed before the
+   * first change record (`HistoryRules`), which keeps changes in separate segments. New changes
+   * always sort last, so compactions never need to merge those segments, and can drop them unread.
    */
   readonly segmentBytes: number;
   /** The segment also ends when its block index and filter have this size, however well its blocks compress. */
@@ -36,8 +36,8 @@ export interface MergeTask {
   readonly worn: readonly SegmentMetadata[];
   readonly keys: KeyRules;
   /**
-   * The oldest revision that can be read in the durable state. Versions and changes that nothing
-   * can read from there on are dropped.
+   * The oldest revision that can be read in the durable state. Versions and changes that no read at
+   * or after this revision needs are dropped.
    */
   readonly watermark: number;
   /**

@@ -1,9 +1,10 @@
 /**
- * A tree of losers (Knuth, volume 3, 5.4.1): gives the entries of all runs in key order. Of entries
- * with the same key, that of the newest run comes first, and the others have the code `DUPLICATE`.
+ * A tree of losers (Knuth, volume 3, 5.4.1): yields the entries of all runs in key order. If keys
+ * are equal, the entry from the newest run comes first, and the others have the offset-value code
+ * `DUPLICATE` (see `merge-input.ts`).
  *
- * The runs are the leaves n to 2n-1 of a binary tree. The inner nodes 1 to n-1 have the loser of
- * their match, whose code is relative to its winner. So all codes on the way from the leaf of the
+ * The runs are the leaves n to 2n-1 of a binary tree. The inner nodes 1 to n-1 store the loser of
+ * their match, whose code is relative to its winner. So all codes on the path from the leaf of the
  * last winner to the root are relative to the same key, and can be compared.
  */
 import { codeOf, DUPLICATE, END, sharedOf, type MergeInput } from './merge-input.ts';

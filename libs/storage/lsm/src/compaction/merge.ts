@@ -61,7 +61,7 @@ export function mergeRuns(task: MergeTask, sources: MergeSources, sinks: Segment
   let isEmpty = true;
   let isFull = false;
   let hasChanges = false;
-  /** How many bytes the present key shares with the last one that was written. */
+  /** How many bytes the current key shares with the last one that was written. */
   let shared = 0;
 
   while (tree.top.code !== END) {

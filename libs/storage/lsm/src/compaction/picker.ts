@@ -7,7 +7,7 @@
  * dynamic level sizes, as in RocksDB.)
  *
  * Invariants
- *   1. Versions of a user key never go below older ones: a segment takes along later ones that
+ *   1. A version never moves below an older one: a segment moves with any following segments that
  *      begin with versions of its last key.
  *   2. `isLowest` means that no segment outside of the compaction has older versions of its keys.
  *   3. The result of a compaction shows in the metadata, so it is not chosen again.
@@ -26,9 +26,9 @@ export interface PickerState {
   /** The oldest revision that can be read in the durable state. */
   readonly watermark: number;
   readonly keys: KeyRules;
-  /** Per level: the last key of the last compaction from there. */
+  /** For each level, the key at which its previous compaction ended. */
   readonly cursors: readonly (Uint8Array | undefined)[];
-  /** Whether files in plain text are rewritten, also those that no other compaction would touch. */
+  /** Whether to rewrite all unencrypted files, even if no other compaction would touch them. */
   readonly rewritesPlain?: boolean;
 }
 
@@ -66,7 +66,7 @@ export type WriteLimit = 'free' | 'slowed' | 'stopped';
 const LEVEL_ZERO_SHARE = 0.4;
 /** How much larger a level is than the one above it. */
 const LEVEL_RATIO = 5;
-/** The most that one compaction takes from a level, in full-size segments. */
+/** The maximum input that one compaction takes from a level, in full-size segments. */
 const LEVEL_ZERO_TAKEN = 64;
 const LEVEL_TAKEN = 8;
 /** A level smaller than this many full-size segments is not worth keeping. */
@@ -234,8 +234,8 @@ function smallChanges(levels: LevelMetadata, level: number, config: LsmConfig): 
 }
 
 /**
- * Picks a segment that is in plain text, or refers to a value file that is. It is rewritten on its
- * level, together with those values. Level 0 is merged or moved down first.
+ * Picks a segment that is unencrypted or refers to an unencrypted value file. The segment is
+ * rewritten within its level, together with those values. Level 0 is merged or moved down first.
  */
 function plainText(
   levels: LevelMetadata,

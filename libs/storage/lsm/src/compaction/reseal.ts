@@ -1,7 +1,7 @@
 /**
- * The compactor's part in a reseal: it rewrites unencrypted files, and lists encrypted ones with
- * their rewrapped keys. Both only change the manifest by ordinary commits, so a crash loses
- * nothing.
+ * The compactor's part in a reseal, which brings all files under the current master key.
+ * Unencrypted files are rewritten. For encrypted files, only the wrapped data key in the manifest
+ * is replaced. Both steps use ordinary manifest commits, so a crash loses nothing.
  */
 import type { SegmentMetadata } from '../segment/segment-metadata.ts';
 

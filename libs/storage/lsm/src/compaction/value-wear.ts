@@ -14,7 +14,10 @@ type Segments = readonly SegmentMetadata[];
  * copies them to a new file.
  */
 const WORN_SHARE = 0.5;
-/** How much worn and small value file data one compaction rewrites at most, in full-size value files. */
+/**
+ * The maximum data that one compaction copies out of worn or small value files, in multiples of a
+ * full value file.
+ */
 const REWRITTEN_MAX = 4;
 /** A value file counts as small up to this fraction of the full size. */
 const SMALL = 1 / 8;
@@ -90,8 +93,8 @@ export class ValueWear {
   }
 
   /**
-   * About how many bytes of value files become free if `segment` no longer refers to worn ones: its
-   * share of their garbage.
+   * Estimates the bytes freed by moving the values of `segment` out of worn files: its proportional
+   * share of the garbage in those files.
    */
   wastedBy(segment: SegmentMetadata): number {
     let wasted = 0;

@@ -22,8 +22,8 @@ export class WornValues {
   }
 
   /**
-   * Returns the entry with its value loaded if that is in a worn file, and otherwise unchanged.
-   * Valid until the next call. Keys must ascend.
+   * If the entry's value is in a worn file, returns the entry with the value inlined. Otherwise
+   * returns the entry unchanged. The result is valid until the next call. Keys must ascend.
    */
   restored(entry: PlacedEntry): PlacedEntry {
     if (!entry.isSeparated || this.#files.size === 0) return entry;

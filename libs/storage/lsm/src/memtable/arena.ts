@@ -3,8 +3,8 @@
  * never moved, and are freed only all together. Another thread reads the same chunks without a
  * copy.
  *
- * An address is `chunk << 18 | word`. An allocation lies within one chunk and is word-aligned. One
- * that is larger than a chunk gets its own chunk.
+ * An address is `chunk << 18 | word`. An allocation lies within one chunk and is word-aligned. An
+ * allocation larger than a chunk gets its own chunk.
  *
  * Why chunks: reading a growable SharedArrayBuffer took two to three times as long, and copying
  * into a larger buffer would stall the writer.
@@ -28,7 +28,7 @@ export class Arena {
   readonly #buffers: SharedArrayBuffer[] = [];
   #chunk = -1;
   #nextWord = 0;
-  /** Number of words in the present chunk. */
+  /** Number of words in the current chunk. */
   #chunkWords = 0;
   #usedBytes = 0;
 

@@ -1,8 +1,8 @@
-/** Walks the list of a memtable in either direction: level 0 has links both ways. */
+/** Walks a memtable's skip list in either direction, along the doubly linked level 0. */
 import { CursorEntry } from '../cursor-entry.ts';
 import type { Cursor } from '../cursor.ts';
 
-/** The memtable as a cursor uses it. Node 0 is the end in both directions. */
+/** The memtable operations that a cursor needs. Node 0 marks the end in both directions. */
 export interface MemtableNodes {
   describe(node: number, entry: CursorEntry): void;
   nextOf(node: number): number;

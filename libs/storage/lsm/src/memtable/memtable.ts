@@ -9,8 +9,9 @@
  *
  * A node is a sequence of words. The fields that searches read begin at its address: key length <<
  * 4 | height, one link per level, the bytes of the key. The other fields are before it: oldest
- * version, filter prefix length, value address, value length (-1: tombstone), previous node. Cache misses limit the
- * speed of searches, not instructions. For the same reason values have their own arena.
+ * version, filter prefix length, value address, value length (-1: tombstone), previous node. This
+ * split helps because searches are bound by cache misses, not by instruction count. For the same
+ * reason values have their own arena.
  *
  * Heights come from a generator with a fixed seed. Address 5 is the head, the first node; no link
  * points to it. 0 ends a list.
@@ -229,7 +230,7 @@ export class Memtable implements Layer {
     return this.#index.find(hash, this.#hasPrefix);
   }
 
-  /** One function for all searches, so that none creates a closure. */
+  /** Shared by all searches, to avoid allocating a closure per search. */
   readonly #hasPrefix = (node: number): boolean =>
     this.filterPrefixLengthOf(node) === this.#prefixLength &&
     this.#sharesPrefix(node, this.#prefixLength);
@@ -294,7 +295,7 @@ export class Memtable implements Layer {
     this.#height = Math.max(this.#height, 2);
   }
 
-  /** `key` is the searched key. The rest of its last word is not defined. */
+  /** `key` must be the current search key. The padding in its last word is undefined. */
   #create(key: Uint8Array, filterPrefix: number, height: number): number {
     const node = COLD_WORDS + this.#nodes.allocate((COLD_WORDS + LINKS + height) * 4 + key.length);
     const words = this.#nodes.words[node >>> CHUNK_WORDS_LOG2] as Int32Array;
@@ -302,7 +303,7 @@ export class Memtable implements Layer {
     words[at + SHAPE] = (key.length << 4) | height;
     words[at + FILTER_PREFIX] = filterPrefix;
     words[at + VALUE_LENGTH] = TOMBSTONE_LENGTH;
-    // Why not `set`: into shared memory, V8 copies byte by byte unless both sides are aligned to 8.
+    // Avoids `set`: V8 copies into shared memory byte by byte unless both sides are 8-byte aligned.
     const search = this.#search;
     const keyAt = at + LINKS + height;
     for (let word = 0; 4 * word < key.length; word++) words[keyAt + word] = search[word] as number;
@@ -343,7 +344,8 @@ export class Memtable implements Layer {
       this.#setWord(node, VALUE_LENGTH, TOMBSTONE_LENGTH);
       return;
     }
-    // Why a multiple of 8: into shared memory, V8 copies byte by byte unless both sides are aligned.
+    // Round up to a multiple of 8: V8 copies into shared memory byte by byte unless both sides are
+    // aligned.
     const address = this.#values.allocate((value.length + 7) & ~7 || 8);
     const bytes = this.#values.bytes[address >>> CHUNK_WORDS_LOG2] as Uint8Array;
     bytes.set(value, (address & WORD_MASK) << 2);
@@ -410,7 +412,7 @@ export class Memtable implements Layer {
     this.#searchLength = key.length;
   }
 
-  /** Compares the searched key with that of a node, word by word while these are equal. */
+  /** Compares the search key with a node's key: by words up to the first difference, then by bytes. */
   #compare(node: number): number {
     const chunk = node >>> CHUNK_WORDS_LOG2;
     const words = this.#nodes.words[chunk] as Int32Array;

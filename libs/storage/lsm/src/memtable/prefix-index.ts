@@ -8,7 +8,7 @@
  * and `complete` is false from then on.
  *
  * Invariant: a prefix in the index always maps to its first node. So no prefix is added to an
- * incomplete index: one that is not found may already have nodes.
+ * incomplete index: a missing prefix may already have earlier nodes.
  */
 const SLOTS_MIN = 1024;
 const PROBE_MAX = 128;

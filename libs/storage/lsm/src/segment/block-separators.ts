@@ -1,9 +1,11 @@
 /**
- * The compact in-memory form of a value file's block index: the shortest key between each two
- * blocks, without the prefix that all keys of the file share (Bayer and Unterauer 1977).
+ * The compact in-memory form of a value file's block index: the shortest key that separates each
+ * pair of adjacent blocks, without the prefix that all keys of the file share (Bayer and Unterauer
+ * 1977).
  *
- * That is enough, because a value file is only asked for keys that it has. The whole index has two keys for each block, and a
- * block often has one value. So the indexes of some gigabytes would exceed their cache, and reads would load them again and again.
+ * That is enough, because a value file is only asked for keys that it has. The whole index has two
+ * keys for each block, and a block often has one value. With a few gigabytes of values, full
+ * indexes would overflow the index cache and be reloaded constantly.
  */
 import { ByteWriter } from '@kvstore/std';
 import type { BlockIndex } from './block-index.ts';
@@ -33,7 +35,7 @@ export class BlockSeparators {
     return this.#bytes.length + this.#ends.byteLength;
   }
 
-  /** The block that has `key`. If none has it, the result is any block. */
+  /** Returns the block that contains `key`, or an arbitrary block if the key is not in the file. */
   blockOf(key: Uint8Array): number {
     const suffix = key.subarray(this.#prefixLength);
     let low = 1;

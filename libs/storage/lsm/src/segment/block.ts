@@ -1,12 +1,12 @@
 /**
  * A block that was read back (`block-writer.ts` has its layout). Its checksum was verified. If its
- * layout is invalid all the same, `DecodeError` is thrown. Every length is checked before it is
- * used. Restarts must ascend, with no more entries between them than the writer puts there, so a
- * damaged block cannot make a walk long.
+ * layout is still invalid, `DecodeError` is thrown. Every length is checked before it is used.
+ * Restarts must ascend, with no more entries between them than the writer puts there, so a damaged
+ * block cannot make a walk long.
  *
- * Searches compare keys in place. On the way from a restart, only the number of bytes that the
- * target shares with the entry before is remembered, and no key is assembled. Cursors assemble only
- * the keys of the entries on which they stop.
+ * Searches compare keys in place. While scanning from a restart, they track only how many bytes the
+ * target shares with the previous entry, and assemble no key. Cursors assemble only the keys of the
+ * entries on which they stop.
  */
 import { DecodeError } from '@kvstore/std';
 import { CursorEntry } from '../cursor-entry.ts';
@@ -27,7 +27,7 @@ const PASSED_MAX = 2;
  */
 const SHORTCUT_BYTES_MIN = 1024;
 
-/** The entries that share `sharing` bytes with the one before them end at `to`. */
+/** A cached skip: the run of entries that share a prefix of `sharing` bytes ends at offset `to`. */
 interface Shortcut {
   readonly sharing: number;
   readonly to: number;
@@ -79,7 +79,7 @@ export class Block {
   }
 
   /**
-   * Moves `entry`, which ends at `end`, on to the next one, and returns where that ends, or `NONE`.
+   * Advances `entry`, which ends at offset `end`. Returns the new entry's end offset, or `NONE`.
    * `sharing` has the same meaning as in `Cursor.next`.
    */
   step(end: number, entry: CursorEntry, sharing: number): number {
@@ -93,8 +93,8 @@ export class Block {
   }
 
   /**
-   * Moves `entry` to the one that ends at `end`, and returns where that begins, or `NONE`. Entries
-   * can only be decoded forwards, so this starts at the restart before it.
+   * Loads the entry that ends at offset `end` into `entry`. Returns its start offset, or `NONE`.
+   * Entries can only be decoded forwards, so decoding starts at the preceding restart.
    */
   stepBack(end: number, entry: CursorEntry): number {
     if (end === 0) return NONE;
@@ -299,7 +299,7 @@ class BlockCursor implements Cursor {
   readonly entry: CursorEntry;
   readonly #block: Block;
   readonly #reverse: boolean;
-  /** Where the present entry ends, or where it begins when descending. */
+  /** Where the current entry ends, or where it begins when descending. */
   #offset: number;
 
   constructor(block: Block, entry: CursorEntry, offset: number, reverse: boolean) {

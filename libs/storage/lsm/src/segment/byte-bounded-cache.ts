@@ -5,12 +5,12 @@
  * far more frequent than evictions.
  *
  * Entries that are added within `transiently` have a small limit of their own, and are evicted in
- * FIFO order. A lookup from outside makes such an entry an ordinary one.
+ * FIFO order. A hit outside of `transiently` promotes such an entry to a regular entry.
  */
 
 /** Memory for the objects of an entry, besides its bytes. */
 const ENTRY_OVERHEAD_BYTES = 128;
-/** Room for the present block of every layer and value file that a scan reads. */
+/** Room for the current block of every layer and value file that a scan reads. */
 const TRANSIENT_BYTES_MAX = 2 * 1024 * 1024;
 /** A larger block has a single large value, which a scan does not need again. */
 const TRANSIENT_ENTRY_BYTES_MAX = 128 * 1024;

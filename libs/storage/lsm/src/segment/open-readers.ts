@@ -3,7 +3,10 @@ import type { SegmentMetadata } from './segment-metadata.ts';
 import { SegmentReader, type SegmentCaches } from './segment-reader.ts';
 import type { SegmentStore } from './segment-store.ts';
 
-/** Rejects with `SegmentError` if one is missing or damaged. Then none of them is left open. */
+/**
+ * Rejects with `SegmentError` if a segment is missing or damaged, after closing the segments
+ * already opened.
+ */
 export async function openReaders(
   store: SegmentStore,
   segments: readonly SegmentMetadata[],

@@ -4,8 +4,9 @@ import { type Stored, TOMBSTONE } from '../stored.ts';
 const NOTHING = new Uint8Array(0);
 
 /**
- * An entry within larger buffers. A flush and a merge write millions of entries, and would
- * otherwise create several objects for each. The fields are valid until the next entry.
+ * An entry described in place, by offsets into larger buffers. A flush and a merge write millions
+ * of entries, and would otherwise create several objects for each. The fields are valid until the
+ * next entry.
  */
 export interface PlacedEntry {
   /** A buffer whose first `keyLength` bytes are the key. */

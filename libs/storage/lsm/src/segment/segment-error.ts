@@ -12,7 +12,7 @@ export type SegmentErrorCode =
   | 'UNKNOWN_FORMAT'
   /** fsync failed. It is unknown what is on the disk, so the process must stop. */
   | 'SYNC_FAILED'
-  /** A segment was read after it was closed or removed. A fault of the engine, not damage. */
+  /** A segment was read after it was closed or removed. Indicates a bug in the engine, not corruption. */
   | 'SEGMENT_CLOSED';
 
 export class SegmentError extends Error {

@@ -21,8 +21,8 @@ import {
 } from '@kvstore/std';
 
 /**
- * 1: the first release. 2: one blob instead of rows, compression, and knowledge of the history in it.
- * Format 2 is written from feature level 5 on (`KeyRules`).
+ * Format 1 is from the first release. Format 2 stores one blob instead of rows, and adds
+ * compression and statistics about history. It is written from feature level 5 on (`KeyRules`).
  */
 export type SegmentFormat = 1 | 2;
 export const SEGMENT_FORMAT_VERSION = 2 satisfies SegmentFormat;
@@ -148,7 +148,7 @@ function decodeShares(reader: ByteReader): readonly ValueShare[] {
   return shares;
 }
 
-/** Throws `DecodeError` if a segment of this format cannot be compressed like this. */
+/** Throws `DecodeError` if the compression is unknown or not supported by this format. */
 export function compressionOf(code: number, formatVersion: number): Compression {
   const known = Object.values(Compression).find((compression) => compression === code);
   if (known === undefined || (formatVersion < 2 && known !== Compression.none)) {

@@ -24,7 +24,7 @@ import type { SegmentSource } from './segment-store.ts';
 import type { ValueFiles } from './value-files.ts';
 import { corruptionOf, verifiedBytes } from './verified-bytes.ts';
 
-/** Limits up to which each block of each segment has its own cache key. */
+/** Within these limits, every block of every segment has a unique cache key. */
 const BLOCKS_MAX = 2 ** 22;
 const SEGMENTS_MAX = 2 ** 31;
 const PART_NAMES = { index: 'index', filter: 'filter', properties: 'properties' } as const;
@@ -142,7 +142,7 @@ export class SegmentReader implements Layer {
     this.#source.close();
   }
 
-  /** The value of `key`, to which this segment refers. */
+  /** Resolves the value reference that this segment stores for `key`. */
   valueOf(key: Uint8Array, { file, length }: SeparatedValue): Uint8Array {
     const value = this.#caches.values.get(file)?.find(key);
     if (value instanceof Uint8Array && value.length === length) return value;

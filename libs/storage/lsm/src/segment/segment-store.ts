@@ -37,10 +37,10 @@ export interface SegmentStore {
    */
   write(memtable: SharedMemtable, options: SegmentOptions): Promise<readonly SegmentMetadata[]>;
   /**
-   * Merges runs into one segment in another thread. That segment is durable like one of `write`,
-   * and must be committed before the next open. The inputs must stay until this resolves. A `write`
-   * takes priority over a merge that has not started. Tasks of different parts may be submitted
-   * concurrently.
+   * Merges runs into one segment in another thread. As with `write`, the new segment is durable,
+   * but must be committed before the next open. The inputs must not be removed until this resolves.
+   * A `write` takes priority over a merge that has not started. Tasks of different parts may be
+   * submitted concurrently.
    *
    * Rejects with `SegmentError` if an input is damaged or the process must stop. After other errors
    * it may be called again.
@@ -55,11 +55,11 @@ export interface SegmentStore {
   hurry(): void;
   /** Cancels the current merge, if any. Its tasks reject soon. */
   abandonMerge(): void;
-  /** Opens a segment. Rejects with `SegmentError` if it is missing or has another size. */
+  /** Opens a segment. Rejects with `SegmentError` if it is missing or has the wrong size. */
   open(segment: SegmentMetadata): Promise<SegmentSource>;
   /**
-   * Reads bytes of the file for a copy of it. The result is shorter than `length` only at the end
-   * of the file. Rejects with `DiskError`, or with `SegmentError` if the file is missing.
+   * Reads raw bytes, for copying the file. The result is shorter than `length` only at the end of
+   * the file. Rejects with `DiskError`, or with `SegmentError` if the file is missing.
    */
   read(segment: SegmentMetadata, offset: number, length: number): Promise<Uint8Array>;
   /**

@@ -58,8 +58,8 @@ export interface SegmentSink {
 }
 
 /**
- * For keys longer than this, the block size grows with the key length. That keeps the block index
- * small, which holds two keys per block.
+ * For keys longer than this, the block size grows with the key length. The block index holds two
+ * keys per block, so this keeps it small.
  */
 const SHORT_KEY_BYTES = 256;
 
@@ -105,8 +105,8 @@ export class SegmentWriter {
   }
 
   /**
-   * Whether the entry, which comes next, is a version of the same key as the last one. Versions
-   * follow each other, the newest first.
+   * Whether the entry about to be appended is an older version of the previous entry's key.
+   * Versions are adjacent, newest first.
    */
   isOlderVersion({ key, keyLength }: PlacedEntry, shared: number): boolean {
     return (
@@ -119,7 +119,7 @@ export class SegmentWriter {
 
   /**
    * Adds a copy of an entry. Keys must ascend. `shared` is what `sharedWith` returns for it.
-   * Returns whether a block has ended with it.
+   * Returns true if the entry completed a block.
    */
   append(entry: PlacedEntry, shared: number, filterPrefix: number): boolean {
     const writer = this.#writer;

@@ -1,4 +1,7 @@
-/** Big-endian 32-bit integers in a block. Creating a `DataView` costs more than the entry that they belong to. */
+/**
+ * Reads and writes big-endian 32-bit integers in a block. Avoids `DataView`, because creating one
+ * costs more than processing the whole entry.
+ */
 
 /** Returns the offset after the integer. */
 export function putU32(into: Uint8Array, at: number, value: number): number {

@@ -1,8 +1,9 @@
 /**
  * Takes large values, and those of older versions, out of the entries of a segment (WiscKey, Lu et
- * al. 2016). They go to a value file, and merges copy only references to them. So the newest versions are close
- * together, and reads of the present do not open blocks of history. The value file is a segment of its own with the same
- * keys, so it can be read, checked and copied like the others.
+ * al. 2016). They go to a value file, and merges copy only references to them. So the newest
+ * versions are close together, and reads at the latest revision do not open blocks of history. The
+ * value file is a segment of its own with the same keys, so it can be read, checked and copied like
+ * the others.
  */
 import type { PlacedEntry } from './placed-entry.ts';
 import { VALUE_LEVEL, type SegmentProperties } from './segment-metadata.ts';

@@ -34,14 +34,14 @@ export interface EngineFiles {
   /** Removes the fence, and deletes all set-aside copies except the one made under this fence. */
   unfence(): Promise<void>;
   /**
-   * Moves all files away in one step, to a timestamped name. If this fence has already set a copy
-   * aside, that copy is the better one, and the files are removed. The data must be fenced and
-   * closed. The next `open` finds nothing.
+   * Atomically moves all files aside, under a timestamped name. If a copy was already set aside
+   * during this fence, that copy is kept and the current files are deleted instead. The data must
+   * be fenced and closed. The next `open` starts empty.
    */
   setAside(): Promise<void>;
   /**
-   * Keeps a copy of all files aside before they are replaced, unless this fence already has one.
-   * The data must be fenced, and nothing may write.
+   * Saves a copy of all files before they are replaced, unless a copy was already made during this
+   * fence. The data must be fenced, and no writes are allowed.
    */
   keepAside(): Promise<void>;
   /** Ends all work in the background. All files must be closed. */
@@ -56,8 +56,8 @@ export interface IncomingFiles {
    */
   prepare(segments: readonly SnapshotSegment[]): Promise<readonly number[]>;
   /**
-   * `bytes` belong to the call until it resolves. Rejects with `DiskError`; then any part may be
-   * written.
+   * The caller must not modify `bytes` until the call resolves. Rejects with `DiskError`, possibly
+   * after a partial write.
    */
   write(segment: SnapshotSegment, offset: number, bytes: Uint8Array): Promise<void>;
   /**
@@ -66,8 +66,8 @@ export interface IncomingFiles {
    */
   finish(segment: SnapshotSegment): Promise<boolean>;
   /**
-   * Moves the finished files durably to the segments, under new names. If no commit of the manifest
-   * lists them, the next open removes them.
+   * Moves the finished files durably into the segment directory, under new names. If no commit of
+   * the manifest lists them, the next open removes them.
    */
   adopt(segments: readonly SnapshotSegment[]): Promise<readonly SegmentMetadata[]>;
   /** Removes all files. */

@@ -30,7 +30,7 @@ export class HeldSnapshot {
     return this.#state.segments.map(({ bytes }) => bytes);
   }
 
-  /** Also true if the store was replaced. The snapshot cannot be read then. */
+  /** True after `release`, or after the store was replaced. A released snapshot cannot be read. */
   get isReleased(): boolean {
     return this.#isReleased;
   }

@@ -4,7 +4,7 @@
  * Invariants
  *   1. Level 0 is ordered from the newest segment to the oldest. Its segments may overlap.
  *   2. Each deeper level is a run: its segments are in key order and do not overlap.
- *   3. Of two levels that have the same key, the upper one has the later write.
+ *   3. If a key is in two levels, the upper level has the newer write.
  */
 import { assert, compareBytes, prefixEnd } from '@kvstore/std';
 import { CursorEntry } from '../cursor-entry.ts';

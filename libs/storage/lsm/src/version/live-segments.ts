@@ -44,7 +44,7 @@ export class LiveSegments {
   watermark = 0;
   /** Whether the durable state allows encrypted segments. Set with `watermark`. */
   mayEncrypt = false;
-  /** Called when files are deleted that the manifest no longer lists. */
+  /** Called after obsolete files have been deleted. */
   onRemoved: () => void = () => undefined;
   readonly #options: LiveSegmentsOptions;
   readonly #compactor: Compactor;
@@ -130,7 +130,7 @@ export class LiveSegments {
     return this.#compactor.work;
   }
 
-  /** An id that no segment has had. */
+  /** Returns a segment id that has never been used. */
   nextId(): number {
     return this.#nextId++;
   }

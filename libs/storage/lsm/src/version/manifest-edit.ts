@@ -17,7 +17,7 @@ export const EMPTY_MANIFEST: ManifestState = {
 };
 
 /**
- * Gives the same result if `state` already has the edit. Throws `InvariantError` if the result
+ * Idempotent: applying an edit twice gives the same result. Throws `InvariantError` if the result
  * would be invalid.
  */
 export function applyEdit(state: ManifestState, edit: ManifestEdit): ManifestState {

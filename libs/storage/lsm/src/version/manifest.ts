@@ -6,8 +6,8 @@ import type { LogPosition } from '@kvstore/std';
 import type { SegmentMetadata } from '../segment/segment-metadata.ts';
 
 /**
- * 2: the first release. It knows only level 0, and segments of format 1. 3: levels, segments of format 2,
- * and how far history was dropped.
+ * Format 2 is from the first release, and supports only level 0 and segment format 1. Format 3 adds
+ * deeper levels, segment format 2 and `historyFrom`.
  */
 export type ManifestFormat = 2 | 3;
 
@@ -44,12 +44,12 @@ export interface ManifestEdit {
 
 export interface Manifest {
   /**
-   * Applies the edit to the present state in one transaction. Durable when it resolves. Calls may
+   * Applies the edit to the current state in one transaction. Durable when it resolves. Calls may
    * overlap: they are applied one after another.
    *
    * Rejects with `ManifestError` or `InvariantError` if the process must stop. After other errors
    * the state is the old one or the new one. The same edit must then be retried until it succeeds,
-   * and has its effect once.
+   * and takes effect only once.
    */
   commit(edit: ManifestEdit): Promise<void>;
   /**

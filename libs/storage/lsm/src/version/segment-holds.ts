@@ -1,7 +1,7 @@
 /**
  * Tracks the segments that are still needed though the manifest no longer lists them. Scans that
  * began before a compaction, and snapshots that other storages read, hold the levels of that
- * moment. A segment is closed and its file removed when no held levels have it.
+ * moment. A segment is closed and its file removed once no held `Levels` object contains it.
  */
 import { assert } from '@kvstore/std';
 import type { SegmentReader } from '../segment/segment-reader.ts';

@@ -3,8 +3,7 @@
  * sealed ones, each newest first, and the levels. A seal, a flush or a compaction creates a new
  * one, and readers keep the one that they have.
  *
- * Invariant: of two layers that have the same key, the earlier one in this order has the later
- * write.
+ * Invariant: if a key is in two layers, the layer listed first has the newer write.
  */
 import { assert, compareBytes, sharesPrefix } from '@kvstore/std';
 import type { Cursor } from '../cursor.ts';
