@@ -1,6 +1,6 @@
 /**
- * Sends a request from this node to the gateway that `join` names, with this node's token and
- * trusted authority.
+ * Sends a request from this node to the gateway named in the `join` option, using this node's token
+ * and certificate authority.
  */
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';

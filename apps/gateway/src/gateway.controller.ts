@@ -1,4 +1,4 @@
-/** The control plane of a gateway: its identity. */
+/** The control plane of a gateway, which only answers `hello` with the gateway's identity. */
 import { Controller, Inject } from '@nestjs/common';
 import { MessagePattern, Payload } from '@nestjs/microservices';
 import type { Hello, HelloRequest } from '@kvstore/contract';

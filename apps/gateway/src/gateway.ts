@@ -1,4 +1,7 @@
-/** The protocols of one `Service` on their ports. `open-gateway.ts` makes one from the configuration. */
+/**
+ * Serves one `Service` over all protocols, each on its port. `open-gateway.ts` creates a `Gateway`
+ * from the configuration.
+ */
 import 'reflect-metadata';
 import type { IncomingMessage } from 'node:http';
 import { needsUpgrade } from '@kvstore/cluster-client';
@@ -32,7 +35,7 @@ import { type SocketHandlerFactory, WebSockets } from './http/websocket/web-sock
 import type { Acceptors, PortNumbers, ServingThreads } from './threads/ports.ts';
 import type { GatewayTls } from './tls/gateway-tls.ts';
 
-/** Time limit for the answers of all members to `/readyz?verbose`. */
+/** How long `/readyz?verbose` waits for the status of all members. */
 const INQUIRY_MS = 1_000;
 const CLOSE_GRACE_MS = 5_000;
 

@@ -63,7 +63,7 @@ export interface GatewayHost {
   /** Other services on this thread, which share the application and the control plane. */
   readonly imports?: readonly DynamicModule[];
   readonly services?: ControlServices;
-  /** The shared memory that backs `cluster.lease`, for further gateway threads. */
+  /** The shared memory that backs `cluster.lease`, for additional gateway threads. */
   readonly leases?: SharedArrayBuffer;
 }
 
@@ -72,7 +72,7 @@ export interface OpenedGateway {
   /** Not started yet. */
   readonly client: ClusterClient;
   readonly health: HealthRegistry;
-  /** The metrics of the host, and those of the gateway's further threads. */
+  /** The metrics of the host, and those of the gateway's additional threads. */
   readonly allMetrics: MetricSource;
   readonly hasTls: boolean;
   /** Undefined if this thread serves its own connections. Call `connect` when `client` starts. */
@@ -95,7 +95,7 @@ export async function openGateway(
   const fault = regionFault(config) ?? etcdFault(config);
   if (fault !== undefined) throw new StartError('CONFIGURATION', fault.message, fault.remedy);
   const isAlone = host.cluster.isAlone === true;
-  // Only the main thread speaks for the node.
+  // Node-wide duties, such as alarms and the control plane, run only on the main thread.
   const isMain = (thread?.index ?? 0) === 0;
   const role = SenderRole.gateway;
   const frames = new FrameCodec({ cluster, group, secret, sender: { role, name, incarnation } });
@@ -112,7 +112,7 @@ export async function openGateway(
     onOtherStore: isMain ? (detail) => OtherStoreAlarm.of(metrics, log).raise(detail) : undefined,
     tracksWorkLimit: true,
     tracksLogTime: true,
-    // A body that a port has admitted must not be refused here, nor fill the queue for small writes.
+    // Leave room for every request body that the public ports admit, plus small writes.
     heldBytesMax: memory.bodyBytes + memory.requestBytes,
     sentBytesMax: Math.min(memory.sentBytes, Limits.sentBytesMax / memory.gatewayThreads),
     lingerMs: isMain ? 0 : THREAD_LINGER_MS,

@@ -1,6 +1,7 @@
 /**
- * Starts a gateway process: bus, client of the cluster, public ports. It has no data, so it can
- * start wherever its name is free. Parts are stopped in the reverse order.
+ * Starts a gateway process: the bus, the cluster client and the public ports. A gateway is
+ * stateless, so it can start anywhere, provided that no other gateway uses its name. Parts are
+ * stopped in reverse order.
  */
 import { MARKS_HEARD_MS } from '@kvstore/contract';
 import type { FeatureConfig } from '@kvstore/features/options';
@@ -46,7 +47,7 @@ export async function startGateway(start: ServiceStart<FeatureConfig>): Promise<
     identity: { nats: () => natsStatus(lanes) },
     metrics,
   });
-  // Steps run in reverse: the requests in progress finish before the client stops.
+  // Shutdown steps run in reverse: the requests in progress finish before the client stops.
   shutdown.add('client', async () => client.stop());
   await gateway.listen();
   shutdown.add(ROLE, () => gateway.close());
@@ -56,7 +57,10 @@ export async function startGateway(start: ServiceStart<FeatureConfig>): Promise<
   log.event('info', 'gateway serves', { gateway: name, http_port: gateway.httpPort });
 }
 
-/** Gateways are spread over the storages by the number in their name, or by its bytes if it has none. */
+/**
+ * Returns the number that selects the gateway's home (preferred) storage, so that gateways spread
+ * over the storages. Uses the name's numeric suffix, or else the sum of its bytes.
+ */
 function numberOf(gateway: string): number {
   const number = /(\d{1,9})$/.exec(gateway)?.[1];
   if (number !== undefined) return Math.max(0, Number(number) - 1);

@@ -1,7 +1,7 @@
 /**
- * The HTTP port of a node that has no store yet. It is live and not ready, carries out `kvstore
- * init`, and refuses every other request with the reason. It uses the same TLS settings and token
- * as the gateway that later replaces it.
+ * The HTTP port of a node that has no store yet. The server reports live but not ready, handles
+ * `kvstore init`, and refuses every other request with the reason. It uses the same TLS settings
+ * and token as the gateway that later replaces it.
  */
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
@@ -23,12 +23,15 @@ export interface Waiting {
 }
 
 const INIT_ROUTE = '/api/v1/admin/init';
-/** The answer for callers without the token. The full reason names other nodes. */
+/**
+ * The response for callers without the token, who must not see the full reason because it names
+ * other nodes.
+ */
 const NO_STORE = failure('UNAVAILABLE', 'This node has no store: see its log.');
-/** A password or a JWT. */
+/** Matches an `Authorization` header with a password or a JWT. */
 const LOGIN = /^(Basic |Bearer +eyJ[\w-]+\.)/i;
 const CONNECTIONS_MAX = 256;
-/** The idle timeout. A connection carries only one short request. */
+/** The maximum lifetime of a connection, which carries only one short request. */
 const SILENCE_MS = 30_000;
 /** The grace period for responses that are in flight when the server closes. */
 const CLOSE_MS = 200;
@@ -122,7 +125,8 @@ export class WaitingServer {
     if (path === '/readyz') return NO_STORE;
     const caller = this.#tokens?.admit(headers.authorization);
     if (isFailure(caller)) {
-      // Only a store can check a login, so the client has to retry, and not conclude that it is wrong.
+      // Only a store can verify a login. Answer UNAVAILABLE, so that the client retries instead of
+      // concluding that its credentials are wrong.
       return path !== INIT_ROUTE && LOGIN.test(headers.authorization ?? '') ? NO_STORE : caller;
     }
     if (method !== 'POST' || path !== INIT_ROUTE) return this.#waiting.refusal();

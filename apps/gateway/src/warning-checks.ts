@@ -1,4 +1,7 @@
-/** The checks `backups`, `master-key`, `nats-servers` and `tls` of `/readyz?verbose`. They ask all members, whose other processes have no such page. */
+/**
+ * The checks `backups`, `master-key`, `nats-servers` and `tls` of `/readyz?verbose`. The checks
+ * query all members, because only gateways serve that page.
+ */
 import { type Config, hasEncryption } from '@kvstore/config';
 import { isFailure, type ProcessWarning } from '@kvstore/contract';
 import type { FeatureConfig } from '@kvstore/features/options';
@@ -33,7 +36,8 @@ export function addWarningChecks(
     });
   }
   if (config.natsUrl.length > 1) add('nats-servers', (text) => text);
-  // These files are loaded later, or by another thread.
+  // Check the configuration too, because these certificate files are loaded later, or by another
+  // thread.
   const { natsTlsCaFile, mirrorCaFile, mirrorCertFile, failoverCaFile, failoverCertFile } = config;
   const others =
     natsTlsCaFile ?? mirrorCaFile ?? mirrorCertFile ?? failoverCaFile ?? failoverCertFile;

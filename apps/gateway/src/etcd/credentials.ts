@@ -22,7 +22,7 @@ const UNKNOWN_TOKEN = failure(
   'The token has expired, or does not belong to this store. Log in again, or compare it with auth_token_file.',
 );
 
-/** A token is in the field `token`, or is an `Authorization` without a scheme. */
+/** A token comes in the `token` field, or in an `Authorization` header without a scheme. */
 export function credentialsOf(
   name: MethodName,
   exchange: Exchange,

@@ -1,6 +1,6 @@
 /**
  * The etcd port: gRPC and JSON on one listener, told apart by ALPN or by the preface of HTTP/2.
- * Nothing of this folder is loaded without `etcd_port`.
+ * This folder is loaded only if `etcd_port` is set.
  */
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';

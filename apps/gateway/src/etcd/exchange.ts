@@ -1,4 +1,7 @@
-/** One call on the etcd port, as gRPC and JSON each present it to `EtcdRoutes`. */
+/**
+ * One call on the etcd port. The gRPC and JSON transports both implement these interfaces for
+ * `EtcdRoutes`.
+ */
 import type { Failure } from '@kvstore/contract';
 import type { Layout, Message } from '@kvstore/features/etcd/api';
 import type { Credentials, TraceableCall, WatchConnection } from '@kvstore/service';

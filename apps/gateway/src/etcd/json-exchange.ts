@@ -168,7 +168,10 @@ export class JsonExchange implements StreamExchange, UnaryExchange {
   }
 }
 
-/** `detail` is our own message, if `message` is etcd's. Patroni 3.0 reads `error`. */
+/**
+ * When `message` is etcd's text, `detail` carries KVStore's own. The `error` field repeats the
+ * message for Patroni 3.0.
+ */
 export function answerError(
   response: ServerResponse,
   { code, message }: EtcdStatus,

@@ -1,8 +1,8 @@
 /**
- * A stream of the etcd port, for its handler.
+ * An open stream on the etcd port, as its handler sees it.
  *
  * Invariants
- *   1. Its receiver gets the requests in order, one at a time, and none after the end.
+ *   1. The receiver gets the requests in order, one at a time, and none after the end.
  *   2. The queue of pending requests is bounded. A client that sends more is cut off.
  */
 import type { Failure } from '@kvstore/contract';
@@ -41,7 +41,7 @@ export class OpenStream implements EtcdStream<object>, Inbox {
   readonly #over = new AbortController();
   readonly #failed = Promise.withResolvers<Failure>();
   #context: OperationContext | undefined;
-  /** Also undefined while the receiver is busy. */
+  /** Undefined before `deliverTo`, and while the receiver is busy. */
   #receiver: StreamReceiver<object> | undefined;
   readonly #waiting: Waiting[] = [];
   #waitingBytes = 0;

@@ -51,7 +51,7 @@ export class OpenStreams {
     });
   }
 
-  /** Clients continue at another gateway, or at this one when it is back. */
+  /** Ends all streams. Clients resume at another gateway, or at this one after it restarts. */
   stop(): void {
     this.#isStopped = true;
     this.#end(() => STOPPING);

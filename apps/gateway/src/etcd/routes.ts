@@ -186,7 +186,7 @@ export class EtcdRoutes implements EtcdRegistry {
     };
   }
 
-  /** The call of the pipeline lasts until `open` resolves. */
+  /** Builds a streaming route. For the call pipeline, the call lasts only until `open` resolves. */
   #streaming(
     name: MethodName,
     hasRequest: boolean,

@@ -169,8 +169,8 @@ function checkType(contentType: string | undefined): void {
 }
 
 /**
- * Strict, as in REST: a member that occurs twice is refused, because one of its values would be
- * lost. Numbers in variables keep their digits, for the scalar `JSON`.
+ * Parses JSON strictly, as REST does: a member that occurs twice is refused, because one of its
+ * values would be lost. Numbers in variables keep their digits, for the scalar `JSON`.
  */
 function jsonOf(bytes: Uint8Array, what: string, exactMember: string): unknown {
   try {

@@ -1,7 +1,7 @@
 /**
- * Errors of a GraphQL answer. The `extensions` of each have the members of a problem document: the
- * code from the error table, title and status, the request's id, and others such as the actual
- * revision.
+ * Formats the errors of a GraphQL response. Each error's `extensions` holds the members of a REST
+ * problem document: the code, title and status from the error table, the request id, and extras
+ * such as the actual revision.
  */
 import { type ErrorCode, type Failure, failure, FailureException } from '@kvstore/contract';
 import { problemOf } from '@kvstore/nest-kit';
@@ -15,7 +15,7 @@ const LOCATIONS_MAX = 20;
 /** GraphQL repeats the whole invalid value in its message, which can be as long as the request. */
 const MESSAGE_MAX = 1_000;
 
-/** The message of graphql-js if comparing fields of equal names takes too long. */
+/** The message that graphql-js gives when comparing same-named fields takes too long. */
 const ABORTED = 'Validation aborted.';
 const REPEATED =
   'The document repeats its fields too often to be checked: select each field only once.';
@@ -24,7 +24,7 @@ interface AnsweredError extends GraphQLFormattedError {
   readonly extensions: Readonly<Record<string, unknown>> & { readonly code: ErrorCode };
 }
 
-/** `data` is JSON text. Without it, nothing has run. */
+/** `data` is JSON text. It is omitted if the request was rejected before execution. */
 export function resultJson(
   errors: readonly GraphQLFormattedError[],
   data?: string,
@@ -36,7 +36,10 @@ export function resultJson(
   return `{"errors":${JSON.stringify(errors)},"data":${data}${extensions}}`;
 }
 
-/** All errors of a document, or of its variables, are thrown as one. */
+/**
+ * Formats the errors of a rejected request. Validation errors of a document or its variables arrive
+ * as one `AggregateError`.
+ */
 export function refusalErrors(
   thrown: unknown,
   calls: Calls,

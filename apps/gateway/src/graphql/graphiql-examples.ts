@@ -1,6 +1,6 @@
 /**
- * The examples that GraphiQL opens with. They use a prefix and a namespace of the user, and leave out what
- * the user may not run.
+ * The examples that GraphiQL opens with. They use a prefix and a namespace that the user can
+ * access, and leave out what the user may not run.
  */
 
 const HINT = `# Ctrl+Enter runs the operation at the cursor.

@@ -1,8 +1,8 @@
 /**
  * The page at `/graphql` for browsers: GraphiQL, with subscriptions.
  *
- * Invariant: credentials stay in memory. So they have fields of their own, and there is no editor for headers, which GraphiQL
- * would store with its history.
+ * Invariant: credentials stay in memory. The page therefore has its own login form, and disables
+ * the header editor, whose content GraphiQL would store in its history.
  */
 import type { FramedPage } from '../http/pages/page-frame.ts';
 import { EXAMPLES_SCRIPT } from './graphiql-examples.ts';

@@ -1,6 +1,6 @@
 /**
- * `/graphql` as a hot route of `HttpApp`, without Nest's controller and Fastify (ADR 12). The page and
- * streams of events are left to the controller.
+ * Serves `/graphql` as a hot route of `HttpApp`: a fast path that bypasses Nest's controller and
+ * Fastify (ADR 12). The GraphiQL page and event streams are left to the controller.
  */
 import { isFailure } from '@kvstore/contract';
 import type { HotRoutes } from '@kvstore/nest-kit';

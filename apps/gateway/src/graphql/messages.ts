@@ -18,8 +18,8 @@ import { refuse } from '@kvstore/contract';
 type Fields = Readonly<Record<string, unknown>>;
 
 /**
- * The request with its defaults filled in. Fields that the schema lacks can be passed in `args`
- * with their message names.
+ * Builds an operation's request from GraphQL arguments, with defaults filled in. `args` may also
+ * set message fields that the schema does not expose, by their camelCase names.
  */
 export function requestOf<Name extends OperationName>(name: Name, args: Fields): RequestOf<Name> {
   return messageOf(operationOf(name).request, args) as RequestOf<Name>;

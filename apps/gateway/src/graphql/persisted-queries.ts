@@ -25,7 +25,7 @@ export function withProtocolCode(error: GraphQLFormattedError): GraphQLFormatted
   return { ...error, extensions: { ...error.extensions, code: 'PERSISTED_QUERY_NOT_FOUND' } };
 }
 
-/** Asks the other threads of the gateway for the text with a hash. */
+/** Asks the other threads of the gateway for the query text that has a given hash. */
 export type TextChannel = ThreadChannel<string, string | undefined>;
 
 export class PersistedQueries {
@@ -44,7 +44,10 @@ export class PersistedQueries {
     return this.#texts.get(sha256.toLowerCase());
   }
 
-  /** Copies the text that a request names from another thread. Returns undefined if there is nothing to wait for. */
+  /**
+   * Fetches the query text for a request's hash from the other threads. Returns undefined if there
+   * is nothing to wait for.
+   */
   fetchFor(body: unknown): Promise<void> | undefined {
     if (this.#threads === undefined) return undefined;
     const sha256 = namedHash(body);
@@ -72,7 +75,7 @@ export class PersistedQueries {
   }
 }
 
-/** The hash that a body has in place of a text. The body has not been checked yet. */
+/** Returns the hash that the body sends instead of query text. The body has not been validated yet. */
 function namedHash(body: unknown): string | undefined {
   const { query, extensions } = (body ?? {}) as {
     readonly query?: unknown;

@@ -1,4 +1,4 @@
-/** Sends the result of a GraphQL request, on either HTTP edge. */
+/** Sends the result of a GraphQL request, from either the hot route or the Nest controller. */
 import { piecesOf } from '@kvstore/api';
 import { REQUEST_ID_HEADER } from '@kvstore/nest-kit';
 import type { AnswerMemory } from '@kvstore/service';

@@ -90,7 +90,7 @@ export class GrpcServer {
     return (socket) => (listener ?? this).accept(socket);
   }
 
-  /** Serves an existing connection, which may have come by another port. */
+  /** Serves an existing connection, which may have arrived on another port. */
   accept(socket: Duplex): void {
     this.#proxies?.inspect(socket);
     this.#server.accept(socket);

@@ -1,6 +1,6 @@
 /**
  * `grpc.health.v1.Health`, for load balancers and `grpc-health-probe`, as a single request or a
- * stream. Every service of the port has the health of the whole port.
+ * stream. Every service of the port reports the health of the whole port.
  */
 import { ProtoReader, ProtoWriter, WireType } from '@kvstore/api';
 import { GrpcStatus } from '@kvstore/contract';

@@ -5,8 +5,8 @@
  * views of the message.
  *
  * Decoded by hand, so that keys stay bytes, text is checked once, and nothing unnecessary is
- * created (ADR 11). Throws `DecodeError`. If a field is repeated, the last one counts, messages are
- * merged, and lists are joined.
+ * created (ADR 11). Throws `DecodeError`. If a field occurs more than once, the last scalar wins,
+ * messages are merged, and lists are joined.
  */
 import { ProtoReader, WireType } from '@kvstore/api';
 import { Limits } from '@kvstore/contract';

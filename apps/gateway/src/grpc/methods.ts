@@ -1,4 +1,7 @@
-/** The unary methods. Put, Get, Delete, List and Transaction have codecs of their own, all others use the declaration. */
+/**
+ * The unary gRPC methods. Put, Get, Delete, List and Transaction have dedicated codecs. All other
+ * methods use the generic codec derived from the API declaration.
+ */
 import {
   type Consistency,
   decodeMessage,

@@ -1,7 +1,7 @@
 /**
  * `/kvstore.protoset`: the declaration of the gRPC API as a `google.protobuf.FileDescriptorSet`.
- * Protobuf compilers and generic clients can read it. So a client needs no file of the repository,
- * and always has the API of the running version.
+ * Protobuf compilers and generic clients can read it. So a client needs no file from the
+ * repository, and always has the API of the running version.
  */
 import { Controller, Get, Req, Res } from '@nestjs/common';
 import { fileDescriptors, ProtoWriter } from '@kvstore/api';

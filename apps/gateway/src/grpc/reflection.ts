@@ -1,7 +1,7 @@
 /**
- * Server reflection (grpc.reflection.v1 and v1alpha, which are equal). Clients such as grpcurl
- * learn the API from the server. It returns the declared files unchanged, and those of the health
- * service and of error details.
+ * Server reflection (grpc.reflection.v1 and v1alpha, which are identical). Clients such as grpcurl
+ * learn the API from the server. The server returns the API's file descriptors unchanged, plus the
+ * descriptors for the health service and for error details.
  */
 import {
   fileDescriptors,

@@ -1,4 +1,7 @@
-/** `Watch`: each revision is one message, which is encoded once for all watchers of a range. */
+/**
+ * The gRPC `Watch` method. Each revision is sent as one message, which is encoded once for all
+ * watchers of a range.
+ */
 import { decodeMessage, encodeMessage, streamOf } from '@kvstore/api';
 import type { WatchedRevision } from '@kvstore/cluster-client';
 import { type Failure, isFailure } from '@kvstore/contract';
@@ -65,8 +68,8 @@ class StreamOutput implements WatchOutput, WatchConnection {
   }
 
   progress(revision: Revision): void {
-    // Skip this message if data is buffered, which also shows the client that the connection is
-    // alive.
+    // Skip the progress message if data is buffered, because that data will show the client that
+    // the connection is alive.
     if (this.#call.bufferedBytes === 0) this.#call.write(encodeMessage(reply, { revision }));
   }
 

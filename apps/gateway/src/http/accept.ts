@@ -39,8 +39,8 @@ export function acceptsJson(accept: string | undefined): boolean {
 }
 
 /**
- * Whether a browser opens a page. Only then does `Accept` name XHTML. Scripts in a page accept
- * anything by default, and some HTTP libraries name `text/html`.
+ * Whether the request is a browser navigation. Only then does `Accept` name XHTML. Scripts in a
+ * page accept anything by default, and some HTTP libraries name `text/html`.
  */
 export function isPageRequest(accept: string | undefined): boolean {
   return accept?.includes('application/xhtml+xml') === true;

@@ -44,7 +44,8 @@ export async function refusalBeforeRoute(
   if (isPublic(request)) return undefined;
   const origin = originOfRequest(request);
   const caller = await calls.authenticate(origin.credentials);
-  // `/readyz?verbose` names the members, as the status does, and no operation checks it.
+  // `/readyz?verbose` lists the members, so it needs the same permission as the status. Check that
+  // here, because the route runs no operation that would.
   if (caller.kind === 'caller' && route !== '/readyz') return undefined;
   const why = isFailure(caller) ? caller : stores.of(caller).client.refusalOfStatus;
   if (why === undefined) return undefined;

@@ -28,7 +28,7 @@ export function readValue(request: IncomingMessage): Promise<ReadValue> | ReadVa
   return { bytes, parts: isChunked ? verifiedByTrailers(parts, request) : parts };
 }
 
-/** Reads a body that is no larger than a small value. */
+/** Reads a whole body of at most `Limits.inlineBytesMax` bytes. */
 export function readSmall(
   request: IncomingMessage,
 ): Promise<Uint8Array | Failure> | Uint8Array | Failure {

@@ -1,4 +1,7 @@
-/** Handles `KV-Store-Id` at each edge of the HTTP port. `StoreIdentity` decides whether it matches. */
+/**
+ * Checks the `KV-Store-Id` header, in which a client names the store that it expects, for hot
+ * routes, ordinary routes and WebSockets. `StoreIdentity` decides whether the id matches.
+ */
 import type { IncomingMessage } from 'node:http';
 import type { Failure } from '@kvstore/contract';
 import type { HotRoutes } from '@kvstore/nest-kit';

@@ -1,4 +1,7 @@
-/** Spreads the long steps of all answers over turns of the event loop, so that small requests run between any two. */
+/**
+ * Gives each CPU-heavy step of building a response its own turn of the event loop, so that small
+ * requests can run between the steps.
+ */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { Semaphore } from '@kvstore/std';
 

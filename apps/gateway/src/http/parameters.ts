@@ -16,7 +16,10 @@ export function timeoutOf(query: Query): number {
   return durationOf(query, 'timeout') ?? Limits.timeoutMsDefault;
 }
 
-/** The time limit of a request that is not decoded yet. Its route refuses an invalid one later. */
+/**
+ * Reads the timeout of a request that has not been decoded yet. The route rejects an invalid
+ * timeout later.
+ */
 export function timeoutIn(target: string): number {
   const given = parseDuration(new URLSearchParams(queryOf(target)).get('timeout') ?? '');
   return Math.min(given ?? Limits.timeoutMsDefault, Limits.timeoutMsMax);

@@ -2,7 +2,7 @@
  * Strict query strings. The route must know every parameter, and each may occur only once unless it
  * is a list. If a mistyped option were ignored, a write could lose its condition or time to live.
  *
- * Form rules apply: `+` is a space, `&` separates, and empty parts are skipped.
+ * Form-encoding rules apply: `+` is a space, `&` separates, and empty parts are skipped.
  */
 import { isUtf8 } from 'node:buffer';
 import { failure, type Failure } from '@kvstore/contract';

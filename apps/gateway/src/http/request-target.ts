@@ -2,11 +2,11 @@
  * Finds the key and the query in a request target such as `/api/v1/keys/a%2Fb?ttl=5s`.
  *
  * The key is everything after `/keys/`, percent-decoded once. `..`, `//`, a trailing slash, a
- * semicolon and NUL are part of it, and `/` and `%2F` are the same. It comes from the raw target
- * and not from the router, which decodes in its own way.
+ * semicolon and NUL are part of the key, and `/` and `%2F` are equivalent. The key comes from the
+ * raw target and not from the router, which decodes in its own way.
  *
- * URL parsers and proxies resolve the segments `.` and `..`, however they are encoded. So these two keys
- * may be in the query instead: `/api/v1/keys/?key=..`.
+ * URL parsers and proxies resolve the segments `.` and `..`, however they are encoded. So the keys
+ * `.` and `..` may be passed in the query instead: `/api/v1/keys/?key=..`.
  */
 import { failure, type Failure } from '@kvstore/contract';
 import { percentDecode } from './percent.ts';

@@ -1,6 +1,7 @@
 /**
- * Sends answers within their memory budget, on either HTTP edge. These functions resolve when the
- * socket has taken the answer, so its memory stays reserved until then.
+ * Sends answers within their memory budget, through Fastify or the hot edge (the fast path that
+ * bypasses Fastify). These functions resolve when the socket has accepted the whole answer, whose
+ * memory stays reserved until then.
  *
  * A large JSON document is encoded twice: first to measure its `Content-Length`, and again piece by piece, as
  * fast as the client reads.
@@ -52,7 +53,10 @@ export function sendBytes(
   });
 }
 
-/** `memory` covers the data that the document is made from. Throws `FailureException` before anything is sent. */
+/**
+ * The caller has reserved the document's source data in `memory`. Throws `FailureException` before
+ * anything is sent.
+ */
 export function sendJson(
   exchange: KeyExchange,
   answer: JsonAnswer,
@@ -87,7 +91,10 @@ interface Measured {
   readonly kept: readonly Buffer[] | undefined;
 }
 
-/** `kept` has the pieces before `rest`. */
+/**
+ * Encodes the remaining pieces to find the total length, and keeps them if they fit in memory.
+ * `kept` holds the pieces already encoded.
+ */
 async function measure(
   { socket }: KeyExchange,
   rest: Iterable<Buffer>,

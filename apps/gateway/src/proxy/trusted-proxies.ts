@@ -1,8 +1,8 @@
 /**
- * `trusted_proxies`: which peers may name the address and the identity of their clients.
+ * `trusted_proxies`: which peers may report the address and the identity of their clients.
  *
- * A proxy appends to the two forwarding headers, and its client may have sent anything before that.
- * So both are read from the end.
+ * A proxy appends to the two forwarding headers, whose earlier content comes from the client and
+ * may be forged. So both headers are read from the end.
  */
 import { BlockList, isIP, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
@@ -37,7 +37,10 @@ export class TrustedProxies implements Proxy {
     this.#trustsIdentity = headers.includes(FORWARDED_CLIENT_CERT);
   }
 
-  /** Call it for each new connection, before its first request. */
+  /**
+   * Registers the connection if its peer is a trusted proxy. Must be called for each new
+   * connection, before its first request.
+   */
   inspect(connection: Duplex): void {
     const { remoteAddress } = connection as Partial<Socket>;
     if (remoteAddress !== undefined && this.#has(remoteAddress)) registerProxy(connection, this);

@@ -1,6 +1,6 @@
 /**
- * The open connections of one port on each thread, in shared memory. Only the main thread adds to a
- * count, and only the thread that serves a connection subtracts.
+ * The open connections of one port on each thread, in shared memory. Only the main thread
+ * increments a count, and only the thread that serves a connection decrements it.
  */
 import type { GatewayThread } from '@kvstore/lifecycle';
 import type { MetricRegistry } from '@kvstore/metrics';
@@ -29,8 +29,8 @@ export class ConnectionCounts {
   }
 
   /**
-   * Counts a new connection for the thread with the fewest, and returns its index. Ties are broken
-   * round-robin. Returns undefined if the port has reached `connectionsMax`.
+   * Assigns a new connection to the thread with the fewest connections, and returns that thread's
+   * index. Ties are broken round-robin. Returns undefined if the port has reached `connectionsMax`.
    */
   assign(connectionsMax: number): number | undefined {
     const { length } = this.#open;

@@ -1,6 +1,7 @@
 /**
  * The main thread's side of the gateway threads (ADR 41): it starts them, passes connections to
- * them, answers their requests, and stops them. Nothing of this folder is loaded with one thread.
+ * them, answers their requests, and stops them. A single-threaded gateway loads nothing from this
+ * folder.
  */
 import type { Transferable } from 'node:worker_threads';
 import type { ClusterClient, ClusterClientOptions } from '@kvstore/cluster-client';
@@ -86,7 +87,7 @@ export class GatewayThreads implements ServingThreads {
     return this.#board.isComplete ? undefined : 'a gateway thread has no session yet';
   }
 
-  /** Starts the threads' clients of the cluster. */
+  /** Starts each thread's cluster client. */
   async connect(): Promise<void> {
     await this.#thread.channel(Topic.connect).askOthers(undefined);
   }

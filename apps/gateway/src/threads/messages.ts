@@ -10,7 +10,10 @@ import { crash } from '@kvstore/std';
 import type { ClusterBoard } from './cluster-board.ts';
 import type { PortName } from './ports.ts';
 
-/** The functions of `GatewayIdentity` that only the main thread can run. Each is a topic. */
+/**
+ * The functions of `GatewayIdentity` that only the main thread can run. Each name is also the topic
+ * on which a gateway thread calls the function.
+ */
 export const IDENTITY_CALLS = ['addresses', 'invite', 'backups', 'openGateways'] as const;
 
 export const Topic = {

@@ -32,8 +32,8 @@ import { ThreadConnections } from './thread-connections.ts';
 
 const MAIN = 0;
 /**
- * However many threads share the reads of a node, a single client must not be enough for a thread
- * to count as busy.
+ * The lower bound for a thread's `busyReadsMin`. The node's threshold is divided among its threads,
+ * but must stay high enough that a single client cannot make a thread count as busy.
  */
 const THREAD_BUSY_READS_MIN = 4;
 

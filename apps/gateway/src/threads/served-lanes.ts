@@ -1,6 +1,7 @@
 /**
- * Serves the lanes of the main thread to the gateway threads. To the cluster they are one gateway
- * with several sessions, so the outcomes of all arrive on one subject, and are passed on by session.
+ * Shares the main thread's lanes (its `data` and `control` bus connections) with the gateway
+ * threads. The cluster sees the threads as one gateway with several sessions, so all write outcomes
+ * arrive on one subject, and are routed to the threads by session.
  */
 import { openPort, type PortEnd, PortServer } from '@kvstore/bus';
 import type { ClusterClientOptions } from '@kvstore/cluster-client';
@@ -25,7 +26,10 @@ export class ServedLanes {
   readonly #rounds: SharedRounds | undefined;
   readonly #servers: PortServer[] = [];
 
-  /** `onPulse` is called before a mark or a beacon is passed on. The node's own storage never stops sending beacons. */
+  /**
+   * `onPulse` is called before forwarding a periodic status message: the leader's mark or a
+   * storage's beacon. The calls never stop, because the node's own storage always sends beacons.
+   */
   constructor(options: ClusterClientOptions, board: ClusterBoard, onPulse: () => void) {
     const { lanes, diskTag } = options;
     board.diskTag = diskTag?.();

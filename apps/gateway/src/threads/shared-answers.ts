@@ -1,4 +1,4 @@
-/** The answer memory budget that the gateway threads of a node share. */
+/** The memory budget for responses, shared by the gateway threads of a node. */
 import { type GatewayThread, systemClock, systemTimers } from '@kvstore/lifecycle';
 import { AnswerBudget, AnswerLedger } from '@kvstore/service';
 

@@ -93,8 +93,9 @@ export class SharedPort {
 }
 
 /**
- * A transfer duplicates the descriptor. If none is free, Node.js drops the message without an error,
- * and leaves the handle open and detached from its socket. This function then closes it, and throws.
+ * A transfer duplicates the file descriptor. If no descriptor is free, Node.js silently drops the
+ * message, and leaves the handle open but detached from its socket. This function then closes the
+ * handle and throws.
  */
 function transferOrClose(socket: Socket, transfer: () => void): void {
   const { _handle: handle } = socket as Socket & { _handle: { fd: number; close(): void } };

@@ -1,5 +1,6 @@
 /**
- * Busy gateway threads share one ReadIndex request, as busy gateways share a round at the leader (ADR 33).
+ * Busy gateway threads share one ReadIndex request, as busy gateways share one ReadIndex round at
+ * the leader (ADR 33).
  *
  * Invariant: a thread gets the reply to a request that was sent after the thread's own request had
  * arrived here.

@@ -1,4 +1,4 @@
-/** The connections that the main thread has passed to this one. */
+/** The connections that the main thread has passed to this gateway thread. */
 import type { Socket } from 'node:net';
 import type { GatewayThread } from '@kvstore/lifecycle';
 import { ConnectionCounts } from './connection-counts.ts';

@@ -1,6 +1,7 @@
 /**
- * One lane of the main thread, shared by the gateway threads. Each subject is subscribed to once, so
- * a message from the consensus thread is not copied there for each of them.
+ * One lane (bus connection) of the main thread, shared by the gateway threads. Each subject is
+ * subscribed to only once, so the consensus thread sends one copy of a message instead of one per
+ * gateway thread.
  */
 import type { Bus, BusMessage, BusSubscription } from '@kvstore/contract';
 
@@ -23,7 +24,7 @@ export class ThreadLane {
     this.#recipients = recipients;
   }
 
-  /** The bus that is served to one thread. `request` replaces that of the lane. */
+  /** Returns the bus for one thread. If given, `request` overrides the lane's `request` method. */
   busOf(index: number, request?: Bus['request']): Bus {
     const bus = this.#bus;
     return {

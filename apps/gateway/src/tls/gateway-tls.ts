@@ -184,7 +184,10 @@ function switchedOff({ tlsCertFile, tlsKeyFile, tlsClientAuth }: TlsConfig): str
   return `${cause}, and tls.cert_file and tls.key_file are not used`;
 }
 
-/** Logs the first refusal of each cause: there may be thousands of identical ones per second. */
+/**
+ * Counts every refusal, but throttles the log for each cause, because there may be thousands of
+ * identical refusals per second.
+ */
 export function tellRefusals(
   log: EventLog,
   count: (cause: Refusal['cause']) => void,

@@ -1,7 +1,7 @@
 /**
  * Caches the most recently used documents, so that each is parsed, checked and planned once.
  *
- * Invariant: together they need at most `CACHE_BYTES_MAX`, whatever clients send.
+ * Invariant: the cached documents use at most `CACHE_BYTES_MAX`, whatever clients send.
  */
 import type { GraphQLSchema } from 'graphql';
 import { LRUCache } from 'lru-cache';

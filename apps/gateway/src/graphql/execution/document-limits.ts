@@ -1,11 +1,11 @@
 /**
- * Checks the size and complexity of a document before anything of it runs. One walk counts
- * everything. Each fragment is measured once, however often it is used, so the check costs no more
- * than parsing.
+ * Checks the size and complexity of a document before it is executed. One walk counts everything.
+ * Each fragment is measured once, however often it is used, so the check costs no more than
+ * parsing.
  *
  * Complexity estimates the number of fields in the answer. A field counts 1. Fields below a listing
- * are multiplied by the number of requested entries. That may be a variable, so this one limit is
- * checked for each request.
+ * are multiplied by the number of requested entries. That number may come from a variable, so the
+ * complexity limit is checked for each request.
  */
 import { failure, FailureException } from '@kvstore/contract';
 import { isExactNumber } from '@kvstore/std';

@@ -16,10 +16,10 @@ import type { Prepared } from './execute.ts';
 import { type Fragments, type Plan, planOf, type Variables } from './plan.ts';
 import { repetitionCheck } from './repeated-variables.ts';
 
-/** Upper estimates of the memory. A test compares them with the heap. */
+/** Upper bounds for estimating a document's memory use. A test compares them with the actual heap usage. */
 const DOCUMENT_BYTES = 2_048;
 const CHARACTER_BYTES = 4;
-/** The lexer joins a string from the pieces between its escapes, and V8 keeps those. */
+/** The lexer builds a string by concatenating the pieces between its escapes, and V8 keeps every piece. */
 const ESCAPE_BYTES = 128;
 const TOKEN_BYTES = 512;
 const PLANNED_FIELD_BYTES = 640;
@@ -92,7 +92,10 @@ export class Document {
   }
 }
 
-/** Another operation may declare a variable of the same name with any type. */
+/**
+ * Ignores non-boolean values, because another operation may declare a variable of the same name
+ * with any type.
+ */
 function conditionText(value: unknown): string {
   return typeof value === 'boolean' ? String(value) : '';
 }

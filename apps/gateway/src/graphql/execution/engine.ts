@@ -1,6 +1,6 @@
 /**
- * The schema with its resolvers, as a Nest application context of its own, which is created with the
- * first request to `/graphql`.
+ * Builds the schema and its resolvers in a separate Nest application context, which is created on
+ * the first request to `/graphql`.
  */
 import 'reflect-metadata';
 import { Catch, type ExceptionFilter, type INestApplicationContext, Module } from '@nestjs/common';
@@ -67,7 +67,10 @@ export class Engine {
   }
 }
 
-/** Gives each field without a resolver one that reads the matching field of the reply message. */
+/**
+ * Adds a resolver to each field that has none. The resolver reads the matching field of the reply
+ * message.
+ */
 function withMessageFields(schema: GraphQLSchema): GraphQLSchema {
   for (const type of Object.values(schema.getTypeMap())) {
     if (!isObjectType(type) || type.name.startsWith('__')) continue;

@@ -1,8 +1,8 @@
 /**
- * Runs a plan, and writes the answer as JSON text while it does (GraphQL specification, section 6).
+ * Runs a plan, and writes the answer as JSON text as it goes (GraphQL specification, section 6).
  *
  * Invariants
- *   1. Data and errors are those of graphql-js. A seeded test compares them.
+ *   1. Data and errors match those of graphql-js, which a seeded test checks.
  *   2. No promise is made unless a resolver returns one or the execution pauses.
  *   3. Lists pause after `FIELDS_PER_TURN` fields, so that other requests are served.
  *   4. No field or item begins while the `TextMeter` is full.

@@ -2,8 +2,9 @@
  * Compiles an operation into a plan: the tree of the fields to answer, with fragments, `@skip` and
  * `@include` resolved, and with the resolver and the type of each field (ADR 32).
  *
- * A plan is data, and no code is generated. It holds for all requests that give the same values to
- * the variables of `@skip` and `@include`. An interface or union of the schema must have exactly one possible type.
+ * A plan is data, and no code is generated. A plan is valid for all requests that give the same
+ * values to the variables of `@skip` and `@include`. An interface or union of the schema must have
+ * exactly one possible type.
  */
 import { assert } from '@kvstore/std';
 import {
@@ -63,8 +64,8 @@ export type Shape =
   | ObjectShape;
 
 /**
- * `invalid` means that the condition of a field is null. The error is raised only if the result
- * contains such an object.
+ * `invalid` means that a field's `@skip` or `@include` condition is null. The error is raised only
+ * if the result contains such an object.
  */
 type ObjectShape =
   | {

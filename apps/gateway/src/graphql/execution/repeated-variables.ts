@@ -1,7 +1,7 @@
 /**
- * Bounds the input that a document makes by naming one variable many times: each use becomes a copy
- * in a request to the store. The fields of a mutation run one after another, so the limit applies
- * to each separately. All other fields share it.
+ * Limits how much input a document can generate by using one variable many times: each use becomes
+ * a copy in a request to the store. The fields of a mutation run one after another, so the limit
+ * applies to each field separately. All other fields share one limit.
  */
 import { refuse } from '@kvstore/contract';
 import {

@@ -1,4 +1,7 @@
-/** The fields that a document selects below a field. They decide what is read: keys alone need no values. */
+/**
+ * Finds the subfields that a document selects on a field. Resolvers use them to read less: if only
+ * keys are selected, no values are read.
+ */
 import { type FieldNode, Kind, type SelectionSetNode } from 'graphql';
 import type { FieldInfo, Fragments } from '../execution/plan.ts';
 

@@ -1,6 +1,6 @@
 /**
- * Converts a page to a connection for Relay clients (relay.dev/graphql/connections.htm): forwards,
- * with a cursor for each entry.
+ * Converts a page to a connection for Relay clients (relay.dev/graphql/connections.htm): forward
+ * pagination only, with a cursor for each entry.
  */
 import type { Draft, Entry } from '@kvstore/api';
 import { refuse } from '@kvstore/contract';

@@ -1,8 +1,8 @@
 /**
  * Support for normalised client caches: ids of entries, and the entries that mutations wrote.
  *
- * Invariant: a past version never has the id of the present key. Otherwise a history would overwrite
- * the present value in a cache, and all its versions would be one object.
+ * Invariant: a past version never has the same id as the key's current version. Otherwise a history
+ * query would overwrite the current value in a cache, and all versions would merge into one object.
  */
 import { refuse } from '@kvstore/contract';
 import { DEFAULT_NAMESPACE } from '@kvstore/service';

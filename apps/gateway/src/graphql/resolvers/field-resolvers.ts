@@ -1,4 +1,4 @@
-/** Resolvers of fields that the messages do not have. */
+/** Resolvers for schema fields that have no direct counterpart in the reply messages. */
 import { isUtf8 } from 'node:buffer';
 import { Limits } from '@kvstore/contract';
 import { checksumOf, readStoredJson, pointerOf, valueAt } from '@kvstore/service';
@@ -9,7 +9,7 @@ import { tagsOf } from '../messages.ts';
 import type { ValueRoom } from '../value-room.ts';
 import { asPast, entryId, type KeyPlace, writtenEntry } from './entry-identity.ts';
 
-/** Part of the context of an answer or an event. */
+/** The part of a request's or subscription event's context that the value resolvers need. */
 type Counting = Pick<ValueRoom, 'countValue'> & Partial<Pick<GraphqlContext, 'text'>>;
 
 /** Longer values are parsed in their own event loop turn. */
@@ -39,7 +39,10 @@ interface WriteResult extends KeyPlace {
   readonly mod_revision?: number;
 }
 
-/** `revisionOf` is undefined for a result that wrote nothing. */
+/**
+ * Creates a resolver that reads back the written entry. `revisionOf` returns undefined for a result
+ * that wrote nothing.
+ */
 const written =
   (
     revisionOf: (result: WriteResult) => number | undefined,

@@ -91,8 +91,9 @@ function objectText(members: readonly (readonly [string, string | undefined])[])
 }
 
 /**
- * Variables are parsed before their types are known, so any number in them may be exact. This converts
- * those outside of `JSON` inputs to the plain numbers that the other scalars take, and opens each `JsonSource` there.
+ * Variables are parsed before their types are known, so any number in them may be exact. Outside of
+ * `JSON` inputs, this function converts such numbers to the plain numbers that the other scalars
+ * expect, and parses any unparsed `JsonSource`.
  */
 export function withPlainNumbers(
   schema: GraphQLSchema,

@@ -1,9 +1,9 @@
 /**
- * A page after a cursor shows the revision of the first page, so its entries may be outdated. The
- * argument `present` makes it read the latest revision instead.
+ * Pages after the first are read at the first page's revision, so their entries may be outdated.
+ * With the `present` argument, each page is read at the latest revision instead.
  *
- * Invariant: such an entry has the id of the present key only if a read after the page has found it
- * unchanged. Otherwise it would replace a newer value in a normalised cache.
+ * Invariant: a possibly outdated entry gets the id of the key's current version only if a follow-up
+ * read finds it unchanged. Otherwise it would replace a newer value in a normalised cache.
  */
 import { FailureException, Limits, refuse } from '@kvstore/contract';
 import type { GraphqlContext } from '../graphql-context.ts';

@@ -1,4 +1,4 @@
-/** Many independent writes in one request, and operations that change keys but not their values. */
+/** Schema fields for batch reads and writes, range deletes and TTL changes. */
 export const BATCHES = `
 extend type Query {
   "Reads 1 to 1,000 keys. Entries are returned in request order, with null for a key that does not exist."

@@ -2,11 +2,12 @@
  * Executes and encodes a change once for all subscribers that select the same fields.
  *
  * Invariants
- *   1. The result depends only on the change and the selection: its resolvers cannot reach the store.
- *      Who receives a change is decided before, by the watch of each subscriber.
+ *   1. The result depends only on the change and the selection: its resolvers cannot reach the
+ *      store. Who receives a change is decided earlier, by the watch of each subscriber.
  *   2. A result with errors is not shared, because errors name a request and locations in its
  *      document.
- *   3. Results are kept as long as their revision, whose watches have reserved the memory.
+ *   3. A result lives as long as its `WatchedRevision`. The watches have already reserved its
+ *      memory.
  */
 import { hash } from 'node:crypto';
 import type { WatchedRevision } from '@kvstore/cluster-client';

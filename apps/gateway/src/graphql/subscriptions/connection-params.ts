@@ -10,7 +10,11 @@ type ConnectionParams = Readonly<Record<string, unknown>>;
 const CREDENTIAL_NAME =
   /^(?:x-)?(?:auth(?:orization|entication)?|(?:auth|access|id|bearer)?[_-]?token|bearer|jwt|password|api[_-]?key)$/i;
 
-/** Only `authorization` and `Authorization` at the top level replace the credentials of the handshake. */
+/**
+ * Takes the sender's credentials from the payload. Only a top-level `authorization` or
+ * `Authorization` overrides credentials from the handshake. Other capitalizations, and
+ * `headers.authorization`, count only if the handshake had none.
+ */
 export function withCredentials(sender: Sender, parameters: ConnectionParams): Sender {
   const given = sender.credentials === undefined ? valuesNamed(/^authorization$/i, parameters) : [];
   const authorization = [parameters['Authorization'], parameters['authorization'], ...given].find(

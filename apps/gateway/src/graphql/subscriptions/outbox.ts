@@ -1,8 +1,9 @@
 /**
  * Lets the subscriptions of one connection take turns in sending.
  *
- * Invariant: a change is executed only while the connection has room, and one at a time. So a client
- * that does not read holds its buffer, one encoded change, and one `ResultBatch` for each subscription.
+ * Invariant: a change is executed only while the connection has buffer space, and one at a time. So
+ * a client that does not read ties up only its buffer, one encoded change, and one `ResultBatch`
+ * for each subscription.
  */
 import type { WatchConnection } from '@kvstore/service';
 import { crash } from '@kvstore/std';

@@ -1,6 +1,6 @@
 /**
  * Collects the results that one subscription gets within a tick, so that its transport frames and
- * writes them together. A write for each result costs more than the result.
+ * writes them together. A separate write would cost more than producing the result.
  */
 
 /**

@@ -10,7 +10,10 @@ const ERROR_BYTES = 2_000;
 /** `{"name":"a","value":""}`, the least that a tag adds to `attributeJson`. */
 const TAG_BYTES_MIN = 23;
 const BASE64_GROWTH = 4 / 3;
-/** More copies of a value may exceed `ValueRoom`, and a result with errors is not shared. */
+/**
+ * With more copies of a value, a result may exceed the limit of `ValueRoom`, and a result with
+ * errors cannot be shared.
+ */
 const SHARED_COPIES_MAX = 2;
 /** The fields whose size `nameJson` bounds. */
 const NAME_FIELDS: ReadonlySet<string> = new Set(['key', 'namespace', 'id', 'entryId', 'order']);

@@ -1,9 +1,10 @@
 /**
- * The extension `store` ties the position of a subscription to its store. A request has the id that came with its
- * `fromRevision`, or null, and the first result then has the id of this store.
+ * The `store` extension ties a subscription's resume position to the store that it came from. The
+ * client sends the store id that it received with its `fromRevision`, or null. The first result
+ * then carries this store's id.
  *
- * It is an extension rather than an argument and a field, because a client can add it to any
- * document, and released gateways ignore it.
+ * This is an extension rather than an argument and a field, because a client can add it to any
+ * document, and older gateways ignore it.
  */
 import { refuse } from '@kvstore/contract';
 import { isStoreId } from '@kvstore/service';

@@ -2,9 +2,10 @@
  * One subscription, over any transport: a watch whose changes wait for their turn on the connection.
  *
  * Invariants
- *   1. Changes are sent in order. The watch pauses while one waits here.
- *   2. Nothing is sent after the watch has ended, which it does when its caller loses a permission.
- *      A client that resumes from the last revision it received gets the dropped changes again.
+ *   1. Changes are sent in order. The watch pauses while a change is queued here.
+ *   2. Nothing is sent after the watch has ended, for example because its caller loses a
+ *      permission. A client that resumes from the last revision it received gets the dropped
+ *      changes again.
  */
 import { WatchedRevision } from '@kvstore/cluster-client';
 import { type Failure, FailureException, refuse } from '@kvstore/contract';

@@ -1,4 +1,7 @@
-/** Serves a route as it is declared: request, operation, then a JSON document or a problem. */
+/**
+ * Serves a route from its API declaration: decodes the request, runs the operation, and sends a
+ * JSON reply or a problem document.
+ */
 import { operationOf, type Route } from '@kvstore/api';
 import type { Failure } from '@kvstore/contract';
 import { writeProblem } from '@kvstore/nest-kit';
@@ -31,7 +34,10 @@ export function declaredRoute<Name extends DeclaredName | 'List' | 'Transaction'
   });
 }
 
-/** A failed condition of one key is reported as on the routes of its value, with the current entity tag. */
+/**
+ * Sends a problem document. A failed condition on a single key includes the current entity tag, as
+ * it does on the key's value routes.
+ */
 export function answerProblem(call: HttpCall, why: Failure, { path, method }: Route): void {
   const { raw } = call.reply;
   if (raw.headersSent) return void raw.destroy();

@@ -1,8 +1,8 @@
 /**
  * `GET /api/v1/keys` with `Accept: application/x-ndjson`: all entries of one revision, one per
  * line. The next part is read when the client has received the one before, so memory does not grow
- * with the listing. If the rest cannot be read, the connection is closed within the body. So a
- * client never mistakes a partial listing for a complete one.
+ * with the listing. If the rest cannot be read, the connection is closed in the middle of the body.
+ * So a client never mistakes a partial listing for a complete one.
  */
 import { setImmediate } from 'node:timers/promises';
 import { failure, FailureException } from '@kvstore/contract';

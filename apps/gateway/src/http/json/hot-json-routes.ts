@@ -1,6 +1,7 @@
 /**
- * Transactions, batches, and pages of listings and of indexes as hot routes of `HttpApp`. They are
- * decoded, run and encoded as by `declaredRoute` and `listRoute`, without Nest and Fastify.
+ * Serves transactions, batches, listings and index queries as hot routes of `HttpApp`: a fast path
+ * that bypasses Nest and Fastify. Requests are decoded, run and encoded just as in `declaredRoute`
+ * and `listRoute`.
  */
 import { operationOf, type Route } from '@kvstore/api';
 import type { HotRoutes } from '@kvstore/nest-kit';

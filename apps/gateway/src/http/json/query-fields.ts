@@ -1,8 +1,8 @@
 /**
- * Decides which request fields of a route are in its query: all that are neither in the path nor in
- * the body. A field that ends in `_seconds` is a duration, and its parameter omits that suffix.
- * Conditions and the idempotency key are header fields, as on the routes of a key. Throws
- * `FailureException`.
+ * Decides which request fields of a route are query parameters: those that are neither in the path
+ * nor in the body. A field that ends in `_seconds` is a duration, and its parameter omits that
+ * suffix. Conditions and the idempotency key are sent as headers, as on the single-key routes.
+ * Throws `FailureException`.
  */
 import {
   enumChoices,
@@ -28,7 +28,7 @@ const NOT_IN_QUERY: ReadonlySet<string> = new Set(['conditions', 'idempotency_ke
 export interface QueryFields {
   /** The allowed parameters, including `timeout`. */
   readonly table: ParameterTable;
-  /** The given parameters, by the names of their fields. */
+  /** Returns the parameters present in `query`, keyed by field name. */
   read(query: Query): Record<string, unknown>;
 }
 
@@ -97,7 +97,7 @@ function single(text: string, name: string, field: FieldSchema): unknown {
   return Math.abs(value) <= max ? value : refuse(name, shown);
 }
 
-/** In a message, 0 stands for "none". */
+/** Parses a duration into seconds. `none` becomes 0, as the request message expects. */
 function secondsOf(text: string, name: string): number {
   if (text === 'none') return 0;
   const seconds = (parseDuration(text) ?? NaN) / 1_000;

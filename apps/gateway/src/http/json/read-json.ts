@@ -5,7 +5,10 @@
  */
 import { FieldError, levelsIn, NESTING_MAX, parseJson } from '@kvstore/api';
 
-/** A shorter body is parsed quickly, however deep it is, and its unknown names are refused. */
+/**
+ * Bodies up to this size skip the depth check: they parse quickly at any depth, and unknown fields
+ * are rejected afterwards.
+ */
 const SHORT_BYTES = 64 * 1024;
 
 /** For `exactMember`, see `parseJson`. */

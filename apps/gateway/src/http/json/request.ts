@@ -1,6 +1,6 @@
 /**
  * Converts an HTTP request to the request message of its method, from path, query, header fields
- * and JSON body. Parts that the route does not know are refused. Throws `FailureException`, and
+ * and JSON body. Unknown parameters and fields are rejected. Throws `FailureException`, and
  * `FieldError` for a body.
  */
 import { isUtf8 } from 'node:buffer';
@@ -34,14 +34,14 @@ import { valueFormOf } from './value-form.ts';
 
 type Fields = Record<string, unknown>;
 
-/** The field `{key=**}` at the end of a route, and the query without it. */
+/** The wildcard field `{key=**}` at the end of a route, its value, and the query string that remains. */
 interface RestOfPath {
   readonly field: string;
   readonly value: string;
   readonly query: string;
 }
 
-/** The decoder also sets the time limit and the value form of its call. */
+/** The returned decoder also sets `timeoutMs` and `valueForm` on the call. */
 export function requestDecoder<Message>(
   schema: MessageSchema,
   route: Route,
@@ -69,8 +69,8 @@ export function requestDecoder<Message>(
 }
 
 /**
- * Like `requestDecoder`, for the hot edge, where the body has already arrived. The caller reads the
- * fields of the path.
+ * Like `requestDecoder`, for the hot edge (the fast path that bypasses Fastify), where the body has
+ * already arrived. The caller reads the fields of the path.
  */
 export function hotRequestDecoder<Message>(
   schema: MessageSchema,
@@ -142,7 +142,8 @@ function headerValues(fields: KeyFields, schema: MessageSchema, query: Query): F
 }
 
 /**
- * A revision that no key ever has. A list of tags that cannot match must not become an empty list.
+ * A revision that no key ever has. Used when no `If-Match` ETag can match, because an empty list
+ * would mean "no condition".
  */
 const NEVER = Number.MAX_SAFE_INTEGER;
 
@@ -186,7 +187,7 @@ function arrivedBody(exchange: HotExchange): Uint8Array {
   return bytes;
 }
 
-/** `elsewhere`: the fields that the request has outside of its body. */
+/** Decodes the body. `elsewhere` holds the fields already read from the path, query and headers. */
 function messageIn(body: Uint8Array, schema: MessageSchema, elsewhere: Fields): unknown {
   const names = Object.keys(elsewhere);
   const parsed = namedAsDeclared(schema, readJson(body));

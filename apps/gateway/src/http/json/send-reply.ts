@@ -1,4 +1,7 @@
-/** Sends the reply of a declared operation as a JSON document, on either HTTP edge. */
+/**
+ * Sends the reply of a declared operation as a JSON document, through Fastify or the hot routes
+ * that bypass it.
+ */
 import {
   jsonParts,
   type MessageSchema,

@@ -1,7 +1,8 @@
 /**
- * Converts the convenient JSON form of a transaction to the declared fields. In that form, the
- * outer `transaction` may be left out, relations may be operator symbols, and one `value` holds
- * whatever a comparison compares. Throws `FieldError` if one of two values would be lost.
+ * Converts the shorthand JSON form of a transaction to the declared fields. In that form, the outer
+ * `transaction` may be left out, relations may be operator symbols, and `value` holds the operand
+ * of a comparison, whatever its type. Throws `FieldError` for invalid input, such as a field given
+ * both inside and outside `transaction`.
  */
 import { FieldError } from '@kvstore/api';
 
@@ -27,10 +28,7 @@ function merged({ transaction: _, ...others }: Fields, transaction: Fields): Fie
   );
 }
 
-/**
- * Rejects a namespace on a single item with a specific message, which the generic unknown-field
- * error would lack.
- */
+/** Rejects a namespace on an individual item, with a clearer message than the generic unknown-field error. */
 function checkNamespaces(body: Fields): void {
   for (const name of ON_KEYS) {
     const items = body[name];

@@ -1,6 +1,6 @@
 /**
  * The key routes as hot routes of `HttpApp`: the same handlers without Nest and Fastify. Requests
- * that Fastify's router would refuse are left to it.
+ * that Fastify's router would refuse fall through to Fastify.
  */
 import type { HotRoutes } from '@kvstore/nest-kit';
 import type { Calls } from '@kvstore/service';

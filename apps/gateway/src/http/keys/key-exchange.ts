@@ -1,6 +1,7 @@
 /**
- * One request about a key, and its answer, as the handlers see them. Each HTTP edge has its own
- * implementation.
+ * A single-key request and its response, as the handlers see them. There is one implementation for
+ * each HTTP edge: `NodeExchange` for Fastify and Nest, and `HotExchange` for the fast path that
+ * bypasses them.
  */
 import type { ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
@@ -131,7 +132,7 @@ export class HotExchange implements KeyExchange {
   readonly #route: string | undefined;
   #status: number | undefined;
 
-  /** `route` is the pattern of the path, as the router writes it. */
+  /** `route` is the pattern of the path, in the router's syntax. */
   constructor(request: Http1Request, route?: string) {
     this.#route = route;
     this.#request = request;

@@ -1,9 +1,9 @@
 /**
- * Encodes results about one key as HTTP answers. Header lines are built as one text, which the hot
- * edge sends unchanged.
+ * Encodes the results of single-key operations as HTTP responses. Headers are built as one string,
+ * which the hot edge (the fast path that bypasses Fastify) sends unchanged.
  *
- * Invariant: no content of a header line can end that line. Numbers, times and encoded text cannot
- * contain line breaks, the request id was checked before, and stored text is checked here.
+ * Invariant: no header value contains a line break. Numbers, times and encoded text cannot contain
+ * one, the request id was validated earlier, and stored text is validated here.
  */
 import { type Entry, jsonParts, type MessageSchema, operationOf, piecesOf } from '@kvstore/api';
 import { checkTags, type Failure } from '@kvstore/contract';
@@ -34,8 +34,8 @@ const ENTRY = operationOf('List').reply.byName.get('entries')?.type as MessageSc
 const CACHE_LINES = 'cache-control: no-cache\r\nvary: Accept\r\n';
 
 /**
- * Size limit for the header lines with tags. Many proxies allow 4 KiB for all headers. The rest is
- * for lines that the edge, CORS and caches add.
+ * Tag headers are added only while all headers fit in this size. Many proxies allow 4 KiB; the
+ * remainder is reserved for headers that the edge, CORS and caches add.
  */
 const TAGGED_BYTES_MAX = 3 * 1024;
 

@@ -1,6 +1,7 @@
 /**
- * The codecs of `/api/v1/keys/{key}`, for both HTTP edges. They use no framework.
- * `KeysController` passes the exchanges that came through Nest, `Gateway` those of the hot routes.
+ * The request decoders and response encoders of `/api/v1/keys/{key}`, independent of any framework.
+ * `KeysController` calls them for requests that come through Nest, and `Gateway` for the hot
+ * routes, which bypass Nest.
  */
 import type { GetRequest, PutRequest } from '@kvstore/cluster-client';
 import { failure, FailureException, isFailure, orThrow, refuse } from '@kvstore/contract';
@@ -73,7 +74,10 @@ export const DELETE_PARAMETERS: ParameterTable = {
   timeout: 'single',
 };
 
-/** A decoder's window and output cannot be counted in advance, so a process runs only two at a time. */
+/**
+ * The memory for a decompression (window and output) is not known in advance, so a process runs
+ * only two at a time.
+ */
 const decompressions = new Semaphore(2);
 const DECODERS_BUSY = failure(
   'OVERLOADED',

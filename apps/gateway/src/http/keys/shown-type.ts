@@ -1,7 +1,8 @@
 /**
- * The content type of a value in an answer. Normally it is the stored one. The exception is a
- * browser that opens a text as a page: if it was stored without a type, or with curl's default
- * type, it is sent as text. Otherwise the browser would download it or guess its encoding.
+ * Chooses the content type for a value in a response, normally the stored type. The exception is a
+ * browser that opens a UTF-8 value as a page: a value stored with no type, curl's default type or
+ * bare `text/plain` is sent as UTF-8 text. Otherwise the browser would download the value or guess
+ * its encoding.
  */
 import { isUtf8 } from 'node:buffer';
 import type { KvEntry } from '@kvstore/cluster-client';

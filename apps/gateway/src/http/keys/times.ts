@@ -1,6 +1,6 @@
 /**
- * Times in answers. Formatting a `Date` is a noticeable part of a request's cost. Nearby requests
- * share the minute or second, so those parts are cached.
+ * Formats timestamps for responses. Formatting a `Date` is a noticeable part of a request's cost.
+ * Consecutive requests usually share the minute or second, so those parts are cached.
  */
 import type { LogTimeMs } from '@kvstore/std';
 

@@ -26,7 +26,6 @@ const HEADERS = {
 } as const satisfies Readonly<Record<string, readonly [string, Schema]>>;
 export type AnswerHeader = keyof typeof HEADERS;
 
-/** Header fields that a response may lack. */
 const AT_TIMES: ReadonlySet<AnswerHeader> = new Set([
   'KV-Expires-At',
   'KV-Tags-Omitted',

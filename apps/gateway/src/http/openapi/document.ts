@@ -1,13 +1,15 @@
 /**
- * The REST API as an OpenAPI 3.1 document. It is generated from the declaration and from the tables
- * that the routes use, so it describes what is really served.
+ * The REST API as an OpenAPI 3.1 document. It is generated from the API's proto declaration and
+ * from the tables that the routes use, so it describes what is really served.
  *
  * Invariant: an operation's id is the name of its gRPC method, and a component's name is that of
- * its message. Generated clients use these names. OpenAPI has one operation for a route, so the route
- * that `Patch` shares with `SetTtl` keeps that released id. `Patch` is the id of its second route.
+ * its message. Generated clients use these names. OpenAPI allows one operation per route, so the
+ * route that `Patch` and `SetTtl` share keeps its already released id, `SetTtl`. The id `Patch`
+ * goes to the second route of `Patch`.
  *
- * Invariant: a response has one media type. Generated clients put all of them into `Accept`, or choose
- * one, and their types become unions. Other representations are named in the description.
+ * Invariant: a response has one media type. Given several, generated clients put all of them into
+ * `Accept`, or choose one, and their types become unions. Other representations are named in the
+ * description.
  */
 import {
   declarationTexts,
@@ -69,7 +71,7 @@ export function openApiDocument(version: string): Schema {
       version,
       description: DESCRIPTION,
     },
-    // Relative, so that it works behind a proxy that serves the store below another path.
+    // Relative, so that it works behind a proxy that serves the store under a path prefix.
     servers: [{ url: './' }],
     // The empty first entry allows anonymous access: only a store with `auth_token_file` or users
     // requires credentials.

@@ -1,4 +1,7 @@
-/** `/openapi.json`, `/docs`, and below it the files of that page and of `/graphql`. */
+/**
+ * Serves `/openapi.json`, the `/docs` page, and under `/docs/` the static assets of both `/docs`
+ * and `/graphql`.
+ */
 import { readFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { gunzip } from 'node:zlib';

@@ -18,8 +18,8 @@ export type Schema = Readonly<Record<string, unknown>>;
 type Side = 'request' | 'answer';
 
 /**
- * In a response, every field is present unless the declaration calls it optional. These messages
- * have other required fields.
+ * In a response, every field is present unless the declaration calls it optional. The messages
+ * below are exceptions: only the listed fields are required.
  */
 const ALWAYS_THERE: Readonly<Record<string, readonly string[]>> = {
   // With `keys_only` an entry has only these fields; in a history it may be a removal.
@@ -32,7 +32,7 @@ const ALWAYS_THERE: Readonly<Record<string, readonly string[]>> = {
   UserDeleteResponse: ['access_revision', 'existed'],
 };
 
-/** Responses that show unknown fields as null instead of leaving them out. */
+/** Responses that show unknown values as null instead of leaving them out. */
 const WITH_NULLS: ReadonlySet<string> = new Set([
   'StatusResponse',
   'GroupStatus',

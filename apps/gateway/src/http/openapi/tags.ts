@@ -1,4 +1,7 @@
-/** The groups of `/docs`, one for each task. A feature names its own in `ApiFeature.docs`. */
+/**
+ * The OpenAPI tags, which group the operations on `/docs` by task. A feature declares its group in
+ * `ApiFeature.docs`.
+ */
 import type { OperationName } from '@kvstore/api';
 import { API_FEATURES } from '@kvstore/features/api';
 import type { CoreHandlerName } from '@kvstore/service';

@@ -1,6 +1,6 @@
 /**
- * `/api/v1/keys/{key}`: the body is the value, byte for byte. The other declared fields are header
- * fields.
+ * The OpenAPI operations of `/api/v1/keys/{key}`, where the body is the raw value. The other
+ * declared fields are sent in the URL or in headers.
  */
 import { operationOf } from '@kvstore/api';
 import { Limits } from '@kvstore/contract';
@@ -70,7 +70,8 @@ export function valueOperations(
         content: {
           'text/plain': { schema: { type: 'string' }, example: example['value'] },
           'application/octet-stream': { schema: BYTES },
-          // A generator that keeps one type prefers this one. Without it, hey-api sends an object as "[object Object]".
+          // Client generators that keep a single media type prefer JSON. Without this entry, the
+          // hey-api generator sends an object as "[object Object]".
           'application/json': { schema: {} },
           '*/*': { schema: {} },
         },

@@ -1,10 +1,10 @@
 /**
- * The console (`apps/console`) as one page with inline script and style, so it works below any
- * proxy path. Its content security policy allows them by hash, so no stored value can ever be
- * loaded as a script. The editor and the plots are separate scripts, fetched on demand and also
- * allowed by hash.
+ * The console (`apps/console`) as one page with inline script and style, so it works under any
+ * proxy path prefix. Its content security policy allows that script and style by hash, so no stored
+ * value can ever be loaded as a script. The editor and the plots are separate scripts, fetched on
+ * demand and also allowed by hash.
  *
- * Invariant: names and versions have no HTML characters.
+ * Invariant: names and versions contain no characters that need HTML escaping.
  */
 import { readFile } from 'node:fs/promises';
 import { promisify } from 'node:util';

@@ -1,4 +1,4 @@
-/** The files that `/docs` and `/graphql` load, by their names below `docs/`, with their types. */
+/** The content types of the static assets that `/docs` and `/graphql` load, by file name under `docs/`. */
 export const PAGE_FILES: Readonly<Record<string, string>> = {
   'swagger-ui.css': 'text/css; charset=utf-8',
   'swagger-ui-bundle.js': 'text/javascript; charset=utf-8',

@@ -1,12 +1,12 @@
 /**
  * The frame shared by `/docs` and `/graphql`: the header and colours of the console, and a content
- * security policy. They load nothing from other servers. Their links are relative, so that they
- * work behind a proxy that serves the store below another path.
+ * security policy. The pages load nothing from other servers. Their links are relative, so that
+ * they work behind a proxy that serves the store under a path prefix.
  *
  * The policy uses a nonce instead of `'self'`, because stored values have the same origin, and
  * could run as scripts of these pages.
  *
- * Invariant: names and versions have no HTML characters.
+ * Invariant: names and versions contain no characters that need HTML escaping.
  */
 import { randomBytes } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
@@ -16,14 +16,14 @@ import { answerBytes } from '../json-answer.ts';
 
 export interface FramedPage {
   readonly path: keyof typeof TITLES;
-  /** Names below `docs/`. */
+  /** File names, served under `docs/`. */
   readonly files: { readonly style: string; readonly script: string };
   readonly style: string;
   readonly script: string;
   readonly body: string;
 }
 
-/** The built files of the pages. */
+/** The directory with the pages' built assets. */
 export const BUILT = new URL('../../../../../dist/console/', import.meta.url);
 
 const TITLES = { './': 'Console', docs: 'REST API', graphql: 'GraphQL' } as const;

@@ -1,6 +1,7 @@
 /**
- * `/`: the entry point for new users. A browser gets the console, and a program that asks for JSON gets
- * links. All others get ROUTE_NOT_FOUND, as probes of released versions expect.
+ * `/`: the entry point for new users. A browser gets the console, and a program that asks for JSON
+ * gets links. All others get ROUTE_NOT_FOUND, because probes written for earlier releases expect
+ * that error.
  */
 import { type GatewayIdentity, Service } from '@kvstore/service';
 import { Controller, Get, Inject, Req, Res } from '@nestjs/common';

@@ -1,7 +1,8 @@
 /**
- * Server-sent events (HTML, 9.2): `open`, then `change` for each revision, and `progress` while
- * there is none. The id of each event is its revision. So a browser that reconnects continues where
- * it was. With `current` the id is `REVISION@STORE`, so that another store sends a new snapshot.
+ * Streams a watch as server-sent events (HTML, 9.2): `open`, then `change` for each revision, and
+ * `progress` while idle. Each event's id is its revision, so a browser that reconnects resumes
+ * where it left off. For a watch with `current` (which starts with a snapshot) the id is
+ * `REVISION@STORE`, so that a client that reconnects to a different store gets a new snapshot.
  */
 import type { ValueForm } from '@kvstore/api';
 import type { WatchedRevision } from '@kvstore/cluster-client';
@@ -63,7 +64,7 @@ export class EventStream implements WatchOutput {
   }
 
   progress(revision: Revision): void {
-    // Skip this event if data is buffered, which also shows the client that the connection is
+    // Skip this event if data is buffered: that data will show the client that the connection is
     // alive.
     if (this.connection.unsentBytes > 0) return;
     this.#write(eventOf('progress', this.#idOf(revision), JSON.stringify({ revision })));
@@ -86,7 +87,10 @@ export class EventStream implements WatchOutput {
     this.#opened(undefined);
   }
 
-  /** Reports why the watch did not open as an event, because an `EventSource` gives up on an error status. */
+  /**
+   * Reports a failure to open the watch as an event, because an `EventSource` stops reconnecting
+   * after an HTTP error status.
+   */
   askToReconnect(why: Failure): void {
     this.#write(`retry: ${RETRY_MS}\n`);
     this.end(why, undefined);

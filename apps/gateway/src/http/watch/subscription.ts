@@ -1,6 +1,6 @@
 /**
  * One of the watches on a socket. While the socket's send buffer is full, the next revision waits
- * here. It is encoded only when there is room.
+ * here. That revision is encoded only when there is room.
  */
 import type { ValueForm } from '@kvstore/api';
 import type { WatchedRevision } from '@kvstore/cluster-client';
@@ -13,7 +13,7 @@ import type { OpenSocket } from '../websocket/open-socket.ts';
 export type SubscriptionId = string | number;
 
 interface Owner {
-  /** `goOn` must be called when the socket has room. */
+  /** Queues the subscription. The owner must call its `goOn` when the socket has room. */
   waits(subscription: Subscription): void;
   ended(subscription: Subscription): void;
 }
@@ -45,7 +45,10 @@ export class Subscription implements WatchOutput {
     this.#watching?.close();
   }
 
-  /** Returns false if the socket is full again. Then this must be called once more. */
+  /**
+   * Sends the pending revision and resumes the watch. Returns false if the socket is full again, in
+   * which case the caller must retry after the next drain.
+   */
   goOn(): boolean {
     const next = this.#next;
     if (next !== undefined) this.#watching?.guarded(() => this.#give(next));
@@ -68,7 +71,7 @@ export class Subscription implements WatchOutput {
     return false;
   }
 
-  /** Sends nothing if data is pending, which also shows the client that the connection is alive. */
+  /** Sends nothing if data is pending: that data will show the client that the connection is alive. */
   progress(revision: Revision): void {
     if (this.#next === undefined && !this.connection.isFull) this.#say('progress', { revision });
   }

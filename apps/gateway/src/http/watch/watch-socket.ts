@@ -2,7 +2,7 @@
  * `/api/v1/watch`: many watches on one WebSocket. The client gives each of them an id.
  *
  * An `error` with an id means that this watch has ended or never began. An `error` without an id
- * refers to a message and ends nothing.
+ * reports an invalid message, and ends no watch.
  */
 import { decodeJson, FieldError, streamOf } from '@kvstore/api';
 import { type Failure, failure, FailureException, refuse } from '@kvstore/contract';

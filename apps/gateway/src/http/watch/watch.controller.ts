@@ -71,7 +71,10 @@ export class WatchController {
   }
 }
 
-/** Uses the header that a browser sends when it reconnects, because it is newer than the URL. */
+/**
+ * Resumes from `Last-Event-ID`, which a browser sends when it reconnects. The header is more recent
+ * than the revision in the URL.
+ */
 function withLastEvent(message: StreamRequestOf<'Watch'>, { raw }: HttpRequest): WatchCall {
   const last = raw.headers['last-event-id'];
   if (typeof last !== 'string' || last === '') return message;

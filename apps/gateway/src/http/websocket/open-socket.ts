@@ -3,7 +3,7 @@
  * that answers do not pile up.
  *
  * Invariant: a peer counts as gone if it has neither sent nor received anything for
- * `silentTicksMax` ticks.
+ * `SILENT_TICKS_MAX` ticks.
  */
 import type { Duplex } from 'node:stream';
 import type { Sender, WatchConnection } from '@kvstore/service';

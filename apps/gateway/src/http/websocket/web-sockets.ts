@@ -63,7 +63,10 @@ export class WebSockets {
     }
   }
 
-  /** Must be called after everything on the sockets has ended. Peers have `graceMs` to answer. */
+  /**
+   * Closes all sockets. Call this after their subscriptions and requests have ended. Peers have
+   * `graceMs` to complete the close handshake.
+   */
   stop(graceMs: number): void {
     this.#isStopped = true;
     for (const socket of this.#open) socket.close(GOING_AWAY, STOPPING);

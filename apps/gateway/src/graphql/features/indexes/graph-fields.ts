@@ -1,4 +1,4 @@
-/** Traversal of the edges of an index. */
+/** Schema fields for graph traversal over the edges in an index. */
 export const GRAPHS = `
 extend type Query {
   "Finds reachable graph nodes by breadth-first search at a single revision. Each key in the given index is an edge."

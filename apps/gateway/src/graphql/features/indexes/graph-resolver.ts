@@ -1,6 +1,6 @@
 /**
- * Resolves `traverse`. Its limit is `first`, as in a listing, so that it counts toward the
- * complexity of a document.
+ * Resolves `traverse`. The node limit is named `first`, as in a listing, so that it counts toward
+ * the document's complexity.
  */
 import { refuse } from '@kvstore/contract';
 import { Args, Context, Query, Resolver } from '@nestjs/graphql';

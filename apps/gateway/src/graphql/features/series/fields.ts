@@ -1,4 +1,4 @@
-/** Time series. */
+/** Schema fields for time series. */
 export const SERIES = `
 extend type Query {
   """
