@@ -62,7 +62,7 @@ function leadingOptions(line: readonly string[]): readonly [readonly string[], r
   }
 }
 
-/** The first word of a command such as `member list` lists its subcommands. */
+/** Returns `completion`, and one command per group, such as `member`, that lists the group's subcommands. */
 function otherCommands(services: readonly Command[]): readonly Command[] {
   const all = allClientCommands();
   const groups = Map.groupBy(all, ({ name }) => name.split(' ')[0] as string);

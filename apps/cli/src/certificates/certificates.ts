@@ -1,4 +1,7 @@
-/** `kvstore certificates`: a certificate authority and its certificates, for processes that another tool starts. */
+/**
+ * `kvstore certificates`: creates a certificate authority and issues certificates, for processes
+ * that are started by another tool.
+ */
 import { isIP } from 'node:net';
 import { Authority, type Subject } from '@kvstore/tls/authority';
 import { asksForHelp, type Options, readArguments, UsageError } from '@kvstore/config';

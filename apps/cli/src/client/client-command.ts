@@ -108,7 +108,7 @@ export async function runClientCommand(
   }
   refuseUnusedCredentials(given);
   if (given.program.length > 0) warnOfInvalidVariables();
-  // Without a listener, Node.js would open its debugger at this signal.
+  // Without a listener, Node.js would open its debugger on this signal.
   if (process.listenerCount('SIGUSR1') === 0) process.on('SIGUSR1', () => undefined);
   const security = await securityOf(given);
   const session = new Session(given, security, await webSocketWith(security));

@@ -22,7 +22,7 @@ export class JsonError extends Error {
 export interface ScanOptions {
   /** Also reject input that `JSON.parse` would not preserve exactly. */
   readonly refusesLoss?: boolean;
-  /** The receiver keeps all digits of an integer, so none is lost. */
+  /** Accept integers of any length, because the receiver keeps all their digits. */
   readonly keepsIntegers?: boolean;
 }
 
@@ -144,7 +144,7 @@ export function isRounded(source: string): boolean {
   return /\d/.test(source) && digitsOf(source) !== digitsOf(String(Number(source)));
 }
 
-/** Valid JSON without the white space between its tokens. */
+/** Removes the white space between the tokens of valid JSON. */
 export function compacted(source: string): Uint8Array {
   const bytes = Buffer.from(source);
   let [length, isInString, isEscaped] = [0, false, false];

@@ -64,7 +64,7 @@ export class Session {
     const { promise, reject } = Promise.withResolvers<never>();
     promise.catch(() => undefined);
     this.noServer = promise;
-    // An explicit timeout is used in full: the store may just be starting.
+    // With an explicit timeout, do not fail fast, because the store may still be starting.
     const plain = httpFetch(security);
     const fetch = timeout === undefined ? failFast(plain, endpoints.length, reject) : plain;
     this.output = new Output(given.text('output'));
@@ -109,7 +109,10 @@ function endpointsOf(given: Arguments): readonly string[] {
   return endpoints;
 }
 
-/** Environment variables are not checked: they are set for many commands and stores. */
+/**
+ * Rejects credential options that would have no effect. Environment variables are not checked,
+ * because they are shared by many commands and stores.
+ */
 export function refuseUnusedCredentials(given: Arguments): void {
   if (given.has('password-file') && !given.has('user') && !process.env['KVSTORE_USER']) {
     throw new UsageError('--password-file needs a user: add --user, or set KVSTORE_USER');
@@ -122,7 +125,7 @@ export function refuseUnusedCredentials(given: Arguments): void {
   }
 }
 
-/** A timer of Node.js cannot wait for 25 days. */
+/** Node.js timers overflow just below 25 days. */
 const TIMEOUT_MS_MAX = millisecondsOf('24d');
 
 function checkTimeout(text: string): void {

@@ -1,13 +1,16 @@
-/** The store's time, by which keys expire. The store is asked once, at the first use, and the monotonic clock counts from there. */
+/**
+ * The store's clock, which determines when keys expire. The time is fetched once, on first use, and
+ * then advanced with the local monotonic clock.
+ */
 import { type KvClient, KvError } from '@kvstore/client';
 
 export class StoreClock {
-  /** This machine's clock was used instead, as in a dry run or with a gateway older than 0.4.0. */
+  /** Whether this machine's clock was used instead, as in a dry run or with a gateway older than 0.4.0. */
   isLocal = false;
   readonly #kv: KvClient | undefined;
   #offsetMs: Promise<number> | undefined;
 
-  /** Without a client, no store is asked. */
+  /** Without `kv`, this machine's clock is used. */
   constructor(kv?: KvClient) {
     this.#kv = kv;
   }

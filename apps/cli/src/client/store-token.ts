@@ -9,8 +9,8 @@ import { CommandError } from '../command-error.ts';
 import { ExitCode } from './exit-codes.ts';
 
 /**
- * Token file variables in order of precedence. The second is the server's own, which is set on its
- * machine.
+ * Token file variables in order of precedence. The second configures the server, so it is already
+ * set on the server's machine.
  */
 const VARIABLES = ['KVSTORE_TOKEN_FILE', 'KVSTORE_AUTH_TOKEN_FILE'];
 

@@ -54,7 +54,10 @@ export async function readObject(word: string, what: string): Promise<object> {
   throw new UsageError(`${what} must be a JSON object: {…}`);
 }
 
-/** The text of the one JSON value that `value` holds. Throws `UsageError` with the position of a mistake. */
+/**
+ * Checks that `value` holds exactly one JSON value, and returns its text. Throws `UsageError` with
+ * the position of the error.
+ */
 export function jsonIn(
   value: string | Uint8Array,
   what: string,

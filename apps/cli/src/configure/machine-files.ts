@@ -133,8 +133,8 @@ export function yamlOf(options: object): string {
 }
 
 /**
- * Founders always use the same list. A node added later contacts the other nodes, and is never on
- * its own list.
+ * Returns a node's `initial_cluster`. Founding nodes always get the list of founders. A node added
+ * later gets all other nodes, but never itself.
  */
 function asked(node: string, { founders, nodes }: Machines): readonly string[] {
   return founders.includes(node) ? founders : Object.keys(nodes).filter((each) => each !== node);

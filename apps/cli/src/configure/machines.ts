@@ -2,7 +2,10 @@
 import { isIP } from 'node:net';
 import { UsageError } from '@kvstore/config';
 
-/** `services`: consensus, storage and gateway are processes of their own. `nodes`: one process has all three. */
+/**
+ * `services`: consensus, storage and gateway run as separate processes. `nodes`: one process has
+ * all three.
+ */
 export const LAYOUTS = ['services', 'nodes'] as const;
 export type Layout = (typeof LAYOUTS)[number];
 

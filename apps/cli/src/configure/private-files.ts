@@ -1,4 +1,4 @@
-/** The files, secrets and certificates of `kvstore configure`. A file that cannot be used is a `CommandError`. */
+/** The files, secrets and certificates of `kvstore configure`. File errors are thrown as `CommandError`. */
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';

@@ -28,7 +28,7 @@ export function docs(line: readonly string[]): string {
   return given === undefined ? contents(folder) : readPage(folder, findPage(folder, given));
 }
 
-/** The manual is at the root of the code, or two folders above it where that root is `dist/package`. */
+/** The manual is in the code's root folder, or two levels higher if that root is `dist/package`. */
 function manualFolder(): string {
   const root = fileURLToPath(new URL('../../../../', import.meta.url));
   const folder = [join(root, 'docs'), join(root, '../../docs')].find(existsSync);

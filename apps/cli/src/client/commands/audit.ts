@@ -1,4 +1,7 @@
-/** `audit verify`: checks audit files against their key, and against the anchors in the store. */
+/**
+ * `audit verify`: checks audit files against the audit key, and against the anchors (checkpoints of
+ * each record chain) saved in the store.
+ */
 import { readdirSync, readFileSync } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';

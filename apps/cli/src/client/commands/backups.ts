@@ -60,7 +60,7 @@ const now: ClientCommand = {
   summary: 'Makes a backup of the cluster, and waits for it',
   async run(session) {
     let before = await backupsOf(session);
-    // Wait for a backup that is already running, because it may lack the latest writes.
+    // Wait for a backup that is already running, because it may not include the latest writes.
     while (before.running?.job === 'backup') {
       await sleep(POLL_MS);
       before = await backupsOf(session);
@@ -183,7 +183,10 @@ async function verifyAll(session: Session): Promise<void> {
   if (trouble) notice(`warning: ${trouble.message}. ${trouble.remedy}`);
 }
 
-/** A failed verification starts a repair, which clears its error. */
+/**
+ * Reports the damage if a repair ran between the two health readings. A failed verification starts
+ * a repair, and the repair clears the verification's error.
+ */
 function repairSince(before: Backups['health'], after: Backups['health']): Backups['trouble'] {
   if (!after?.repaired || after.repaired_at === before?.repaired_at) return undefined;
   const remedy =

@@ -40,7 +40,7 @@ async function untilYes(ask: () => Promise<StopVerdict>, endMs: number): Promise
       const verdict = await ask();
       if (verdict.can_stop) return verdict;
     } catch (error) {
-      // A gateway that has just restarted may not serve yet.
+      // A gateway that has just restarted may not be serving yet.
       if (exitCodeOf(error) !== ExitCode.noServer) throw error;
     }
     await pause(AGAIN_MS);

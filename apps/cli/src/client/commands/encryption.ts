@@ -1,4 +1,7 @@
-/** Encryption at rest. The members reseal in the background, so `reseal` polls for the result. */
+/**
+ * Commands for encryption at rest. The members reseal (re-encrypt their data with the current
+ * master key) in the background, so `reseal` polls for the result.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { sizeText } from '@kvstore/std';
 import { CommandError } from '../../command-error.ts';

@@ -1,4 +1,4 @@
-/** `init` reports whether it has founded a store, and returns once the store is usable. */
+/** `init` reports whether it has created a new store, and returns once the store is usable. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { type KvClient, KvError } from '@kvstore/client';
 import { notice } from '../../terminal.ts';

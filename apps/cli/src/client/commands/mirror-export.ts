@@ -1,6 +1,6 @@
 /**
- * Produces the lines of `mirror export`. All reads are at past revisions, which a fenced region
- * still serves.
+ * Produces the lines of `mirror export`. All reads are at past revisions, which a region still
+ * serves after it has been fenced (demoted).
  */
 import { type KvClient, KvError, type ReplyOf } from '@kvstore/client';
 import { CommandError } from '../../command-error.ts';

@@ -59,7 +59,10 @@ const memberList: ClientCommand = {
 
 export const overviewCommands: readonly ClientCommand[] = [status, metrics, memberList, canStop];
 
-/** The leader lists the members, and knows only their consensus services. The status covers their storages too. */
+/**
+ * Adds the faults from the cluster status to the member list. The list comes from the leader, which
+ * knows only the health of the consensus services; the status also covers the storage services.
+ */
 export function memberRows(
   members: readonly Pick<Member, 'node' | 'healthy'>[],
   reply: Status,

@@ -274,7 +274,10 @@ function filterOf(text: string): readonly [column: string, cell: string] {
   return [text.slice(0, at), text.slice(at + 1)];
 }
 
-/** One number cannot show whether its comma is a decimal mark. */
+/**
+ * Rejects commas, because a single number does not show whether its comma is a decimal mark or a
+ * thousands separator.
+ */
 function sampleValue(text: string): number {
   const number = text.includes(',') ? undefined : numberText(text, 'point');
   return Number(number ?? refuse(`VALUE is ${quoted(text)}: write a number such as 21.5`));

@@ -1,4 +1,7 @@
-/** Commands for sinks and the feed. As for a restore, only `--namespace` or a prefix limits them to one namespace. */
+/**
+ * Commands for sinks and the change feed. Like a restore, they cover all namespaces unless
+ * `--namespace` or a prefix is given.
+ */
 import type { ReplyOf } from '@kvstore/client';
 import type { Arguments } from '@kvstore/config';
 import { notice } from '../../terminal.ts';

@@ -73,7 +73,8 @@ const exportKeys: ClientCommand = {
     await output.jsonLines(own(), (line) => line);
     progress.end();
     if (leased > 0) notice(`left out ${leased} keys with a lease`);
-    // The store lists no expired key, so one that has expired by this machine's clock proves that clock wrong.
+    // The store never lists expired keys. If a listed key looks expired here, this machine's clock
+    // is wrong.
     if (hasExpiredKey && clock.isLocal && revision === undefined) notice(CLOCK_AHEAD);
   },
 };

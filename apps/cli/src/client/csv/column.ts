@@ -1,4 +1,7 @@
-/** A column of records. It has one JSON type: number or boolean if all its cells are, otherwise text. */
+/**
+ * One column of a CSV file. The column has a single JSON type: number if all its cells are numbers,
+ * boolean if all are booleans, and otherwise text.
+ */
 import { Unreadable } from '../import/imported.ts';
 import { quoted } from '../json-scanner.ts';
 import { referenceTo, type Row } from './csv-file.ts';
@@ -96,7 +99,7 @@ export class Column {
     return referenceTo(this.#header, this.index);
   }
 
-  /** Says why numbers are stored as text, if some are. */
+  /** A warning that explains why the column's numbers are stored as text, or undefined. */
   get textWarning(): string | undefined {
     if (!this.#hasNumbers || this.#firstText === undefined) return undefined;
     const remedy = this.#remedyFor(this.#firstText.cell);
@@ -122,7 +125,11 @@ export class Column {
     return this.#type === 'number' ? this.decimals.warning : undefined;
   }
 
-  /** Many programs write tab-separated text without quoting, so `\n` may be a line break, and `"Heroes"` a title with quotes. */
+  /**
+   * Warns about quotes and backslashes in tab-separated text. Many programs write that format
+   * without quoting, so `\n` may be a line break, and the quotes in `"Heroes"` may be part of the
+   * value.
+   */
   get quoteWarning(): string | undefined {
     const { separator, quote } = this.#options;
     if (separator !== '\t' || quote !== undefined || !this.#hasUnquotedText) return undefined;

@@ -1,6 +1,7 @@
 /**
- * The rows of a CSV file, a chunk at a time. Its start can be previewed with any separator, so that the
- * caller can find the table. Rows without content are left out, and so are spaces outside of quotes.
+ * Reads the rows of a CSV file, a chunk at a time. The start of the file can be previewed with each
+ * candidate separator, so that the caller can find the table. Empty rows are skipped, and spaces
+ * outside of quotes are trimmed.
  */
 import { Limits } from '@kvstore/contract';
 import { CsvError, type Options, parse } from 'csv-parse';
@@ -16,7 +17,7 @@ export interface Row {
   /** The 1-based line on which the row begins. */
   readonly line: number;
   readonly cells: readonly string[];
-  /** Has 1 at the position of each cell in quotes. Only `rowsWithQuotes` sets it. */
+  /** One flag per cell: 1 if the cell was quoted. Set only by `rowsWithQuotes`. */
   readonly quotes?: Uint8Array | undefined;
 }
 
@@ -211,7 +212,10 @@ export function widthOf({ cells }: Row): number {
   return cells.findLastIndex((cell) => cell !== '') + 1;
 }
 
-/** A row with a different number of cells has either lost cells, or has them in the wrong columns. */
+/**
+ * Throws `Unreadable` if the row's cell count differs from that of `first`, because cells are then
+ * missing or in the wrong columns.
+ */
 export function checkWidth(
   row: Row,
   first: Row,
@@ -286,7 +290,10 @@ export function placeOf({ line }: Row): string {
   return line === GIVEN_HEADER_LINE ? '--header' : `line ${line}`;
 }
 
-/** Names a column for an option that takes a list: by its position if its name would not work there. */
+/**
+ * Returns how to refer to a column in a list option: by name, or by position if the name would not
+ * work in a list.
+ */
 export function referenceTo({ cells }: Row, column: number): string {
   const name = cells[column] ?? '';
   const isUsable =

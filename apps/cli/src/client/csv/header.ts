@@ -77,7 +77,10 @@ function givenHeader(
   return { separator, header, written: header, firstLine: skipLines + 1 };
 }
 
-/** R's `write.table` has no cell in the header for the names of its rows. */
+/**
+ * Whether the header has one cell fewer than the rows. R's `write.table` writes no header cell for
+ * its row names.
+ */
 function lacksFirstCell(header: Row, { rows }: Preview): boolean {
   const body = rows.filter((row) => row.line > header.line && !isHeader(row, header));
   const width = header.cells.length + 1;
@@ -158,7 +161,10 @@ function noHeader(previews: readonly Preview[], keyColumn: string): Unreadable {
   );
 }
 
-/** A space is never detected as the separator, because titles and names have spaces too. */
+/**
+ * Returns an error with advice if the header seems to be separated by spaces. A space is never
+ * detected as the separator automatically, because titles and names contain spaces too.
+ */
 function spacedHeader(previews: readonly Preview[], keyColumn: string): Unreadable | undefined {
   for (const { rows } of previews) {
     const row = rows.find(({ cells }) =>

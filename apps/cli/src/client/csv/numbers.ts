@@ -33,7 +33,10 @@ export function isNumber(cell: string): boolean {
 /** The usual spellings of a missing number. */
 export const NO_VALUE = /^(?:|-|nan|null|none|#?n\/?a|\\n)$/i;
 
-/** The numbers that weather services and data loggers write for no value, such as `-999` and `-9999.9`. */
+/**
+ * The numbers that weather services and data loggers write for a missing value, such as `-999` and
+ * `-9999.9`.
+ */
 const SENTINEL = /^-9{3,5}(?:[.,](?:0+|9{1,2}))?$/;
 
 /** Whether the cell looks like a missing-value sentinel that is not listed in `markers`. */
@@ -126,7 +129,7 @@ export class DecimalSurvey {
     return this.#decimal;
   }
 
-  /** Takes the marks of the file's other columns as evidence for or against a decimal point. */
+  /** Uses the decimal marks of the file's other columns as evidence for or against a decimal point. */
   compareWith(others: { readonly hasPoints: boolean; readonly hasCommas: boolean }): void {
     this.#doubtsPoints ||= others.hasCommas;
     this.#trustsPoints = others.hasPoints;
@@ -145,7 +148,7 @@ export class DecimalSurvey {
     return `${quoted(cell)} in line ${line} is read with a decimal point: --decimal comma reads it as ${numberText(cell, 'comma')}, and --decimal point confirms ${numberText(cell, 'point')}`;
   }
 
-  /** Throws `Unreadable` if neither reading of the column is the likely one. */
+  /** Returns the column's decimal mark. Throws `Unreadable` if the mark is ambiguous. */
   result(): Decimal {
     if (!this.#isOpen || this.#doubt === undefined) return this.#decimal ?? 'point';
     const { cell, line } = this.#doubt;

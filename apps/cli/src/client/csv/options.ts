@@ -19,10 +19,10 @@ export interface CsvOptions {
   readonly encoding?: string | undefined;
   readonly skipLines?: number | undefined;
   readonly skipFooter?: number | undefined;
-  /** Whether a row may lack its last cells, which then count as empty. */
+  /** Whether a row may omit its last cells, which then count as empty. */
   readonly padsRows?: boolean;
   readonly quote?: (typeof QUOTE_STYLES)[number] | undefined;
-  /** An option that was given, and has a meaning only for CSV. */
+  /** The name of a CSV-only option that the user passed, if any. */
   readonly csvOption?: string | undefined;
   /** The maximum number of cells per row that fit into memory. */
   readonly cellsMax: number;
@@ -77,7 +77,7 @@ export function choiceOf<const Name extends string>(
   throw new UsageError(`--${option} must be one of ${names.join(', ')}, not ${quoted(text)}`);
 }
 
-/** An option for a message, written so that it can be pasted into a shell. */
+/** Formats an option and its value for a message, quoted so that it can be pasted into a shell. */
 export function advised(option: string, value: string): string {
   const word = /^[\p{L}\d_.,/:=%°+-]+$/u.test(value)
     ? value

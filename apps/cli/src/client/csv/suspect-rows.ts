@@ -1,4 +1,7 @@
-/** Finds rows that can be read as records, but probably not as their author meant them. */
+/**
+ * Finds rows that parse as records but are probably mistakes: the header of another table, or a key
+ * rounded by a spreadsheet.
+ */
 import { Unreadable } from '../import/imported.ts';
 import { quoted } from '../json-scanner.ts';
 import { isRoundedCode } from './column.ts';

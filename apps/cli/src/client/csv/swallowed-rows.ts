@@ -4,7 +4,10 @@ import type { CsvOptions } from './options.ts';
 
 const LINES_EXAMINED_MAX = 100;
 
-/** In a file without quoting, `"Weird title` and a later `Vinyl 12"` enclose the rows between them. */
+/**
+ * Detects rows that were merged into one cell by stray quotes. In a file without quoting, the
+ * parser reads everything between `"Weird title` and a later `Vinyl 12"` as one quoted cell.
+ */
 export class SwallowedRows {
   /** The warning about the first cell that seems to enclose rows. */
   warning: string | undefined;

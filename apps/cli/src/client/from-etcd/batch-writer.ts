@@ -1,4 +1,4 @@
-/** Writes changes to the store in their order, in transactions that are within its limits. */
+/** Writes changes to the store in order, in transactions that fit the store's limits. */
 import { RequestTooLargeError } from './connection.ts';
 import { type Change, isContender, keyBytes } from './keys.ts';
 import type { LeaseCopies } from './leases.ts';
@@ -30,7 +30,8 @@ export class BatchWriter {
     // Copy the value, because it is a view that would keep a whole response in memory.
     this.#batch.set(key, { key, entry: entry && { ...entry, value: Buffer.from(entry.value) } });
     this.#bytes += bytes;
-    // Two contenders with the same create revision would both win.
+    // Commit now: two contenders in one transaction would share a create revision, and both would
+    // win the lock.
     if (contends) await this.flush();
   }
 

@@ -20,7 +20,7 @@ import { CommandError } from '../../command-error.ts';
 import { ExitCode } from '../exit-codes.ts';
 import type { Security } from '../security.ts';
 
-/** A request in which fields with their default may be left out, at any depth. */
+/** A request in which fields with default values may be left out, at any depth. */
 export type Sparse<Value> = Value extends Uint8Array
   ? Value
   : { readonly [Name in keyof Value]?: Sparse<Value[Name]> };
@@ -97,8 +97,8 @@ export class Connection {
   }
 
   /**
-   * Passes the responses of a watch to `consume`, one at a time, until that returns `done`.
-   * A watch that breaks or stays silent is opened again with a new request.
+   * Passes the responses of a watch to `consume`, one at a time, until `consume` returns `done`. A
+   * watch that breaks or stays silent is opened again with a new request.
    */
   watch(
     request: () => Sparse<RequestOf<'Watch'>>,
@@ -106,7 +106,7 @@ export class Connection {
   ): Promise<void> {
     return this.#retrying(async (metadata, onProgress) => {
       const stream = this.#client.makeBidiStreamRequest(...methodOf('Watch'), metadata);
-      // Cancelling emits an error, also after the loop has stopped listening.
+      // Cancelling emits an error, even after the loop has stopped listening.
       stream.on('error', () => undefined).write(request());
       const cancelIfSilent = () => setTimeout(() => stream.cancel(), this.#attemptMs);
       let timer = cancelIfSilent();

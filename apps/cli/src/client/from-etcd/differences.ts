@@ -15,8 +15,9 @@ interface Pair extends Partial<Sides<Entry>> {
 const GAP_KEYS_MAX = 8;
 
 /**
- * Yields the changes that would make the target equal to the source. If both were equal at `verified`,
- * values that neither side has written since are not read. `onListed` gets every key of the source.
+ * Yields the changes that would make the target equal to the source. `verified` is an earlier pair
+ * of snapshots known to be equal: values that neither side has written since then are not read.
+ * `onListed` gets every key of the source.
  */
 export async function* differences(
   snapshots: Sides<Snapshot>,
@@ -29,7 +30,7 @@ export async function* differences(
   }
 }
 
-/** Selects the pairs that may differ, in runs of near neighbours. */
+/** Selects the pairs that may differ, grouped into runs of nearby keys. */
 function changedRuns(group: readonly Pair[], verified: Sides<Snapshot> | undefined): Pair[][] {
   const runs: Pair[][] = [];
   let gap = Infinity;

@@ -4,7 +4,7 @@
  * Invariants
  *   1. After `copy` or `catchUp`, the store has the keys that etcd had at `revision`.
  *   2. Every copied key has a revision above all of etcd's.
- *   3. The contenders for a lock or an election have the order that they have in etcd.
+ *   3. The contenders for a lock or an election keep the same order as in etcd.
  */
 import { UsageError } from '@kvstore/config';
 import { CommandError } from '../../command-error.ts';
@@ -29,7 +29,10 @@ export class EtcdCopy {
   readonly #report: Report;
   #verified: Sides<Snapshot> | undefined;
 
-  /** Checks both sides, and only then raises the revision and marks the namespace. */
+  /**
+   * Checks both sides, and only then raises the revision and writes the marker key, which flags the
+   * import as unfinished.
+   */
   static async begin(
     sides: Sides<Connection>,
     dropsHistory: boolean,
@@ -47,7 +50,7 @@ export class EtcdCopy {
     const marker = new Marker(target, cluster);
     await marker.checkTarget();
     const jump = { revision, drop_history: dropsHistory };
-    // Reading all keys takes long, so whatever does not depend on them is checked first.
+    // Reading all keys is slow, so run the checks that do not need the keys first.
     await target.call('CheckImport', jump);
     const size = await checkLimits(new Snapshot(source, 0), report);
     await target.call('CheckImport', size);
@@ -129,7 +132,10 @@ export class EtcdCopy {
     return writtenKey(this.#source, this.revision);
   }
 
-  /** Hides the partial states of the copy, and removes the marker. Returns the revision of the store. */
+  /**
+   * Compacts the history to hide the intermediate states of the copy, and removes the marker.
+   * Returns the revision of the store.
+   */
   async finish(): Promise<number> {
     const { revision } = await presentState(this.#target);
     await this.#target.call('Compact', { revision }).catch((error: unknown) => {

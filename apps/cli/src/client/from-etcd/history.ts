@@ -45,8 +45,8 @@ export async function replayChanges(source: Connection, replay: Replay): Promise
 }
 
 /**
- * Finds a key that a program has written after a revision. Keys that were deleted with their lease
- * do not count.
+ * Finds a key that a client has written after revision `after`. Keys deleted because their lease
+ * expired or was revoked do not count.
  */
 export async function writtenKey(source: Connection, after: number): Promise<string | undefined> {
   let written: string | undefined;

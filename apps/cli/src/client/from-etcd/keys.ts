@@ -30,7 +30,10 @@ export function quoteKey(key: string): string {
   return text.length > SHOWN_LENGTH_MAX ? `${text.slice(0, SHOWN_LENGTH_MAX)}…` : text;
 }
 
-/** A contender for a lock or an election names its key after its lease. The key that was created first wins. */
+/**
+ * Whether the key belongs to a client that competes for a lock or an election. Such a key ends with
+ * its lease id, and the key that was created first wins.
+ */
 export function isContender({ key, lease }: Entry): boolean {
   return lease !== 0n && (key.endsWith(lease.toString(16)) || key.endsWith(lease.toString()));
 }

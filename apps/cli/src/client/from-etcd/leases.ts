@@ -1,7 +1,8 @@
 /**
- * Copies of etcd's leases. Until the switch, holders renew their leases at etcd, and watches do not
- * show renewals. So each copy is held: it does not expire, and its keys are deleted when etcd
- * deletes them. The final hand-over gives each copy its remaining and granted TTL from etcd.
+ * Copies of etcd's leases. Until clients switch to KVStore, holders renew their leases at etcd, and
+ * watches do not show renewals. So each copy is held: it does not expire, and its keys are deleted
+ * when etcd deletes them. The final hand-over gives each copy its remaining and granted TTL from
+ * etcd.
  */
 import { CommandError } from '../../command-error.ts';
 import type { Connection } from './connection.ts';
@@ -39,7 +40,10 @@ export class LeaseCopies {
     });
   }
 
-  /** Returns the number of leases that are alive. */
+  /**
+   * Gives each copy its TTLs from etcd, and revokes the copies of leases that are gone. Returns the
+   * number of live leases.
+   */
   async handOver(): Promise<number> {
     let alive = 0;
     await forEach(new Set([...this.#held, ...(await listLeases(this.#source))]), async (ID) => {

@@ -7,7 +7,7 @@ import type { Report } from './report.ts';
 import { inGroups, type Snapshot } from './snapshot.ts';
 
 const MARKER_BYTES_MAX = 64;
-/** The request size limit, minus room for the marker. */
+/** The request size limit, minus room for the marker key, which every write of the import includes. */
 const ENTRY_BYTES_MAX = 1.5 * 1024 * 1024 - MARKER_BYTES_MAX;
 const LEASE_KEYS_MAX = 100_000;
 

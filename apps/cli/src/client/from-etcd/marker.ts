@@ -1,5 +1,6 @@
 /**
- * The key that marks an import as unfinished. Every write of the import compares it and writes it again.
+ * The key that marks an import as unfinished. Every transaction of the import checks the marker's
+ * revision and rewrites the marker.
  *
  * Invariants
  *   1. A write that is retried or delayed is applied at most once, and never after a later one.

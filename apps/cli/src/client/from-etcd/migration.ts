@@ -1,4 +1,7 @@
-/** The phases of an import: copy, follow changes until the user has stopped the programs, and hand over. */
+/**
+ * The phases of an import: copy, follow changes until the user has stopped the programs that use
+ * etcd, and hand over.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CompactedError } from './connection.ts';
 import type { EtcdCopy } from './etcd-copy.ts';

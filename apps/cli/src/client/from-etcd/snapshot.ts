@@ -1,6 +1,7 @@
 /**
- * Reads the keys of one side at one revision, in bounded memory. etcd limits a page by its number of
- * keys, not by its size. So keys are listed without values, and pages of values adapt to their size.
+ * Reads the keys of etcd or of the store at one revision, in bounded memory. etcd limits a page by
+ * its number of keys, not by its size. So keys are listed without values, and values are read in
+ * pages whose key count adapts to the size of the values.
  */
 import { type Connection, PageTooLargeError } from './connection.ts';
 import { type Entry, entryOf, keyBytes, MARKER_KEY } from './keys.ts';
@@ -24,7 +25,7 @@ export class Snapshot {
     this.revision = revision;
   }
 
-  /** Lists all entries but the marker, in key order and without values. */
+  /** Lists all entries except the import's marker key, in key order and without values. */
   async *list(): AsyncGenerator<Entry, undefined> {
     let from = '\0';
     for (;;) {

@@ -77,7 +77,10 @@ function refusalOf(record: Imported): Failure | undefined {
   );
 }
 
-/** A URL cannot name the keys `.` and `..`, and a header loses the spaces around a content type. */
+/**
+ * Whether the record must be written in a transaction: a URL cannot express the keys `.` and `..`,
+ * and an HTTP header drops the spaces around a content type.
+ */
 export function needsTransaction({ key, contentType = '' }: Imported): boolean {
   return key === '.' || key === '..' || contentType !== contentType.trim();
 }
@@ -88,7 +91,10 @@ export function writeError({ place, key }: Imported, error: unknown): CommandErr
   return new CommandError(message, exitCodeOf(error), code);
 }
 
-/** "Nothing was changed" is true of one write, and not of the import that it belongs to. */
+/**
+ * Returns the error's message without "Nothing was changed", which is true of one write but not of
+ * the whole import.
+ */
 export function causeOf(error: unknown): string {
   return (error as Error).message.replace(/^Nothing was changed: /, '');
 }

@@ -31,7 +31,7 @@ export interface RecordOptions extends HeaderOptions, Pick<CellOptions, 'missing
 }
 
 const TOTAL = /^(?:(?:grand |sub)?totals?|sum|summe|gesamt):?$/i;
-/** A stored column takes the memory of several cells. */
+/** A stored column needs as much memory as this many cells. */
 const CELLS_PER_COLUMN = 8;
 const COLUMNS_NAMED_MAX = 50;
 

@@ -14,8 +14,8 @@ const QUOTES = new Set(['"', "'", '`']);
 export interface DotenvOptions {
   readonly firstLine: number;
   /**
-   * Whether the file is declared to be a `.env` file. Only then is `NAME: value` an assignment, or
-   * YAML would be read as `.env` and lose its structure.
+   * Whether the file is declared to be a `.env` file. Only then is `NAME: value` an assignment;
+   * otherwise YAML would be read as `.env` and lose its structure.
    */
   readonly isDeclared: boolean;
   readonly warn: (message: string) => void;

@@ -5,7 +5,7 @@ import type { Output, Row } from '../output.ts';
 import type { Imported } from './imported.ts';
 
 export const SHOWN_MAX = 10;
-/** No further record is shown once the values have this size. */
+/** No further records are shown once the values add up to this size. */
 const SHOWN_BYTES_MAX = 1_048_576;
 
 export class DryRun {

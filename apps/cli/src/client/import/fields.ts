@@ -23,7 +23,10 @@ export class Fields<Name extends string> {
     }
   }
 
-  /** Undefined if the member is missing or null, which `jq` writes for a missing one. */
+  /**
+   * Returns the member's JSON text, or undefined if the member is missing or null. `jq` writes null
+   * for a missing member.
+   */
   source(name: Name): string | undefined {
     const source = this.#sources.get(name);
     return source === 'null' ? undefined : source;

@@ -1,7 +1,7 @@
 /**
- * The formats that `kvstore import` reads, and how it detects them. The keys are exactly those that
- * the file has, in its order. A file that is incomplete, or matches two formats, is rejected with
- * the line number and the cause.
+ * The formats that `kvstore import` reads, and how it detects them. Every key of the file is
+ * yielded, in file order. A file that is incomplete, or matches two formats, is rejected with the
+ * line number and the cause.
  */
 import { Limits } from '@kvstore/contract';
 import { compacted, JsonScanner, quoted } from '../json-scanner.ts';
@@ -31,7 +31,7 @@ const NAMES_MAX = 1_000_000;
 /** An etcd dump that begins with this many empty values is treated as a keys-only dump. */
 const EMPTY_VALUES_MAX = 100_000;
 
-/** A member of the outermost object. The array `kvs` has no source: it is still to be read. */
+/** A member of the outermost object. The array `kvs` has no `source`, because it is streamed later. */
 interface TopMember {
   readonly name: string;
   readonly source: string | undefined;
@@ -153,7 +153,10 @@ export class ImportFile {
     }
   }
 
-  /** `{"key": "a", "value": "1"}` is the key a, and `{"host": "db", "key": "secret"}` is two keys. */
+  /**
+   * Distinguishes an export line from an object of keys: `{"key": "a", "value": "1"}` is the single
+   * key `a`, but `{"host": "db", "key": "secret"}` is two keys.
+   */
   async #isExport(members: readonly Member[], line: number, isWhole: boolean): Promise<boolean> {
     const isOneLine = this.#input.line === line;
     const names = members.map(([name]) => name);

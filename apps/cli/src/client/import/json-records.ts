@@ -49,7 +49,10 @@ async function nextRecord(input: Input, item: number): Promise<JsonRecord> {
   return { line, place, text };
 }
 
-/** Returns the JSON of the member with this name, or else at this pointer. Undefined unless there is exactly one. */
+/**
+ * Returns the JSON of the member with this name, or else at this pointer. Returns undefined unless
+ * exactly one member matches.
+ */
 export function memberAt(record: string, name: string): string | undefined {
   const named = onlyChild(record, name);
   if (named !== undefined || !name.startsWith('/')) return named;

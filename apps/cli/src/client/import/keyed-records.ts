@@ -1,6 +1,7 @@
 /**
- * Records with a key column: the rows of CSV, or the objects of a JSON array or of JSON lines. Each one
- * becomes a JSON value. A first pass finds the types of columns, and the keys that may be repeated.
+ * Records with a key column: the rows of CSV, or the objects of a JSON array or of JSON lines. Each
+ * record becomes a JSON value. A first pass finds the types of columns, and the keys that may be
+ * repeated.
  */
 import { UsageError } from '@kvstore/config';
 import { advised } from '../csv/options.ts';
@@ -21,7 +22,7 @@ import type { Source } from './source.ts';
 
 const STRING_OR_NUMBER = /^["\d-]/;
 
-/** Throws `Unreadable`, as do the records. */
+/** Throws `Unreadable`. Iterating over the returned records can throw it too. */
 export async function keyedRecords(source: Source, options: RecordOptions): Promise<Records> {
   const repeats = new Repeats<string>();
   const survey = (await isJson(source)) ? surveyJson : surveyCsv;
@@ -78,7 +79,7 @@ function keyOf({ place, text }: JsonRecord, keyColumn: string): string {
   throw new Unreadable(place, advice === undefined ? cause : `${cause}: ${advice}`);
 }
 
-/** Finds `/_id/$oid` for `_id` and for `_id.$oid`. */
+/** Suggests a JSON pointer for a nested key, such as `/_id/$oid` when the user wrote `_id` or `_id.$oid`. */
 function pointerAdvice(record: string, keyColumn: string): string | undefined {
   for (const [path, json] of leavesOf(record)) {
     if (path.length === 1 || !STRING_OR_NUMBER.test(json)) continue;

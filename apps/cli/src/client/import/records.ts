@@ -1,4 +1,7 @@
-/** One key of a file, as `kvstore`, Consul and etcd print it. Each field is carried over, describes the source, or is refused. */
+/**
+ * Parses one record of a file written by `kvstore`, Consul or etcd. Each field is either imported,
+ * ignored as metadata of the source store, or rejected.
+ */
 import { isUtf8 } from 'node:buffer';
 import { crc32c } from '@kvstore/std';
 import { JsonScanner, quoted } from '../json-scanner.ts';
@@ -145,7 +148,7 @@ export function consulRecord(members: readonly Member[], place: string): Importe
   const lowered = members.map(([name, source]): Member => [name.toLowerCase(), source]);
   const fields = new Fields(lowered, CONSUL_FIELDS, place);
   for (const name of CONSUL_INDEXES) fields.integer(name);
-  // The key outlives the session that has locked it.
+  // Validate the session but ignore it, because a Consul key outlives the session that locked it.
   fields.text('session');
   const flags = fields.integer('flags') ?? 0n;
   const [partition, namespace] = [fields.text('partition'), fields.text('namespace') || 'default'];

@@ -1,7 +1,7 @@
 /**
- * Finds a text that occurs twice in a file, without holding all texts. The first pass sets a bit for each
- * hash. The last pass compares only the suspects: the texts whose hash has occurred twice. If there are
- * too many suspects, passes in between examine them in batches.
+ * Finds a duplicate text in a file, without keeping all texts in memory. The first pass sets a bit
+ * for each hash. The last pass compares only the suspects: the texts whose hash has occurred twice.
+ * If there are too many suspects, passes in between examine them in batches.
  *
  * Invariant: if any text is repeated, the last pass reports at least one repeat.
  */
@@ -9,7 +9,7 @@ import { crc32 } from 'node:zlib';
 import { HashSet } from './hash-set.ts';
 
 const HASHES = 2 ** 27;
-/** About ten million different texts have this many collisions. */
+/** Roughly the number of hash collisions among ten million distinct texts. */
 const SUSPECTS_MAX = 400_000;
 
 export class Repeats<Place> {

@@ -24,7 +24,10 @@ export async function isRegularFile(path: string): Promise<boolean> {
   return path !== '-' && (await stat(path).catch(() => undefined))?.isFile() === true;
 }
 
-/** A pipe is read to its end first: its start into memory, and the rest into a temporary file. */
+/**
+ * Calls `use` with a source that can be read repeatedly. A pipe is buffered first: up to
+ * `MEMORY_BYTES_MAX` in memory, and the rest in a temporary file.
+ */
 export async function withSource(
   path: string,
   use: (source: Source) => Promise<void>,

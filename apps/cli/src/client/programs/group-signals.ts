@@ -1,7 +1,7 @@
 /**
- * Distinguishes a signal from the terminal from a signal sent to this process alone. The terminal
- * signals the whole process group, so a child program has already received a terminal signal and
- * must not get it twice: many programs treat a second Ctrl-C as "exit immediately".
+ * Determines whether a signal came from the terminal or was sent to this process alone. The
+ * terminal signals the whole process group, so a child program has already received a terminal
+ * signal and must not get it twice: many programs treat a second Ctrl-C as "exit immediately".
  *
  * Node.js does not report who sent a signal. So a small shell waits in our process group: any
  * signal that it also receives was sent to the group.
@@ -65,7 +65,10 @@ export class GroupSignals {
     return this.#seen.delete(signal);
   }
 
-  /** A shell runs the traps of pending signals before it answers. */
+  /**
+   * Waits until the shell has reported all pending signals. The shell runs their traps before it
+   * answers a line.
+   */
   async #catchUp(): Promise<void> {
     if (this.#hasEnded) return;
     this.#output.ref();

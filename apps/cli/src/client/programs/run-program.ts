@@ -52,7 +52,7 @@ export interface Ended {
 
 export interface RunOptions {
   readonly env: Readonly<Record<string, string | undefined>>;
-  /** The program's standard input. By default it inherits that of this process. */
+  /** The program's standard input. Inherited from this process by default. */
   readonly input?: Uint8Array;
   /**
    * If set, the program and all its descendants are terminated when `lost` aborts: SIGTERM, then

@@ -98,7 +98,10 @@ export class Labels {
     }
   }
 
-  /** Names a column whose labels differ within one series, and the options that separate them. */
+  /**
+   * A warning about a column whose labels differ within one series. It suggests the options that
+   * split the series.
+   */
   get warning(): string | undefined {
     // A row number is not a label.
     const changes = [...this.#changes].filter(

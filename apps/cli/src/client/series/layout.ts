@@ -92,7 +92,10 @@ export function layoutOfTable(table: Table, separator: string, options: LayoutOp
   return { separator, first, hasHeader, time, value, labels, isChosen };
 }
 
-/** Without quotes, the comma of `Sun, 27 Dec 2026` gives a row one cell more than its header. */
+/**
+ * Rejoins a weekday with its date. Without quotes, the comma in `Sun, 27 Dec 2026` gives a row one
+ * more cell than its header.
+ */
 export function joinWeekday(row: Row, header: Row): Row {
   if (widthOf(row) !== widthOf(header) + 1) return row;
   const { line, cells } = row;
@@ -100,7 +103,10 @@ export function joinWeekday(row: Row, header: Row): Row {
   return at < 0 ? row : { line, cells: cells.toSpliced(at, 2, `${cells[at]}, ${cells[at + 1]}`) };
 }
 
-/** In a line without the separator, a comma or else the last space ends the time. `series get` prints such lines. */
+/**
+ * Splits a single-cell row into time and value: at the first comma, or else at the last space.
+ * `series get` prints such lines.
+ */
 export function splitPair(row: Row): Row {
   if (row.cells.length > 1) return row;
   const text = (row.cells[0] ?? '').replaceAll('\t', ' ');
@@ -136,7 +142,7 @@ function tableOf(rows: readonly Row[], options: LayoutOptions): Table | undefine
   );
   const hasNames = (row: Row): boolean =>
     names.length > 0 && names.every((name) => columnNamed(row, name) >= 0);
-  // The names of sensors may be numbers.
+  // A heading may contain numbers, because sensors may have numeric names.
   const isHeading = (row: Row): boolean =>
     !hasData(row) || (TIME_NAME.test(row.cells[0] ?? '') && !row.cells.some(isDate));
   const followsTimeName = ({ cells }: Row, i: number): boolean =>

@@ -1,13 +1,14 @@
 /**
- * When summer time ends, an hour of local times occurs twice. In rows that are in order of time, the clock
- * jumps back once within that hour, and the jump separates the two occurrences.
+ * When summer time ends, an hour of local times occurs twice. If the rows are in chronological
+ * order, the clock jumps back once within that hour, and the jump separates the two occurrences.
  *
- * Invariant: an hour is decided only if its rows are consecutive within their series, and have exactly one jump.
+ * Invariant: an hour is resolved only if its rows are consecutive within their series, and have
+ * exactly one jump.
  */
 import type { Instants } from './times.ts';
 
 const DAY_MS = 86_400_000;
-/** The maximum number of repeated hours tracked. Further hours stay undecided. */
+/** The maximum number of repeated hours tracked. Further hours stay ambiguous. */
 const HOURS_MAX = 200_000;
 
 export class RepeatedHours {
@@ -32,7 +33,7 @@ export class RepeatedHours {
     }
   }
 
-  /** Returns the instant of a row in a repeated hour, if the order decides it. */
+  /** Returns the instant of a row in a repeated hour, or undefined if the row order does not resolve it. */
   instantOf(series: string, [first, second]: Instants, position: number): number | undefined {
     const isSecond = this.#hours.get(keyOf(series, first))?.isSecond(position);
     if (isSecond === undefined) return undefined;

@@ -1,6 +1,7 @@
 /**
- * The samples of a file, in three passes. The first one checks the times and finds the decimal mark,
- * the second one checks the values and looks for repeated times, and the third one yields the appends.
+ * Reads the samples of a file in three passes. The first one checks the times and finds the decimal
+ * mark, the second one checks the values and looks for repeated times, and the third one yields the
+ * appends.
  */
 import type { Sample } from '@kvstore/client';
 import { UsageError } from '@kvstore/config';

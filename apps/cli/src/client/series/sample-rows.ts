@@ -1,4 +1,7 @@
-/** A file of samples as a table. The columns of JSON records are their members, and nested ones are named by pointers. */
+/**
+ * Reads a CSV or JSON file of samples as a table. For JSON records, each member is a column, and
+ * nested members are named by JSON pointers.
+ */
 import { UsageError } from '@kvstore/config';
 import { checkWidth, CsvFile, isHeader, type Row } from '../csv/csv-file.ts';
 import { Unreadable } from '../import/imported.ts';

@@ -42,7 +42,7 @@ export function timeParts(
   return half === undefined ? parts : [...parts, half];
 }
 
-/** Throws `Unreadable` if a part seems to be left out. If the user has chosen the columns, it only warns. */
+/** Throws `Unreadable` if a part seems to be left out. If the user has chosen the columns, warns instead. */
 export function checkTimeParts(
   table: Table,
   time: readonly number[],
@@ -76,7 +76,10 @@ export function checkTimeParts(
   options.warn(`${cause}, and is left out: ${remedy}`);
 }
 
-/** A duration looks like a time of day, so the name or the position of the column has to agree. */
+/**
+ * Finds the time-of-day column for a date column. A duration also looks like a time of day, so the
+ * column must have a fitting name or directly follow the date.
+ */
 function clockColumn(table: Table, date: number, options: TimePartOptions): number | undefined {
   if (!cellsOf(table, date).some(isPlainDate)) return undefined;
   const clocks = columnsBeside(table, [date]).filter((column) =>
@@ -97,7 +100,10 @@ function isPlainDate(cell: string): boolean {
   return isDate(cell) && !HAS_TIME_OF_DAY.test(cell);
 }
 
-/** Spreadsheets and databases also write a day as its midnight. */
+/**
+ * Whether the cells are dates without a time of day. Spreadsheets and databases may write such a
+ * date with the time 00:00.
+ */
 function areDays(cells: readonly string[]): boolean {
   if (cells.every((cell) => MIDNIGHT.test(cell))) return true;
   return cells.some((cell) => isPlainDate(cell) || DAY_NUMBER.test(cell));

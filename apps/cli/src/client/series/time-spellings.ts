@@ -1,4 +1,7 @@
-/** Rewrites the times of mail, HTTP, logs and programming languages as a date, a time of day and an offset. */
+/**
+ * Normalizes the timestamp formats of email, HTTP, logs and programming languages to a date, a time
+ * of day and an offset.
+ */
 
 /** Matches times without month, day or zone names, which is the common case. */
 const ONLY_DIGITS = /^[\d\s:.+TZ-]*$/;

@@ -1,4 +1,4 @@
-/** Converts the local times of a zone, by the time zone data of Node.js. */
+/** Converts local times in a zone to instants, using the time zone data of Node.js. */
 import { UsageError } from '@kvstore/config';
 import { quoted } from '../json-scanner.ts';
 

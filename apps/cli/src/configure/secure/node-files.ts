@@ -1,4 +1,7 @@
-/** The configuration files of a machine of `kvstore configure --secure`. Paths are relative to its folder. */
+/**
+ * The configuration files that `kvstore configure --secure` writes for each machine. Paths are
+ * relative to the machine's folder.
+ */
 import { isIP } from 'node:net';
 import { isLoopback } from '@kvstore/std';
 import { TLS_FILES, yamlOf } from '../machine-files.ts';
@@ -6,7 +9,10 @@ import { endpointsOf, type SecurePlan } from './plan.ts';
 
 export const ADMIN = 'admin';
 
-/** Links get no certificates: the cluster secret encrypts them, and does not expire. */
+/**
+ * Returns a node's kvstore.yaml. Links between nodes need no certificates: they are encrypted with
+ * the cluster secret, which does not expire.
+ */
 export function nodeOptions(host: string, plan: SecurePlan, passwordHash: string): string {
   // Do not bind to a host name, because many systems resolve their own name to a loopback address.
   const isBound = isIP(host) !== 0 || isLoopback(host);
@@ -33,7 +39,7 @@ export function nodeOptions(host: string, plan: SecurePlan, passwordHash: string
  * nor share a backup folder.
  */
 export function serviceDropIn({ storage: { folder } }: SecurePlan): string {
-  // The minus lets the node start while the folder is missing.
+  // The leading `-` lets the node start while the folder is missing.
   const writable = folder && JSON.stringify(`-${folder.replaceAll('%', '%%')}`);
   return [
     '[Unit]',
