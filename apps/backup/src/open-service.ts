@@ -50,7 +50,7 @@ export interface ServiceContext {
   readonly frames: FrameCodec;
   readonly subjects: Subjects;
   readonly nodes: readonly NodeId[];
-  /** The fallback source for log entries that no consensus process has any more. */
+  /** The fallback source for log entries that the consensus processes no longer keep. */
   readonly archive: EntryArchive | undefined;
   /** Reads cluster data to verify backups, and writes restored data. */
   readonly client: RestoreServiceOptions['client'] &
@@ -170,7 +170,7 @@ export async function openService(
   return { service, restores, target: target.name, clusterTag };
 }
 
-/** `note` is the path of the file that records the mount of a backup folder. */
+/** `note` is the name of the file in the data directory that records the mount of a backup folder. */
 async function open(
   settings: TargetSettings,
   note: string,
@@ -215,7 +215,7 @@ async function confirmedCommit(client: ServiceContext['client']): Promise<number
   return Math.max(...members.map(({ commitIndex }) => commitIndex));
 }
 
-/** Restores the backup, and compares part of its keys with what the cluster had at that revision. */
+/** Restores the backup, and compares a sample of its keys with what the cluster had at that revision. */
 function verify(
   repository: Repository,
   backup: BackupRecord,

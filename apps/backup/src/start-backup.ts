@@ -93,8 +93,8 @@ interface BackupOptions {
   /** A bus that reaches only other processes, used to detect a process with the same name. */
   readonly outside: Bus;
   /**
-   * Opens the fallback source for log entries that no consensus process has any more. Absent if
-   * there is no archive.
+   * Opens the fallback source for log entries that the consensus processes no longer keep. Absent
+   * if there is no archive.
    */
   readonly archive?: (frames: FrameCodec) => EntryArchive;
   /** The members to contact first. */
@@ -102,8 +102,8 @@ interface BackupOptions {
   /** If absent, the cluster id is requested from `nodes`. */
   readonly clusterId?: string | undefined;
   /**
-   * Set when running alongside a storage, so that only the cluster that owns the storage's data is
-   * backed up.
+   * Set when running alongside a storage service, so that only the cluster that owns the storage's
+   * data is backed up.
    */
   readonly clusterTag?: number | undefined;
   /** Called once the service accepts requests. Its jobs start when the returned promise resolves. */
@@ -190,9 +190,10 @@ export async function serveBackup(start: ServiceStart, options: BackupOptions): 
 }
 
 /**
- * Polls the members until one knows the cluster id, which is assigned at founding. Members are
- * discovered from marks, because all founders may be gone. A store that has a leader is preferred,
- * because a member of a former store may still answer.
+ * Polls the members until one knows the cluster id, which is assigned when the cluster is founded.
+ * Members are discovered from marks (the leader's periodic announcements), because all founding
+ * members may be gone. A store that has a leader is preferred, because a member of a former store
+ * may still answer.
  */
 async function clusterIdFrom(
   { lanes, subjects }: Pick<BackupOptions['connection'], 'lanes' | 'subjects'>,

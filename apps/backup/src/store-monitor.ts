@@ -1,6 +1,7 @@
 /**
  * Detects that the store being backed up has been replaced, as after the loss of all nodes or a
- * recovery. The rules are those of a gateway without a disk, so that both follow the same store.
+ * recovery. Uses the same rules as a gateway without a disk, so that gateways and the backup
+ * service follow the same store.
  */
 import { ClusterChoice } from '@kvstore/cluster-client';
 import {
@@ -20,7 +21,7 @@ export interface StoreMonitorOptions {
   readonly clock: Clock;
   /** Identifies the store that is backed up. */
   readonly clusterTag: number;
-  /** The initial members of the store. Marks update the list. */
+  /** The initial members of the store. The leader's periodic announcements (marks) update the list. */
   readonly members: readonly NodeId[];
   /** Called when the store has been silent for a while, and another store has a leader. */
   readonly onReplaced: () => void;

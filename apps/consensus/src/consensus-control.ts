@@ -1,4 +1,7 @@
-/** The control plane of a consensus: its identity, its state and the members. */
+/**
+ * The control plane of a consensus service: answers requests about its identity, its state and the
+ * cluster's members.
+ */
 import { hostname } from 'node:os';
 import {
   type ConsensusStatus,

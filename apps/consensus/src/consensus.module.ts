@@ -1,4 +1,4 @@
-/** The control plane of a consensus, as a Nest module. */
+/** The control plane of a consensus service, as a Nest module. */
 import { type DynamicModule, Module } from '@nestjs/common';
 import { ConsensusControl } from './consensus-control.ts';
 import { ConsensusController } from './consensus.controller.ts';

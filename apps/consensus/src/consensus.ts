@@ -1,10 +1,11 @@
 /**
- * The consensus of this process. Its files are opened at startup, and its sequencer is created once
- * the member belongs to a cluster.
+ * The consensus service of this process. Its files are opened at startup, and its sequencer is
+ * created once the member belongs to a cluster.
  *
- * Invariant: the core is created only after the founders are durably known, and only from them. A
- * replica votes in the configuration with which its log begins. So a member that is not a founder
- * begins without a configuration, and takes part only if the log admits it.
+ * Invariant: the Raft core is created only after the cluster's founding members are stored durably,
+ * and they alone form its initial configuration. A replica votes in the configuration with which
+ * its log begins. So a member that is not a founder starts without a configuration, and takes part
+ * only once the log admits it.
  */
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
@@ -105,8 +106,9 @@ export class Consensus {
   }
 
   /**
-   * Opens the files, or creates them. They exist before the directory is established; after that, a
-   * missing file counts as damage. Throws `StartError` or `KeyUnavailableError`.
+   * Opens the files, or creates them. They are created before the directory is marked as
+   * established. From then on, a missing file counts as damage. Throws `StartError` or
+   * `KeyUnavailableError`.
    */
   static async open(
     context: NodeContext,
@@ -195,7 +197,7 @@ export class Consensus {
     onFatal(new StartError('DATA_DIR_DAMAGED', what, remedy, error));
   }
 
-  /** Before the member has begun, it reports itself as a follower without a leader. */
+  /** Until the sequencer exists, the member reports itself as a follower without a leader. */
   status(): ConsensusStatus {
     if (this.#sequencer !== undefined) return this.#sequencer.status();
     const { log, hardStates } = this.#stores;

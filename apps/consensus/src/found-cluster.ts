@@ -1,14 +1,15 @@
 /**
- * Decides whether this member may take part. It may if an earlier start has decided so, if it
- * founds the cluster now with all other initial members, or if the log of an existing cluster has
- * admitted it. Otherwise it waits and reports why.
+ * Decides whether this member may take part in the cluster. It may if an earlier start has decided
+ * so, if it founds the cluster now with all other initial members, or if the log of an existing
+ * cluster has admitted it. Otherwise it waits and reports why.
  *
- * The wait never times out. A member that votes too early could break the promises of another disk
- * with the same name. Founders also wait for the other known nodes, which may hold the cluster. If
- * no node has reported a cluster after a while, silent nodes count as not started yet.
+ * The wait never times out. A member that votes too early could contradict the votes and
+ * acknowledgements given under the same name from another disk. Founders also wait for the other
+ * known nodes, which may already form a cluster. If no node has reported a cluster after
+ * `PEERS_WAIT_MS`, unresponsive nodes count as not started yet.
  *
- * With `wait_for_init` nothing is concluded from silence, and nodes with empty disks found a
- * cluster only while `kvstore init` asks for it.
+ * With `wait_for_init`, unresponsive nodes are waited for indefinitely, and nodes with empty disks
+ * found a cluster only while `kvstore init` requests it.
  */
 import {
   type Bus,
@@ -60,7 +61,10 @@ const PEERS_WAIT_MS = 30_000;
  */
 const INIT_VALID_MS = 2_000;
 
-/** Resolves with the cluster's id when this member durably belongs to it. Throws `StartError` if it lacks the master key. */
+/**
+ * Resolves with the cluster's id when this member durably belongs to it. Throws `StartError` if
+ * this member does not have the cluster's master key.
+ */
 export async function foundCluster(options: FoundingOptions): Promise<string> {
   const { known } = options;
   const { directory, node, nodes, clock } = options.context;

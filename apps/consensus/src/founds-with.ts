@@ -1,4 +1,7 @@
-/** Tells `kvstore advise` what this node would do with its present options if it lost its disk. */
+/**
+ * Tells `kvstore advise` whether this node, with its current options, would found a new cluster
+ * after losing its disk, and with which nodes.
+ */
 import type { Config } from '@kvstore/config';
 import { isStarted, type NodeId } from '@kvstore/std';
 

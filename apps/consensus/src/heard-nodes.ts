@@ -1,7 +1,8 @@
 /**
  * Discovers nodes from traffic on the bus. With nats-servers, a founder with an empty disk has no
- * `peers`, and cannot broadcast a request. So it learns which nodes to ask from their marks and
- * beacons, and from the votes and hellos addressed to it.
+ * `peers`, and cannot broadcast a request. So it learns which nodes to ask from the periodic
+ * announcements of the leader (marks) and of storages (beacons), and from the votes and hellos
+ * addressed to it.
  */
 import {
   type Bus,

@@ -1,4 +1,4 @@
-/** The consensus service, as a composition root imports it. */
+/** The public exports of the consensus service, for the apps that embed it. */
 export { ConsensusControl } from './consensus-control.ts';
 export { observeConsensus } from './consensus-metrics.ts';
 export { ConsensusModule } from './consensus.module.ts';

@@ -1,6 +1,6 @@
 /**
  * Encryption at rest of the log and of its archive: when it begins, what is left in plain text or
- * under other master keys, and the reseal.
+ * under other master keys, and the reseal (re-encryption with the current master key).
  *
  * Invariants
  *   1. The directory is marked as encrypted before its first encrypted byte. From then on the log is
@@ -12,7 +12,8 @@
  *      at all while the level is unknown, or is too low for a log that is encrypted.
  *   4. A reseal removes no entry that a backup service may still need, unless the operator allows it.
  *
- * Consensus does not decode commands, so it asks the storages for the level until it is reached.
+ * Consensus does not decode commands, so it asks the storages for the feature level until
+ * `ENCRYPTION_LEVEL` is reached.
  */
 import { readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';

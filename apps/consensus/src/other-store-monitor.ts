@@ -1,12 +1,13 @@
 /**
- * Reacts when this member detects another store with the same name. It always raises the alarm. A
- * sole founder also yields, if the other store knew its name before: then it has lost its disk, and
- * has founded a new store while the other members were silent.
+ * Reacts when this member detects another store with the same name. The monitor always raises the
+ * alarm. A member that founded its store alone also yields (stops for good) if the other store
+ * already knows its node name: that means the member lost its disk, and founded a new store while
+ * the other members were unreachable.
  *
  * Invariants
  *   1. A store yields only if it has one member, holds no key, and has not been in use.
  *   2. Nothing is acknowledged between that check and the stop.
- *   3. A store that has yielded never takes part again, and nothing of it is deleted.
+ *   3. A store that has yielded never takes part again, and none of its data is deleted.
  */
 import {
   askControl,

@@ -1,6 +1,7 @@
 /**
- * Starts the consensus of a member: data directory, control plane, name, founding. The
- * sequencer comes last, because it may vote. Parts are stopped in the reverse order.
+ * Starts the consensus service of a member: opens the data directory, serves the control plane,
+ * claims the node name, and founds or joins the cluster. The sequencer starts last, because it may
+ * vote. Parts are stopped in the reverse order.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { type Lanes, type LeaseBoard, MARKS_HEARD_MS, type StorageLanes } from '@kvstore/contract';
@@ -34,7 +35,10 @@ import { logStartNotice } from './logging/start-logging.ts';
 
 const GROUP = 'g0';
 const ROLE = 'consensus';
-/** An outdated copy of the data directory is detected if it is older than this. */
+/**
+ * How often the member renews its start record. An outdated copy of the data directory is detected
+ * if it is older than this.
+ */
 const RENEW_MS = 10 * 60_000;
 
 export interface ConsensusOptions {
@@ -42,7 +46,7 @@ export interface ConsensusOptions {
   readonly connection: ClusterConnection & { readonly plainLinks?: PlainLinks };
   /** Absent if the processes are connected without nats-servers. */
   readonly nats?: NatsLanes | undefined;
-  /** These lanes also reach the other services in this process. */
+  /** The data and control buses, which also reach the other services in this process. */
   readonly lanes: Lanes;
   /** Set if there are gateways in this process. */
   readonly leaseBoard?: LeaseBoard;

@@ -20,7 +20,7 @@ export async function startConsensus(start: ServiceStart): Promise<void> {
   }
   const name = nodeIdOf(config);
   const connection = await joinCluster(start, { group: 'g0', role: 'consensus', name });
-  // With links, a frame is signed only once it is known to leave over NATS.
+  // With direct links between members, a frame is signed only once it is known to leave over NATS.
   const localTag = config.linkPort === undefined ? undefined : newLocalTag();
   await serveConsensus(start, {
     connection: { ...connection, localTag },

@@ -1,4 +1,7 @@
-/** Logs the user in, and shows the views that its roles allow. The address says which one. */
+/**
+ * The root component: logs the user in, and shows the views that the user's roles allow. The URL
+ * fragment selects the view.
+ */
 import { KvError } from '@kvstore/client';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { othersWithDrafts, useDrafts } from './keys/drafts.ts';
@@ -8,7 +11,7 @@ import { useAction } from './parts/hooks.ts';
 import { type Credentials, openSession, type Session } from './session.ts';
 import { HOME, sectionsFor, type View } from './views.ts';
 
-/** Roles may change while the page is open. */
+/** How often the user's permissions are reloaded, because roles may change while the page is open. */
 const STANDING_MS = 5_000;
 
 export function App() {
@@ -146,7 +149,7 @@ interface ShownProps {
   readonly isAsked: boolean;
 }
 
-/** The keyboard continues in a view that was asked for. */
+/** Renders a view. If the URL selected the view, its heading gets the keyboard focus. */
 function Shown({ view, session, query, isAsked }: ShownProps) {
   const heading = useRef<HTMLHeadingElement>(null);
   useEffect(() => {

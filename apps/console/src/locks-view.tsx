@@ -1,4 +1,7 @@
-/** Locks and leases. The API has no list of them, so the view searches for keys that have a lease: a lock is such a key. */
+/**
+ * Locks and leases. The API cannot list them, so the view searches for keys that have a lease,
+ * which includes all locks.
+ */
 import { Entry, type KvClient, type ReplyOf } from '@kvstore/client';
 import { useState } from 'preact/hooks';
 import { previewOf } from './keys/editable.ts';
@@ -15,7 +18,7 @@ interface Range {
   readonly start?: string;
 }
 
-/** One search ends after so many pages of keys, or with so many keys found. */
+/** A search stops after `PAGES_MAX` pages, or once it has found `FOUND_MAX` keys. */
 const PAGES_MAX = 10;
 const FOUND_MAX = 100;
 
@@ -130,7 +133,8 @@ async function search(kv: KvClient, range: Range) {
     cursor = page.next_cursor;
   }
   if (cursor !== undefined) next ??= last;
-  // A lease may have expired since, and only users that may write can read one.
+  // Ignore failures: a lease may have expired since the listing, and reading a lease requires write
+  // permission.
   const answers = await Promise.allSettled(
     [...new Set(entries.map(({ lease = 0 }) => lease))].map((lease) =>
       kv.call('LeaseGet', { namespace, lease }),

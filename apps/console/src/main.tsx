@@ -1,4 +1,4 @@
-/** The console: a page at `/` of every gateway. It uses the public API alone, through the client library. */
+/** The console: a page at `/` of every gateway. It uses only the public API, through the client library. */
 import 'uplot/dist/uPlot.min.css';
 import './console.css';
 import { render } from 'preact';

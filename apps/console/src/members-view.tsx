@@ -1,4 +1,4 @@
-/** The members as the leader knows them, and changes of them. */
+/** Lists the cluster's members as the leader sees them, with actions to change them. */
 import { Health } from './cluster/health.tsx';
 import { Confirm, Field, Form, Outcome, Problem, Table } from './parts/controls.tsx';
 import { byNode, count } from './parts/format.ts';
@@ -7,12 +7,13 @@ import { may } from './permissions.ts';
 import type { Session } from './session.ts';
 
 const EVERY_MS = 1_000;
-/** A change waits until it is committed. */
+/** A long timeout, because a membership change waits until it is committed. */
 const CHANGE = { timeout: '60s' } as const;
 
 export function MembersView({ session: { kv, standing } }: { session: Session }) {
   const list = useLoaded(() => kv.call('MemberList', {}, { timeout: '3s' }), [kv], EVERY_MS);
-  // Why: `healthy` in the list of members is only about their logs, and says nothing of their storages.
+  // Also load the status, because `healthy` in the member list covers only a member's log, not its
+  // storage.
   const status = useLoaded(() => kv.call('Status', {}, { timeout: '3s' }), [kv], EVERY_MS);
   const states = status.error === undefined ? status.value?.groups?.[0]?.members : undefined;
   const action = useAction(list.again);

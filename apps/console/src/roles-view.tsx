@@ -21,7 +21,7 @@ export function RolesView({ session: { kv } }: { session: Session }) {
   const [{ roles } = {}, { users } = {}] = lists.value ?? [];
   const change = (call: () => Promise<unknown>, notice: string): void =>
     action.run(() => call().then((reply) => [notice, ...warningsIn(reply)].join(' ')));
-  /** The store replaces a whole user, so what the form does not have is sent again. */
+  /** `UserSet` replaces the whole user, so resend the existing fields that the form does not cover. */
   const setUser = async ({ username = '', roles, password }: Readonly<Record<string, string>>) => {
     const before = (await kv.call('UserList', {})).users?.find(
       (each) => each.username === username,

@@ -1,4 +1,4 @@
-/** A plot of one time series. The address names it, and the time that is shown. */
+/** Plots one time series. The URL holds the series name and the time range. */
 import type { KvClient, SeriesReadOptions } from '@kvstore/client';
 import { Field, Form, Problem, Select } from './parts/controls.tsx';
 import { time } from './parts/format.ts';
@@ -128,7 +128,10 @@ function SeriesPlot({ kv, shown, onRange }: SeriesPlotProps) {
   );
 }
 
-/** Reads the whole buckets that cover the range. An invalid range gives undefined, and its picker says why. */
+/**
+ * Reads the whole buckets that cover the range. Returns undefined for an invalid range, which the
+ * range picker reports.
+ */
 async function load(kv: KvClient, shown: Shown) {
   const asked = spanOf(shown);
   if (asked instanceof Error) return undefined;

@@ -1,6 +1,6 @@
 /**
- * A user of the console: its client, and what its roles allow. Credentials stay in memory, and are
- * lost when the page closes.
+ * A console session: the user's API client, and the user's permissions (`standing`). Credentials
+ * stay in memory, and are lost when the page closes.
  */
 import { KvClient, type ReplyOf } from '@kvstore/client';
 import { setStoreTime } from './parts/store-time.ts';
@@ -25,7 +25,7 @@ export interface Session {
 /** The base URL of the store, which also works behind a proxy that serves it below a path. */
 export const STORE = new URL('.', document.baseURI).href;
 
-/** Rejects with `UNAUTHENTICATED` if the store wants other credentials. */
+/** Rejects with `UNAUTHENTICATED` if the store requires credentials, and they are missing or wrong. */
 export async function openSession(credentials?: Credentials): Promise<Session> {
   const { username = '', secret = '' } = credentials ?? {};
   const kv = new KvClient(STORE, {

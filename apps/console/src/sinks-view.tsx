@@ -1,4 +1,4 @@
-/** The sinks with their state and lag, and changes of them. */
+/** Lists the sinks with their state and lag, with actions to add, pause, resume and remove them. */
 import type { ReplyOf } from '@kvstore/client';
 import { Badge, Confirm, Field, Form, Outcome, Problem, Select } from './parts/controls.tsx';
 import { count, time } from './parts/format.ts';

@@ -1,4 +1,7 @@
-/** The views of the console in their two sections. A view keeps its `hash`, because people have saved links to it. */
+/**
+ * The views of the console in their two sections. Never change a view's `hash`, because people have
+ * saved links to it.
+ */
 import type { FunctionComponent } from 'preact';
 import { BackupsView } from './backups/backups-view.tsx';
 import { ClusterView } from './cluster/cluster-view.tsx';
@@ -20,7 +23,7 @@ export interface View {
   readonly hash: string;
   /** The user needs at least one of these permissions. */
   readonly needs: readonly Permission[];
-  /** `query` is what follows the hash and a `?` in the address. */
+  /** `query` is the part of the URL fragment after the `?`. */
   readonly Content: FunctionComponent<{ readonly session: Session; readonly query: string }>;
 }
 

@@ -1,13 +1,15 @@
 /**
- * Decides which node runs the backup service. Every node with a backup destination stands by, and starts the
- * service when no member runs it. A node that is removed from the cluster stops it.
+ * Decides which node runs the backup service. Every node with a backup destination stands by, and
+ * starts the service if no member is running it. A node that is removed from the cluster stops its
+ * service.
  *
- * A node that cannot use its destination comes last, and hands the service to one that can. Until then its service
- * writes nothing, but holds the log and reports the cause.
+ * A node that cannot use its destination is the last choice, and hands the service over to a node
+ * that can. Until then its service writes nothing, but keeps the log from being truncated and
+ * reports the cause.
  *
- * This is not a consensus protocol: after a partition two services may run for a moment, until the
- * one with the higher name steps down. Their claim on the history keeps the archive intact
- * meanwhile.
+ * This is not a consensus protocol: after a partition two services may run briefly, until the node
+ * whose name sorts later steps down. Meanwhile the archive stays intact, because a service must
+ * claim the backup history.
  */
 import type { BackupDuties } from '@kvstore/service';
 import type { EventLog } from '@kvstore/lifecycle/logs';
@@ -39,17 +41,20 @@ export interface BackupDutyOptions {
 }
 
 /**
- * How long a restarting member keeps the service, because the same folder path may be a different
- * disk on each node.
+ * How long to wait for the member that last ran the service to restart. That member is preferred,
+ * because the same folder path may be a different disk on each node.
  */
 const RESTART_MS = 20_000;
-/** The delay per standby node with a lower name, so that they do not all start the service at once. */
+/**
+ * The added delay for each standby node whose name sorts earlier, so that the nodes do not all
+ * start the service at once.
+ */
 const RANK_MS = 4_000;
 /** The delay before restarting a service that has exited on its own, which lets another node go first. */
 const RETRY_MS = 60_000;
 /**
- * How long a node with an unusable destination waits. By then the others have rechecked theirs, and
- * would have noticed a shared outage.
+ * How long a node with an unusable destination waits before handing over. By then the other nodes
+ * have rechecked their destinations, and would have noticed a shared outage.
  */
 const BLOCKED_MS = 45_000;
 /** The minimum time between two handovers by one node, because a check may pass where backups fail. */

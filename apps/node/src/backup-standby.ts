@@ -1,4 +1,7 @@
-/** Checks the backup destinations of a node while it stands by, so that a missing mount shows before it is needed. */
+/**
+ * Checks the backup destinations of a standby node, so that a missing mount is noticed before the
+ * node has to take over the backups.
+ */
 import type { DestinationProbe, Expectation } from '@kvstore/backup/standby-check';
 import type { ClusterClient } from '@kvstore/cluster-client';
 import { hasEncryption } from '@kvstore/config';

@@ -12,7 +12,7 @@ const QUIET_MS = 10_000;
 /** `joined` means that the node became a voter during this start, and `member` that it already was one. */
 export type Membership = 'joined' | 'member' | 'refused';
 
-/** Resolves when the node votes, or when it was refused permanently and the reason is logged. */
+/** Resolves when the node is a voter, or after logging why it was permanently refused. */
 export async function becomeMember(
   client: Pick<ClusterClient, 'members' | 'status'>,
   node: NodeId,
@@ -26,8 +26,8 @@ export async function becomeMember(
     const role = isFailure(list)
       ? undefined
       : list.members.find((each) => each.node === node)?.role;
-    // Also check that this node takes part: the voter with its name may be a disk that it has lost.
-    // Its consensus logs that case.
+    // Also check that this node participates in Raft: the listed voter may be this node's former,
+    // lost disk. The consensus service logs that case.
     if (role === 'voter' && (await takesPart(client, node))) {
       log.event('info', `${node} is a member of the cluster, and votes`);
       return isJoining ? 'joined' : 'member';

@@ -9,11 +9,11 @@
 import type { NodeStatus } from '@kvstore/cluster-client';
 import type { Clock, NodeId } from '@kvstore/std';
 
-/** A member that is down delays the answer by this much. Probes wait for a second or two. */
+/** A member that is down delays the status by this long. Health probes time out after a second or two. */
 const ANSWER_MS = 750;
 /**
- * Under load a follower is never level with the leader: it only has to reach the index that a probe
- * saw up to this long ago.
+ * Under load a follower always trails the leader, so its target is the leader's last index at an
+ * earlier probe. The target is refreshed at this age.
  */
 const TARGET_AGE_MS_MAX = 15_000;
 

@@ -22,11 +22,14 @@ import type {
 const ARCHIVE_MS = 30_000;
 
 export class ConsensusProcess {
-  /** Lanes that reach every subscriber: in this thread, in the consensus thread and in other processes. */
+  /**
+   * The lanes (`data` and `control` buses) that reach every subscriber: in this thread, in the
+   * consensus thread and in other processes.
+   */
   readonly lanes: Lanes;
   /**
-   * Lanes that bypass this thread, so that a request to its own name reaches another process that
-   * uses the name.
+   * Lanes that bypass this thread, so that a request to one of this process's own names reaches
+   * another process that uses the name.
    */
   readonly outside: Lanes;
   readonly archive: EntryArchive = {
@@ -43,8 +46,8 @@ export class ConsensusProcess {
   #nats: NatsState | null | undefined;
 
   /**
-   * Registers its stop with `shutdown`. `program`: the thread's entry point. `isShared`: see
-   * `JoinedBus`.
+   * Starts the thread, and registers a shutdown step for it. `program` is the thread's entry point.
+   * For `isShared`, see `JoinedBus`.
    */
   constructor(
     program: URL,

@@ -1,5 +1,6 @@
 /**
- * The thread of the consensus, which also has the connections of this node to the others. `ConsensusProcess` starts it.
+ * The consensus thread, which also owns this node's connections to the other nodes.
+ * `ConsensusProcess` starts it.
  *
  * On a separate thread, heartbeats are not delayed by slow requests or by garbage collection on the
  * main thread.

@@ -1,10 +1,11 @@
 /**
- * `join` on a node that is already a member: while it cannot reach all other nodes, it asks those
- * gateways in turn for their addresses. The status lists them even without a leader, so a cluster whose
- * nodes have all moved can reconnect.
+ * Handles the `join` option on a node that is already a member: while some nodes are unreachable,
+ * it asks each gateway in `join` for the nodes' addresses. The status lists addresses even without
+ * a leader, so a cluster whose nodes have all moved can reconnect.
  *
- * The start does not wait for this: the gateway may start later, or never. Its addresses are only
- * tried in addition to the stored ones, and a link opens only to the right node of this cluster.
+ * Startup does not wait for this, because a gateway may start later, or never. Reported addresses
+ * are only tried in addition to the stored ones, and a link opens only to the expected node of this
+ * cluster.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { LinkEndpoint } from '@kvstore/bus';
@@ -21,7 +22,7 @@ const RETRY = { pauseMsMin: 500, pauseMsMax: 10_000 };
 const LINES_MAX = 50;
 const REMEDY = 'specify a running node of this cluster with --join, or the addresses with --peers';
 
-/** Resolves when all nodes are reached. */
+/** Resolves when all nodes are reachable. */
 export async function findMovedNodes(
   config: Config,
   gateways: readonly string[],

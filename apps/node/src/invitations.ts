@@ -8,8 +8,9 @@ const RETRY_AFTER_MS = 1_000;
 const NUMBER = /^node-(\d{1,9})$/;
 
 /**
- * Invariant: no name is given twice by this process, and none that a member has or had. Two processes may give the same one at
- * the same time; the cluster then refuses the second disk under it.
+ * Invariant: this process never assigns a name twice, nor the name of a current or former member.
+ * Two processes may assign the same name concurrently; the cluster then refuses the second node
+ * that joins under that name.
  */
 export function createInviter(
   inviter: NodeId,

@@ -23,11 +23,17 @@ import type { KnownNodes } from './thread-messages.ts';
 
 export interface JoinedNodes {
   readonly connection: ClusterConnection;
-  /** The lanes to the other nodes, for frames with the local tag. */
+  /**
+   * The `data` and `control` buses to the other nodes. They accept frames with this process's local
+   * tag (see `FrameIdentity`).
+   */
   readonly lanes: Lanes;
   /** Undefined if there are no nats-servers. */
   readonly nats: NatsLanes | undefined;
-  /** Called once this process owns the data directory. */
+  /**
+   * Starts keeping the peer list in sync with the membership. Called once this process owns the
+   * data directory.
+   */
   readonly follow: (sequencer: Members) => void;
   /** Undefined with nats-servers. */
   readonly known: () => KnownNodes | undefined;

@@ -1,7 +1,7 @@
 /**
- * Backups in a cluster of nodes. Each node with a destination answers at `backup.<node>.backup`
- * whether it runs the service. Its main thread answers, so a busy service is not mistaken for a
- * stopped one.
+ * Backups in a cluster of nodes. Each node with a destination reports on the subject
+ * `backup.<node>.backup` whether it runs the backup service. The main thread sends that reply, so a
+ * busy service is not mistaken for a stopped one.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { ClusterClient } from '@kvstore/cluster-client';
@@ -45,7 +45,7 @@ const ANSWER_MS = 750;
 const REVIEW_MS = 2_000;
 /** The review interval until the node is ready, so that the first service starts without delay. */
 const STARTING_REVIEW_MS = 250;
-/** Half a minute, with the time that each one waits for the answer. */
+/** Ten reviews take about half a minute, including the time that each waits for the service. */
 const SILENT_REVIEWS_MAX = 10;
 
 const SILENT_SERVICE: DestinationTrouble = {
@@ -68,7 +68,7 @@ export class NodeBackups {
   #thread: BackupThread | undefined;
   /** The latest destination status, from the service or from the standby check. */
   #reported: DutyAnswer['trouble'];
-  /** Reviews in a row at which the service has not answered. */
+  /** The number of consecutive reviews in which the service has not answered. */
   #silentReviews = 0;
   readonly #standbyMetrics = new MetricRegistry();
 

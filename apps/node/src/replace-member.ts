@@ -2,11 +2,12 @@
  * `replace_member`: removes the member whose place this node has taken.
  *
  * Invariants
- *   1. Nothing is removed before this node votes, so the cluster never has fewer copies than before.
+ *   1. Nothing is removed before this node is a voter, so the cluster never has fewer copies than
+ *      before.
  *   2. A member that answers the leader is not removed.
- *   3. The option acts only in the start in which this node has joined. The option may stay set,
- *      and at a later start that member may just be restarting, or may have swapped addresses with
- *      this one.
+ *   3. The option takes effect only during the run in which this node joined. The option may stay
+ *      set, and at a later start that member may just be restarting, or may have swapped addresses
+ *      with this one.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { ClusterClient } from '@kvstore/cluster-client';
@@ -74,7 +75,8 @@ async function remove(lost: NodeId, options: Replacement): Promise<void> {
     }
     const member = list.members.find((each) => each.node === lost);
     if (member === undefined) {
-      // At later starts the option may still be set, and has been carried out.
+      // Warn only in the run in which this node joined. At later starts the option may still be
+      // set, although the member was already removed.
       if (options.lost === lost && membership === 'joined' && attempts === 0) {
         log.event('warn', `replace_member has no effect: ${lost} is not a member`, {
           remedy: 'none if it was removed before; otherwise see kvstore member list for its name',

@@ -1,11 +1,14 @@
-/** Loaded by `main.ts` after the compile cache is on, so that the large imports use it. */
+/**
+ * Runs the node. `main.ts` loads this module after enabling the compile cache, so that the large
+ * imports are cached.
+ */
 import { flushCompileCache } from 'node:module';
 import { FEATURE_OPTIONS } from '@kvstore/features/options';
 import { runService, startBanner } from '@kvstore/process';
 import { isStarted } from '@kvstore/std';
 import { startNode } from './start-node.ts';
 
-/** `program`: the entry point for further threads. */
+/** `program` is the entry point of the consensus thread. */
 export function serve(program: URL): Promise<void> {
   const parts = ['gateway', 'consensus', 'storage'] as const;
   return runService(FEATURE_OPTIONS, 'node', parts, async (start) => {

@@ -129,7 +129,8 @@ export async function startNode(
   await gateway.listen();
   observeStorage(metrics, replica, GROUP);
   const catchUp = new CatchUp(node, client, context.clock);
-  // The Helm chart drops only a pod that is not ready, and a removed node may still reach the others.
+  // Report a removed node as not ready, even if it still reaches the others, because the Helm chart
+  // only drops pods that are not ready.
   const removal = () => (client.memberNames.includes(node) ? undefined : 'it is not a member');
   health.setCatchUp(async () => (await catchUp.failing()) ?? removal());
   const writers = [() => replica.status().flushError];
@@ -152,7 +153,7 @@ export async function startNode(
   ]);
   await threads?.connect();
   consensus.gatewayThreads = threads;
-  // Start the client first, or it would miss the storage's first beacon.
+  // Start the client first, or it would miss the storage's first beacon (status broadcast).
   client.start();
   replica.start();
   shutdown.add('storage', () => stopReplica(replica, log));

@@ -52,5 +52,5 @@ export type ToThread =
   | { readonly kind: 'archive'; readonly id: number; readonly read: ArchiveRead };
 
 export type FromThread =
-  /** Sent once the cluster's bus exists and the lanes work. */
+  /** Sent once the thread has joined the cluster's bus, and messages can be sent on it. */
   { readonly kind: 'joined'; readonly nats: NatsState | null } | { readonly kind: 'ping' };

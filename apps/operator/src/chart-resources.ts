@@ -1,9 +1,12 @@
 /**
- * The objects that the Helm chart makes for one cluster.
+ * Reads and updates the Kubernetes objects that the Helm chart creates for one cluster.
  *
- * The roster is in the ConfigMap from which pods read `peers`, so one write changes both, and it outlives the KVStoreCluster as the
- * volumes do. Pods also read `nodes`, as `initial_cluster`: an empty disk then waits for all current members, however
- * many of the founders' volumes are lost, and also with an image that does not ask its `peers`.
+ * The roster (which node each pod runs) is stored in the ConfigMap from which pods read `peers`, so
+ * one write updates both. Like the volumes, the ConfigMap outlives the KVStoreCluster.
+ *
+ * Pods also read the key `nodes`, as `initial_cluster`. A pod with an empty disk therefore waits
+ * for all current members, even if the founding nodes' volumes are lost or its image does not query
+ * `peers`.
  */
 import type { StatefulSet } from 'kubernetes-types/apps/v1.js';
 import type { ConfigMap, PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.js';
@@ -86,8 +89,8 @@ export class ChartResources implements Resources {
   }
 
   async evictPod(pod: ObjectState): Promise<void> {
-    // Fall back to deleting the pod: the Role of the released chart allows only deletion, and it
-    // may run a newer image.
+    // Fall back to deleting the pod: this image may run under an older chart, whose Role allows
+    // deletion but not eviction.
     if ((await this.#api.evict(pod)) === 'forbidden') await this.deletePod(pod);
   }
 

@@ -91,7 +91,7 @@ export class KubernetesApi {
   /**
    * Deletes the pod if its disruption budget allows that. Rejects with `BudgetError` or
    * `ConflictError`. No `resourceVersion` is sent, because Kubernetes spends the budget before
-   * checking the version, and each change of the pod's status outdates it.
+   * checking the version, and the version changes with every update of the pod's status.
    */
   async evict({ name, uid }: ObjectState): Promise<'evicted' | 'forbidden'> {
     try {

@@ -2,14 +2,14 @@
  * The operator's policy: a pure function from an observation to one step.
  *
  * Invariants
- *   1. A member is removed before its pod, and its claim goes last.
+ *   1. A member is removed before its pod, and its volume claim is deleted last.
  *   2. A running voter is disrupted only when all others have caught up, and one at a time. The
- *      leader is upgraded last, and hands over first. Removing or restarting a node that is down
- *      does not count as a disruption. The pod of a running member is evicted, never deleted, so
- *      the disruption budget also holds against a drain at the same moment.
+ *      leader is upgraded last, and transfers leadership first. Removing or restarting a node that
+ *      is down does not count as a disruption. The pod of a running member is evicted, never
+ *      deleted, so the disruption budget also holds against a drain at the same moment.
  *   3. Without a majority the operator only reports, and keeps a pod for every node.
- *   4. A change is in the roster before it has any effect, and ends before a new spec counts. Only
- *      a new node whose pod has not started can be cancelled.
+ *   4. A change is recorded in the roster before it takes effect, and finishes before a new spec
+ *      applies. Only a new node whose pod has not started can be cancelled.
  *   5. A step may be repeated or arrive late: it names a node, whose name is never reused, one pod,
  *      or one version of an object. So operators need no leader election.
  */
@@ -128,8 +128,8 @@ function start(cluster: Cluster, replica: Replica): Step {
 
 function join(cluster: Cluster, replica: Replica): Step {
   const { ordinal, slot, pod, member } = replica;
-  // Add the node even if it is no longer wanted: only a later removal stops a delayed request from
-  // adding it.
+  // Add the node even if it is no longer wanted. Only adding and then removing it guarantees that a
+  // delayed request cannot add it later.
   if (member === undefined) {
     if (!pod?.isStarted) return waitForPod(cluster, replica, 'start');
     const ifRefused = withSlot(cluster.roster, ordinal, { ...slot, phase: 'leaving' });
@@ -254,7 +254,8 @@ function beforeDisruption(cluster: Cluster, replica: Replica): Step | undefined 
   if (!replica.member?.isUp) return undefined;
   const blocked = waitForOthers(cluster, replica);
   if (blocked !== undefined) return blocked;
-  // After a repair has begun, there may be several changes. Every operator takes them in the same order.
+  // After a repair has begun, there may be several changes. Every operator instance handles them in
+  // the same order.
   const first = replicas.find(({ slot }) => slot.phase === 'leaving') ?? replica;
   if (first !== replica && isHealthy(replica)) return waitForPod(cluster, first, 'leave');
   const successor = replicas.find((other) => other !== replica);

@@ -1,6 +1,6 @@
 /**
- * The observed state on which the operator bases its decisions. Pods, claims and members are read
- * in this order, all under one version of the roster.
+ * The observed state on which the operator bases its decisions. Pods, volume claims and members are
+ * read in this order, all under one version of the roster (the record of which node each pod runs).
  */
 import type { Roster } from './roster.ts';
 

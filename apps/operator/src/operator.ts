@@ -1,6 +1,6 @@
 /**
  * The control loop for one KVStoreCluster. The loop polls, because most of what it waits for
- * happens in the store, where no watch of Kubernetes sees it.
+ * happens in the store, which a Kubernetes watch cannot observe.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';

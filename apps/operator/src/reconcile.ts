@@ -19,7 +19,7 @@ export interface Resources {
   /** Reads the StatefulSet with its first `count` pods and claims. */
   readWorkload(count: number): Promise<Workload | Waiting>;
   scale(replicas: number, resourceVersion: string): Promise<void>;
-  /** Evicts any version of this pod. Rejects with `BudgetError`. */
+  /** Evicts the pod, whatever its `resourceVersion`. Rejects with `BudgetError`. */
   evictPod(pod: ObjectState): Promise<void>;
   deletePod(pod: ObjectState): Promise<void>;
   deleteClaim(claim: ObjectState): Promise<void>;
@@ -28,14 +28,17 @@ export interface Resources {
 export interface StoredRoster {
   readonly roster: Roster;
   readonly resourceVersion: string;
-  /** Whether pods that start now read their names from this roster. False before the first write. */
+  /** Whether a newly started pod would read its node name from this roster. False before the first write. */
   readonly isPublished: boolean;
 }
 
 /** The store's membership API. Every change is idempotent. */
 export interface Store {
   read(): Promise<Membership | Waiting>;
-  /** The reasons of `member can-stop` against stopping a node. Empty if there is none. */
+  /**
+   * The reasons why the node must not be stopped, as `member can-stop` reports them. Empty if it is
+   * safe to stop.
+   */
   reasonsToKeep(node: string): Promise<readonly string[]>;
   /** Returns false if the name or the disk has belonged to a member before. */
   add(node: string): Promise<boolean>;
@@ -87,7 +90,7 @@ export async function reconcile(
   }
 }
 
-/** A smaller cluster can spare no node, and would never be upgraded. */
+/** Smaller clusters skip the can-stop check: they cannot spare any node, so they would never be upgraded. */
 const VOTERS_MIN = 3;
 
 async function vetoOf(node: string, seen: Observation, store: Store): Promise<Waiting | undefined> {

@@ -1,4 +1,7 @@
-/** The members of the store, through its public API. Credentials and certificates are read for each request, so they can be rotated. */
+/**
+ * Reads and changes the store's membership through its public API. Credentials and certificates are
+ * read for each request, so they can be rotated.
+ */
 import { readFile } from 'node:fs/promises';
 import type { RequestOptions } from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -26,7 +29,10 @@ export interface StoreOptions {
   readonly keyFile: string | undefined;
 }
 
-/** Under load a follower is never level with the leader. It has this long to reach what the leader had. */
+/**
+ * Under load a follower always trails the leader, so it gets this long to reach the leader's
+ * earlier index.
+ */
 const LAG_MS_MAX = 500;
 
 export class RemoteStore implements Store {

@@ -15,7 +15,7 @@ export interface Roster {
   readonly slots: readonly Slot[];
   /** The number in the next node's name. */
   readonly nextNumber: number;
-  /** The latest names that are no longer in use. */
+  /** The most recently retired node names. */
   readonly former: readonly string[];
   /** Undefined until the cluster has answered once. */
   readonly clusterId?: string | undefined;

@@ -1,7 +1,7 @@
 /**
- * The advice of `recover` for the volume of a docker-compose.yml node. The Compose services read
- * only a member's folder. They would overlook data in `standalone`, and a new store would be
- * founded.
+ * The instructions that `recover` prints for the volume of a docker-compose.yml node. The Compose
+ * services read only a member's folder, so they would ignore data in `standalone` and create a new,
+ * empty store.
  */
 import { STANDALONE } from '@kvstore/config';
 import { StartError } from '@kvstore/lifecycle';

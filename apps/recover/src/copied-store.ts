@@ -26,8 +26,9 @@ interface StoreCopy {
 }
 
 /**
- * Runs `use` with the store in `root`, and closes it. What `use` has applied is durable then.
- * `folder` is where the data came from. Rejects with the first failure, also one in the background.
+ * Opens the store in `root`, runs `use`, makes its changes durable, and closes the store. `folder`
+ * is the data's original location, for error messages. Rejects with the first failure, including a
+ * background failure.
  */
 export async function withCopiedStore<Result>(
   { root, label, folder, keyring }: StoreCopy,
@@ -62,8 +63,8 @@ export async function withCopiedStore<Result>(
     await store.close();
     return result;
   } catch (error) {
-    // Fence the store, because closing it would retry the flush forever on a full disk. The copy is
-    // removed.
+    // Fence (disable) the store first, because closing it would retry the flush forever on a full
+    // disk. The copy is deleted anyway.
     await store.fence(error as Error).catch(() => undefined);
     await store.close().catch(() => undefined);
     throw error;

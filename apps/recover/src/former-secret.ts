@@ -1,7 +1,7 @@
 /**
- * Keeps a copy of the old cluster's secret next to the path of the new one. Without
- * `audit.key_file`, audit records are signed with a key that is derived from it, and `kvstore audit
- * verify` looks for it there. No process of the new cluster reads it.
+ * Keeps a copy of the old cluster's secret next to the new secret. Without `audit.key_file`, audit
+ * records are signed with a key derived from the cluster secret, so `kvstore audit verify` needs
+ * this copy for older records. The new cluster never reads the copy.
  */
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-/** The keyring of `kvstore recover`, from the same options as that of a node. */
+/** Opens the keyring for `kvstore recover`, using the same options as a node. */
 import { loadConfig, processSources } from '@kvstore/config';
 import type { Keyring } from '@kvstore/encryption';
 import { FEATURE_OPTIONS } from '@kvstore/features/options';

@@ -1,10 +1,10 @@
 /**
- * Founds a single-node cluster from a storage: an identity with a new disk, and so a new cluster
- * id, and a log that begins where the storage ends.
+ * Creates a single-node cluster around an existing storage: a new disk id, hence a new cluster id,
+ * and a log that begins where the storage ends.
  *
- * The log is new, because the old one names the lost nodes as voters, and its terms and votes were
- * promises to them. Frames carry the id of the cluster, so the old nodes and the new one ignore
- * each other.
+ * The old log cannot be reused: it lists the lost nodes as voters, and its terms and votes were
+ * commitments to those nodes. Messages carry the cluster id, so the old nodes and the new node
+ * ignore each other.
  */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -24,7 +24,7 @@ export interface StorageEnd {
   readonly epoch: number;
 }
 
-/** Returns the id of the cluster. All is durable when it resolves. */
+/** Resolves with the new cluster id, once everything is durable. */
 export async function foundCluster(
   root: string,
   { cluster, node }: { readonly cluster: string; readonly node: NodeId },
@@ -52,7 +52,10 @@ export async function foundCluster(
   return clusterId;
 }
 
-/** In a cluster, the consensus and the storage of a node each have the identity in a folder of their own. */
+/**
+ * Moves `identity.json` into `consensus` and `storage`, because in a cluster member each of these
+ * folders has its own copy.
+ */
 export async function splitIdentity(root: string): Promise<void> {
   for (const part of ['consensus', 'storage']) {
     copyDurably(join(root, 'identity.json'), join(root, part, 'identity.json'));

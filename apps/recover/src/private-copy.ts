@@ -1,8 +1,8 @@
 /**
- * Copies of the files of a node, in which stores can be opened: opening one changes its files.
+ * Makes working copies of a node's storage and log, because opening either one modifies its files.
  *
- * Invariant: no file of the node changes. Files that a store may overwrite are copied. Files that
- * it only reads or deletes are hard-linked, which takes no space.
+ * Invariant: the node's original files never change. Files that a store may overwrite are copied.
+ * Files that it only reads or deletes are hard-linked, which takes no space.
  */
 import {
   chownSync,
@@ -49,8 +49,8 @@ export function copyLog(from: string, to: string): void {
 }
 
 /**
- * Recursively changes the owner of `folder` to that of `like`. Why: an operator is often root, and
- * the service is not.
+ * Gives `folder` the same owner as `like`, recursively if `isDeep`. Why: this command often runs as
+ * root, and the service does not.
  */
 export function ownAs(like: string, folder: string, isDeep = true): void {
   if (process.getuid?.() !== 0) return;

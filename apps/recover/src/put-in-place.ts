@@ -1,7 +1,7 @@
 /**
  * Puts the new data directory in the place of the old one. Each step is a rename.
  *
- *   1. recovery.new → recovery.ready      from here on nothing starts in this directory
+ *   1. recovery.new → recovery.ready      from here on no node starts in this directory
  *   2. old files → before-recovery/      a copy of the secret stays, for audit files
  *   3. recovery.ready → standalone, or the name of a member
  *

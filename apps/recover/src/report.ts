@@ -1,4 +1,4 @@
-/** The output of the command. */
+/** Formats the output of `kvstore recover`. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { STANDALONE } from '@kvstore/config';
@@ -25,7 +25,7 @@ export interface Found extends State {
   readonly survivor: Survivor;
   /** The state of the storage before the log was applied. */
   readonly stored: State;
-  /** Undefined if there was no log to use. */
+  /** The log entries that were applied on top of the storage. Undefined if no log was used. */
   readonly rest: Applied | undefined;
   readonly position: LogPosition;
   /** Other voters of the old cluster. */

@@ -58,9 +58,9 @@ export async function applyRest(
 }
 
 /**
- * Appends a synthetic entry that moves the revision and the ids far ahead, because clients may
- * remember those of writes that are missing: an ETag or the position of a watch must not match a
- * later write, nor the id of a lease a later lease.
+ * Appends a synthetic entry that moves the revision and id counters far ahead, because clients may
+ * remember revisions and ids of lost writes. An old ETag or watch position must not match a new
+ * write, and an old lease id must not match a new lease.
  */
 export function passOverLost(store: LsmStore, machine: StateMachine): void {
   const { term, chain } = store.applied;

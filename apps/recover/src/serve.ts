@@ -1,4 +1,4 @@
-/** Runs the command once, and exits. */
+/** Runs `kvstore recover`, and exits. */
 import { UsageError } from '@kvstore/config';
 import { runMain } from '@kvstore/lifecycle';
 import { HELP, parseOptions } from './arguments.ts';

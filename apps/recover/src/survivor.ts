@@ -1,6 +1,6 @@
 /**
- * Finds the node data in a data directory: members in folders of their names, a standalone node in
- * `standalone`. Read-only.
+ * Finds the surviving node's data in a data directory, without changing anything. A member's folder
+ * is named after the node; a standalone node uses `standalone`.
  */
 import { existsSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -12,8 +12,8 @@ import { isNodeId, type NodeId } from '@kvstore/std';
 
 const PARTS = ['consensus', 'storage'];
 /**
- * The other files of a cluster. They include its secret, so that processes with the old secret
- * cannot talk to the new cluster.
+ * Matches the other cluster files that recovery moves aside. The secret is among them, so that
+ * processes with the old secret cannot talk to the new cluster.
  */
 const OF_A_CLUSTER = /^((node|nats)-\d+|cluster|cluster\.json|cluster-secret(-also)?)$/;
 /** Matches the folders that this command creates. */

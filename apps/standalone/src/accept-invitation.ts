@@ -28,8 +28,9 @@ const ROUTE = '/api/v1/admin/invitations';
 const ENCRYPTION_ROUTE = '/api/v1/admin/encryption';
 const FIRST_ANSWER_MS = 60_000;
 /**
- * The timeout, counted from the first answer. A standalone node first restarts as a member, and a
- * session that it has left open then holds back the feature level for another minute.
+ * The timeout for the invitation, counted from the first response. The limit is generous because a
+ * standalone inviter must first restart as a member, and a session that it left open then delays
+ * raising the feature level by another minute.
  */
 const INVITATION_MS = 180_000;
 const PAUSE_MS = 500;
@@ -122,7 +123,7 @@ export async function tryToJoin(
   return undefined;
 }
 
-/** Throws `StartError` if this node cannot join whatever the gateways of `join` answer. */
+/** Throws `StartError` if the local data or configuration rules out joining. */
 export function checkJoin(config: Config): void {
   if (config.join === undefined) return;
   refuseOtherData(resolve(config.dataDir));

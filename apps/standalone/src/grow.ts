@@ -1,6 +1,6 @@
 /**
- * Converts a standalone node's data to that of the first member of a cluster, keeping its name,
- * keys and idempotency keys.
+ * Converts a standalone node into the first member of a cluster. The node keeps its name, keys and
+ * idempotency keys.
  */
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -23,7 +23,7 @@ export function obstacleTo(config: Config): string | undefined {
   );
 }
 
-/** Idempotent. Rejects before anything has changed, or with a system error. */
+/** Idempotent. Only a system error can make it reject after files have changed. */
 export async function grow(config: Config): Promise<void> {
   const dataDir = resolve(config.dataDir);
   const alone = join(dataDir, STANDALONE);

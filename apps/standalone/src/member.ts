@@ -28,7 +28,8 @@ export async function runMember(start: ServiceStart): Promise<Alone> {
     data = await nodeDataIn(dataDir);
     assert(data !== undefined, 'a node that has joined knows its peers');
   }
-  // The values that the cluster has assigned override these options from earlier starts.
+  // Drop these flags, which may be left over from earlier starts: the values that the cluster has
+  // assigned take precedence.
   const decided = ['node-id', 'gateway-name', 'cluster', 'peers', 'initial-cluster'];
   const none = Object.fromEntries(decided.map((name) => [name, undefined]));
   return replaceBy('node', variablesOf(data, config), withOptions(wordsOf(process), none));
@@ -85,8 +86,8 @@ function variablesOf(
     KVSTORE_NODE_ID: node,
     KVSTORE_GATEWAY_NAME: gatewayNameOf(node),
     ...(cluster !== undefined && { KVSTORE_CLUSTER: cluster }),
-    // Configured addresses override the stored ones. Otherwise this node uses its current host, and
-    // announces it.
+    // Configured addresses override the stored ones. This node's stored address is updated to its
+    // current host, which it announces.
     KVSTORE_PEERS: [
       ...kept.map((each) => withOwnHost(each, node, linkHost ?? host)),
       ...given,

@@ -5,8 +5,8 @@
  *   <data>/<node>/peers.json          all nodes that it knows, itself included
  *   <data>/<node>/consensus, storage  the same as for any member
  *
- * A cluster on this machine has a folder `cluster` next to its nodes, and is run by its own
- * command.
+ * A data directory with a `cluster` folder is ignored here: it holds a local cluster, which
+ * `kvstore cluster` runs.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -43,7 +43,7 @@ function namesIn(dataDir: string): readonly string[] {
   }
 }
 
-/** Empty before the node has taken part. A damaged file is reported when the node opens it. */
+/** Empty until the node has participated in a cluster. A damaged file is reported when the node opens it. */
 function foundersIn(folder: string): readonly string[] {
   try {
     const text = readFileSync(join(folder, 'identity.json'), 'utf8');

@@ -1,5 +1,6 @@
 /**
- * Chooses this node's link address. The port is kept, so that other nodes find it after a restart.
+ * Chooses this node's address for direct links between nodes. The port is persisted, so that other
+ * nodes find this node after a restart.
  */
 import { once } from 'node:events';
 import { createServer } from 'node:net';

@@ -1,10 +1,10 @@
-/** Replaces this process by another program of the package, which keeps its pid and its options. */
+/** Replaces this process with another program of the package (`execve`), keeping the pid and the options. */
 import { fileURLToPath } from 'node:url';
 import { StartError, stopSignals } from '@kvstore/lifecycle';
 
 /**
- * Set by a standalone node that restarts because another node asked to join. Not an option: those
- * begin with KVSTORE_.
+ * The environment variable that a standalone node sets when it restarts because another node asked
+ * to join. It has no KVSTORE_ prefix, because that prefix is for options.
  */
 export const GROWS = 'KV_GROWS';
 

@@ -22,6 +22,6 @@ await runService(FEATURE_OPTIONS, 'start', ['gateway', 'consensus', 'storage'], 
   if (unused !== undefined) start.log.event('warn', unused);
   const addresses = await startStandalone(start, alone);
   process.stdout.write(startBanner(addresses, start.config));
-  // Why: Node writes the cache only at a regular exit, and a node may never have one.
+  // Why: Node writes the cache only on a normal exit, and this process may be killed instead.
   flushCompileCache();
 });

@@ -1,7 +1,8 @@
 /**
  * One durable node in one process: the consensus, storage and gateway services of a cluster over
- * the in-process bus. It opens the data directory, connects the services, and starts the lower ones
- * first. They are stopped in the reverse order. The backup service has a thread of its own.
+ * the in-process bus. This module opens the data directory, connects the services, and starts them
+ * from the bottom layer up. They are stopped in the reverse order. The backup service has a thread
+ * of its own.
  */
 import { MemoryBus } from '@kvstore/bus';
 import type { ClusterClient } from '@kvstore/cluster-client';
@@ -158,7 +159,7 @@ async function dutiesOf(node: string, backups: BackupThread) {
   return { isRunning: true, node, standby: [], troubles };
 }
 
-/** Opens the member and founds its cluster of one. */
+/** Opens the node's data directory and, if it is new, creates a single-node cluster. */
 async function openNode({ config, keyring, log, shutdown }: ServiceStart): Promise<NodeContext> {
   const node = nodeIdOf(config);
   const bus = new MemoryBus();
@@ -264,8 +265,8 @@ async function startServices(
     );
   }
   await directory.establish();
-  // Start the client first, or it would miss the storage's first beacon, and wait a second for the
-  // next one.
+  // Start the client first, or it would miss the storage's first beacon (status broadcast), and
+  // wait a second for the next one.
   client.start();
   replica.start();
   shutdown.add('storage', () => stopReplica(replica, log));
@@ -285,8 +286,8 @@ async function untilReady(
 }
 
 /**
- * If the node is not ready in time, for example on a full disk, reports why. It then serves as much
- * as it can.
+ * If the node is not ready in time, for example on a full disk, reports why. The node then serves
+ * as much as it can.
  */
 async function lateNotice(client: ClusterClient, log: KvLogger): Promise<void> {
   await pause(READY_WAIT_MS);

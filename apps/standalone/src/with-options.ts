@@ -2,7 +2,7 @@
 
 /**
  * `words` may have the form `--http-port 8080` or `--http-port=8080`. The values in `others`
- * replace them, and undefined removes the option.
+ * replace options of the same name, and undefined removes the option.
  */
 export function withOptions(
   words: readonly string[],

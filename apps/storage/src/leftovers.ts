@@ -1,4 +1,7 @@
-/** Folders with old data of a storage. Nothing reads them, and a reseal does not encrypt them. */
+/**
+ * Folders with old data of a storage. Nothing reads them, and a reseal (re-encryption of the stored
+ * data) skips them.
+ */
 import { existsSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { BEFORE_RECOVERY, REMOVED } from '@kvstore/config';

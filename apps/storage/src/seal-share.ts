@@ -1,8 +1,7 @@
 /**
  * Spreads the flushes of the storages over time. All storages apply the same log. With the same
- * limits they would flush in the same second, and none would answer as fast as before. So each one
- * seals its memtables at a different fraction of the limits, which depends on its position among
- * the members.
+ * limits they would flush in the same second, and all slow down at once. So each storage seals its
+ * memtables at a different fraction of the limits, which depends on its position among the members.
  */
 import type { NodeId } from '@kvstore/std';
 

@@ -1,4 +1,7 @@
-/** Loaded by `main.ts` after the compile cache is on, so that the large imports use it. */
+/**
+ * Runs the storage process. `main.ts` loads this module after enabling the compile cache, so that
+ * the large imports are cached.
+ */
 import { flushCompileCache } from 'node:module';
 import { FEATURE_OPTIONS } from '@kvstore/features/options';
 import { runService } from '@kvstore/process';

@@ -1,6 +1,7 @@
 /**
- * Starts the storage process of a member: bus, data directory, control plane, name, replica. Parts
- * are stopped in the reverse order.
+ * Starts the storage process of a member: connects to the bus, opens the data directory and the
+ * control plane, claims the node's name, and starts the replica. Parts are stopped in reverse
+ * order.
  */
 import { join } from 'node:path';
 import { StreamArchive } from '@kvstore/event-log';

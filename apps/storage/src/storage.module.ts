@@ -230,7 +230,10 @@ async function openOnSoundStore(
   }
 }
 
-/** Makes the first release refuse data that it cannot read, instead of reporting it as damaged. */
+/**
+ * Marks the data directory once its feature level has risen, so that the first release of kvstore
+ * refuses to open it instead of reporting it as damaged.
+ */
 function refuseRelease({ directory }: NodeContext, replica: Replica | undefined): void {
   if (replica === undefined || replica.status().featureLevel === RELEASED_LEVEL) return;
   // Ignore a failure: the data is just as safe without this, and the next start retries.

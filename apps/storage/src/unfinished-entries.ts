@@ -1,9 +1,10 @@
 /**
  * Remembers the log entries at which this storage has crashed, so that its next start can say why.
- * An entry is noted when it turns out to be heavy or fails, and forgotten when it is durable.
- * Ordinary entries write nothing.
+ * An entry is recorded when applying it fails or causes a lot of work (measured in bytes), and
+ * forgotten when it is durable. Ordinary entries write nothing.
  *
- * Invariant: the notes are only advice. No entry is skipped, and a file that cannot be read or written stops nothing.
+ * Invariant: the records are only diagnostic. No entry is skipped, and a file that cannot be read
+ * or written stops nothing.
  */
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -19,7 +20,7 @@ const FORMAT = 1;
 const DEATHS_MIN = 2;
 /**
  * Memory needed per byte of work. An entry is held in a memtable, in the file that is built from
- * it, and in garbage. Caches grow with the limit, too.
+ * it, and in garbage. Caches grow with the memory limit, too.
  */
 const MEMORY_PER_WORK = 4;
 const ADVICE_STEP_MIB = 256;

@@ -110,7 +110,7 @@ async function run(argv: readonly string[], env: Environment): Promise<number> {
   }
 }
 
-/** The package that this program is part of, or that the checkout builds when it runs from the sources. */
+/** The root of this program's package. When running from source, the package that the checkout builds. */
 const ROOT = fileURLToPath(
   new URL(import.meta.url.endsWith('.ts') ? '../../../dist/package' : '../../..', import.meta.url),
 );
@@ -150,14 +150,15 @@ async function upgrade({ dataDir, timeoutMs }: UpgradeCommand): Promise<void> {
   const { processes, gateways } = state;
   const services = processes.filter(({ app }) => app !== App.nats);
   const admin = new AdminClient(gateways);
-  // A supervisor of the release keeps no copy of the programs, and starts whatever is built in its
-  // checkout.
+  // A supervisor from the first release keeps no copy of the programs, and starts whatever is built
+  // in its checkout.
   let isOfRelease = false;
   await upgradeCluster({
     processes: services,
     timeoutMs,
     async takeBuild() {
-      // A supervisor of 540eda48 copies the package without its addons. Its copies find them here.
+      // A supervisor at commit 540eda48 copies the package without its native addons, so put them
+      // where those copies will find them.
       copyAddons(join(ROOT, 'package.json'), join(dataDir, 'cluster'));
       const request = { kind: 'take-build', node: process.execPath, root: ROOT } as const;
       const reply = await askSupervisor(join(dataDir, 'cluster'), request);

@@ -1,6 +1,6 @@
 /**
- * `kvstore cluster`, and in a checkout `npm run cluster`: the local cluster as separate processes. Compiled code is kept in
- * Node's cache, so that the commands that another terminal sends start at once.
+ * `kvstore cluster`, and in a checkout `npm run cluster`: the local cluster as separate processes.
+ * Compiled code is kept in Node's cache, so that subcommands such as `status` start quickly.
  */
 import { enableCompileCache } from 'node:module';
 

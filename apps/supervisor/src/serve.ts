@@ -1,4 +1,7 @@
-/** Loaded by `main.ts` after the compile cache is on, so that the imports use it. */
+/**
+ * Runs `kvstore cluster`. `main.ts` loads this module after enabling the compile cache, so that the
+ * imports are cached.
+ */
 import { runCommand } from './command.ts';
 
 await runCommand(process.argv.slice(2), process.env);

@@ -1,4 +1,4 @@
-/** Turns notices about clocks that differ from log time into log lines for an operator. */
+/** Logs notices about clocks that differ from log time, the cluster's shared time in the Raft log. */
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import type { ClockNotice } from '@kvstore/sequencer';
 import { assertNever, roughDuration } from '@kvstore/std';

@@ -1,4 +1,4 @@
-/** The backups, and what their service does. */
+/** Lists the backups, and shows the state of the backup service. */
 import { KvError, type ReplyOf } from '@kvstore/client';
 import { Outcome, Problem, Table } from '../parts/controls.tsx';
 import { bytes, count, rounded, time } from '../parts/format.ts';
@@ -14,7 +14,8 @@ const EVERY_MS = 2_000;
 
 export function BackupsView({ session }: { session: Session }) {
   const { kv, standing } = session;
-  // Why it stops asking: each request without a backup service is an error in the gateway's log and metrics.
+  // Stop polling if there is no backup service, because each request would add an error to the
+  // gateway's log and metrics.
   const list = useLoaded(
     () => kv.call('BackupList', {}, { retry: false }),
     [kv],
@@ -152,7 +153,10 @@ function Ranges({ of }: { of: Backups['restorable'] }) {
   );
 }
 
-/** The code alone does not tell a missing service from other outages. */
+/**
+ * Also checks the message, because the error code does not distinguish a missing service from other
+ * outages.
+ */
 function isNotSetUp(error: unknown): boolean {
   return KvError.is(error, 'UNAVAILABLE') && error.message.includes('backup_folder');
 }

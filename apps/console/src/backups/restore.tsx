@@ -1,4 +1,4 @@
-/** The form that starts a restore, and the progress of one. */
+/** The form that starts a restore, and the restore's progress display. */
 import type { ReplyOf, RequestOf } from '@kvstore/client';
 import { useState } from 'preact/hooks';
 import { Field, Form, Outcome, Question, Select } from '../parts/controls.tsx';

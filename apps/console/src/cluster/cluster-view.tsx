@@ -1,4 +1,7 @@
-/** The cluster as it is now: what it needs, its nodes, its last hour, the requests of this gateway, its capacity and its quotas. */
+/**
+ * The cluster overview: problems that need attention, nodes, the last hour's history, this
+ * gateway's requests, capacity and quotas.
+ */
 import type { ReplyOf } from '@kvstore/client';
 import { Problem, Table } from '../parts/controls.tsx';
 import { byNode, bytes, count, micros, percent } from '../parts/format.ts';
@@ -20,7 +23,7 @@ type Capacity = NonNullable<Status['capacity']>[number];
 const EVERY_MS = 1_000;
 const HISTORY_SECONDS = 3_600;
 const ENCRYPTION_EVERY_MS = 10_000;
-/** A member that does not answer is waited for as long. */
+/** The timeout also limits the wait for an unresponsive member. */
 const CALL = { timeout: '2s', retry: false } as const;
 const [BLUE, ORANGE, RED] = ['#2f81f7', '#db8b1f', '#e5484d'];
 const RATES = [
@@ -144,7 +147,8 @@ function showRange(range: TimeRange): void {
 }
 
 function History({ metrics, range }: { metrics: Metrics; range: TimeRange }) {
-  // Why not the browser's clock: it may differ from the one that the minutes are named by.
+  // Use the server's time, because the browser's clock may differ from the clock that timestamps
+  // the metrics.
   const span = spanOf(range, Date.parse(metrics.at ?? ''));
   return (
     <section>

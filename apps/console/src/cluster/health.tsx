@@ -1,4 +1,4 @@
-/** The health of a member's consensus and storage, the same in every view. */
+/** A badge for the health of a member's consensus and storage services, shared by all views. */
 import { Badge } from '../parts/controls.tsx';
 import { faultOf, type Member } from './needs.ts';
 

@@ -2,7 +2,7 @@
  * CodeMirror with the console's colours.
  *
  * The editor lives in a shadow root, where CodeMirror uses constructed style sheets, so the page's
- * policy need not allow inline styles.
+ * content security policy need not allow inline styles.
  */
 import { defaultKeymap, history, historyKeymap } from '@codemirror/commands';
 import { json } from '@codemirror/lang-json';
@@ -82,7 +82,7 @@ export function createEditor(host: HTMLElement, onInput: (text: string) => void)
   const show = (content: EditorContent): void => {
     const { text, language, readOnly } = content;
     isShowing = true;
-    // A new state, so that undo does not go back to an empty text.
+    // Start with a fresh state, so that undo cannot go back to the empty document.
     if (shown === undefined) view.setState(EditorState.create({ doc: text, extensions }));
     else if (text !== view.state.doc.toString()) {
       view.dispatch({ changes: { from: 0, to: view.state.doc.length, insert: text } });

@@ -1,4 +1,4 @@
-/** The script that is loaded when the first value is opened. */
+/** Entry point of the editor bundle, which is loaded lazily when the first value is opened. */
 import { diffLines } from 'diff';
 import { createEditor } from './code-mirror.ts';
 import { formatYaml, yamlError } from './yaml.ts';

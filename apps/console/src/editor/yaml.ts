@@ -1,7 +1,7 @@
 /** Checks and formats YAML. */
 import { parseAllDocuments } from 'yaml';
 
-/** Scalars stay text, so formatting rounds no number. */
+/** The failsafe schema keeps scalars as text, so formatting never rounds a number. */
 const documentsOf = (text: string) => parseAllDocuments(text, { schema: 'failsafe' });
 
 /** The first error with its line. Undefined if the text is valid. */

@@ -1,4 +1,7 @@
-/** The dialog that adds an index. If the store refuses it, the dialog stays open with what was typed. */
+/**
+ * The dialog that adds an index. If the store rejects the index, the dialog stays open and keeps
+ * the input.
+ */
 import { useState } from 'preact/hooks';
 import { Checkbox, Field, Form, Modal, Problem, Select } from '../parts/controls.tsx';
 import { useAction } from '../parts/hooks.ts';
@@ -7,7 +10,7 @@ import { firstRange } from '../permissions.ts';
 import type { Session } from '../session.ts';
 import { VALUE_NAMES } from './search.ts';
 
-/** Each type has the prefix that the API gives a field of it. */
+/** The field types, as pairs of the API's type prefix and a label. */
 const TYPES = [
   ['', 'text'],
   ['nocase:', 'text, any case'],

@@ -1,4 +1,7 @@
-/** The indexes of all namespaces, and a search in one of them. The address names the index and the search. */
+/**
+ * Lists the indexes of all namespaces, and searches one of them. The URL holds the selected index
+ * and the search terms.
+ */
 import { useState } from 'preact/hooks';
 import { Badge, Confirm, Field, Form, Outcome, Problem } from '../parts/controls.tsx';
 import { count } from '../parts/format.ts';
@@ -21,7 +24,7 @@ export function IndexesView({ session, query }: { session: Session; query: strin
   return <Content session={session} search={search} />;
 }
 
-/** A user that may not list the indexes can still search one whose name it knows. */
+/** Lets a user who may not list indexes search an index by entering its name. */
 function Named({ session, search }: { session: Session; search: Search }) {
   return (
     <section key={JSON.stringify(search)}>

@@ -1,13 +1,13 @@
-/** Two texts, line by line. */
+/** Shows a line-by-line diff of two texts. */
 import { useMemo } from 'preact/hooks';
 import { useLoaded } from '../parts/hooks.ts';
 import { loadEditor } from './value-editor.tsx';
 
 const DIFF_MS_MAX = 500;
-/** Unchanged lines that are shown beside a change. */
+/** The number of unchanged lines shown around a change. */
 const CONTEXT = 3;
 
-/** A text is undefined if the value is none. */
+/** `from` or `to` is undefined if that value is not text. */
 export function Difference({ from, to }: { from: string | undefined; to: string | undefined }) {
   const { value: editor } = useLoaded(loadEditor, []);
   const changes = useMemo(
@@ -39,7 +39,7 @@ export function Difference({ from, to }: { from: string | undefined; to: string 
   );
 }
 
-/** Every line gets an end, so a line that is appended does not change the one before it. */
+/** Ends both texts with a newline, so that appending a line does not mark the previous line as changed. */
 function terminated(from: string, to: string): [string, string] {
   const isDone = [from, to].every((text) => text === '' || text.endsWith('\n'));
   return isDone ? [from, to] : [from && `${from}\n`, to && `${to}\n`];

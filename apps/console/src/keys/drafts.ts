@@ -2,8 +2,8 @@
  * Unsaved edits, kept in memory independently of the views.
  *
  * Invariant: a draft is dropped only when it is saved, or after the user confirms. It survives
- * navigation and an expired login, and the browser asks before leaving the page. Only its author
- * sees it. Drafts typed before any login belong to the first user who logs in.
+ * navigation and an expired login, and the browser asks before leaving the page. A draft is visible
+ * only to its author. Drafts typed before any login belong to the first user who logs in.
  */
 import type { Entry } from '@kvstore/client';
 import { useLayoutEffect, useState } from 'preact/hooks';

@@ -1,8 +1,8 @@
 /**
- * The state of a key that is open, and the writes that change it.
+ * The state of the key that is open in the editor, and the writes that change it.
  *
  * Invariant: every write and delete is conditional on the key still being what the user has seen.
- * After a conflict the draft stays, and the user is shown what it would overwrite.
+ * After a conflict the draft stays, and the user is shown what saving would overwrite.
  */
 import { type Entry, KvError, type PutOptions } from '@kvstore/client';
 import { useMemo, useState } from 'preact/hooks';
@@ -33,7 +33,10 @@ export interface Seen {
   readonly entry: Entry | undefined;
 }
 
-/** A user who may write but not read can still create keys. */
+/**
+ * Reads the key. For a user who may write but not read, reports the key as missing, so that the
+ * user can still create it.
+ */
 export async function read({ kv, standing }: Session, { namespace, key }: Place): Promise<Seen> {
   if (!may(standing, 'kvstore:read', key) && may(standing, 'kvstore:write', key))
     return { entry: undefined };
@@ -67,7 +70,8 @@ export function useEditing({ session, place, onChanged }: KeyProps, first: Seen)
   };
   const refresh = async (): Promise<void> => {
     const seen = await read(session, place);
-    // The user may have left during a slow save, come back, and continued typing.
+    // Drop the draft only if it is unchanged: during a slow save, the user may have left, come back
+    // and continued typing.
     if (drafts.at(place) === draft) drafts.set(place, undefined);
     setSeen({ ...seen, round: round + 1 });
     setConflict(undefined);

@@ -1,4 +1,4 @@
-/** What can be done in a folder: create or open a key, upload files, delete all of it. */
+/** The actions of a folder: create or open a key, upload files, and delete the folder. */
 import { KvError } from '@kvstore/client';
 import { useState } from 'preact/hooks';
 import { Field, FileButton, Form, Modal, Outcome, Question } from '../parts/controls.tsx';
@@ -19,11 +19,11 @@ export function FolderActions({ session, address, onChanged }: FolderProps) {
   const kv = session.kv.namespace(address.namespace);
   const action = useAction();
   const [isNaming, setNaming] = useState(false);
-  /** The number of keys that the user is asked to delete. */
+  /** The number of keys to delete, set while the confirmation dialog is open. */
   const [doomed, setDoomed] = useState<number>();
   const mayWrite = may(session.standing, 'kvstore:write');
   const parent = folderOf(prefix, separator);
-  // A user may be limited to a prefix that is no folder.
+  // A user may be limited to a prefix that is not a whole folder.
   const folder = may(session.standing, 'kvstore:write', parent) ? parent : prefix;
   const change = (work: () => Promise<string>): void => action.run(() => work().finally(onChanged));
   const upload = async (files: readonly File[]): Promise<string> => {

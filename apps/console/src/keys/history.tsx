@@ -1,4 +1,4 @@
-/** The versions of a key, and the difference of any two. */
+/** Lists the versions of a key, and shows the diff between any two. */
 import type { Entry } from '@kvstore/client';
 import { useState } from 'preact/hooks';
 import { Problem, Table } from '../parts/controls.tsx';
@@ -12,7 +12,7 @@ import { type Place, type Versions, versionsOf } from './versions.ts';
 interface HistoryProps {
   readonly session: Session;
   readonly place: Place;
-  /** Undefined: the user may not write the key. */
+  /** Undefined if the user may not write the key. */
   readonly onRestore: ((version: Entry) => void) | undefined;
 }
 

@@ -1,4 +1,4 @@
-/** A value that is an image. In an `img` element, an SVG runs no script and loads nothing. */
+/** Previews an image value. Inside an `img` element, an SVG cannot run scripts or load resources. */
 import type { Entry } from '@kvstore/client';
 import { useState } from 'preact/hooks';
 import { Problem } from '../parts/controls.tsx';
@@ -14,7 +14,10 @@ export function Image({ of: entry }: { of: Entry }) {
   return <img class="preview" src={url} alt="The value" onError={() => setBroken(url)} />;
 }
 
-/** Why no blob URL: opened in a tab of its own, an SVG would have the origin of the console. */
+/**
+ * Uses a data URL, because an SVG opened from a blob URL in its own tab would run with the
+ * console's origin.
+ */
 async function dataUrl(entry: Entry, type: string): Promise<string> {
   const reader = new FileReader();
   reader.readAsDataURL(new Blob([await blobOf(entry)], { type }));

@@ -1,4 +1,4 @@
-/** One key: its value, type, time to live and tags to read and to change, and its history. */
+/** The editor of one key: shows and changes its value, content type, TTL and tags, and shows its history. */
 import type { Entry } from '@kvstore/client';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { EditorModule } from '../editor/main.ts';
@@ -187,7 +187,10 @@ function Conflict({ with: theirs, text }: { with: Entry | undefined; text: strin
   );
 }
 
-/** `hasFields`: type and tags are in the form. */
+/**
+ * Summarizes the entry's metadata. With `hasFields`, omits the content type and tags, because the
+ * form shows them.
+ */
 function factsOf(entry: Entry, hasFields: boolean): string {
   const { version, revision, size, updatedAt, expiresAt, lease, contentType, tags } = entry;
   return [

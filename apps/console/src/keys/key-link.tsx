@@ -1,4 +1,4 @@
-/** The name of a key, which opens it in the key browser. */
+/** A link that opens a key in the key browser. */
 import { linkTo } from './address.ts';
 
 export function KeyLink({ namespace, name }: { namespace: string; name: string }) {

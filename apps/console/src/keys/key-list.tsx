@@ -1,4 +1,4 @@
-/** One page of a folder: its folders with the number of their keys, then its keys. */
+/** Lists one page of a folder: first its subfolders with their key counts, then its keys. */
 import type { Entry, KvClient } from '@kvstore/client';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { Problem } from '../parts/controls.tsx';
@@ -12,9 +12,9 @@ import { SelectionActions, useSelection } from './selection.tsx';
 interface KeyListProps {
   readonly session: Session;
   readonly address: Address;
-  /** If there are any, the user may list only these prefixes here. They are shown as folders. */
+  /** If not empty, the only prefixes of this folder that the user may list. They are shown as subfolders. */
   readonly parts: readonly string[];
-  /** The list is read again when it changes. */
+  /** A counter of writes. The list reloads whenever it changes. */
   readonly changes: number;
 }
 
@@ -163,7 +163,7 @@ function Details({ of: { size, contentType, lease, expiresAt } }: { of: Entry })
   );
 }
 
-/** One folder after the other: a count reads all keys of its folder. */
+/** Counts the keys of each folder, one folder at a time, because a count reads all keys of its folder. */
 function useCounts(kv: KvClient, folders: readonly string[] | undefined) {
   const [counts, setCounts] = useState<ReadonlyMap<string, string>>(new Map());
   useEffect(() => {

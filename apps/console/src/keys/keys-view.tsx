@@ -1,4 +1,7 @@
-/** The key browser: a folder, and one key that is open. The page's address names both. */
+/**
+ * The key browser: a folder listing, and an editor for the open key. The URL holds both the folder
+ * and the key.
+ */
 import { useState } from 'preact/hooks';
 import { Field, Form, Select } from '../parts/controls.tsx';
 import { useLoaded } from '../parts/hooks.ts';
@@ -14,7 +17,10 @@ export function KeysView({ session, query }: { session: Session; query: string }
   const listable = listablePrefixes(standing);
   const home = { ...firstRange(standing), ...(listable.length > 1 && { prefix: '' }) };
   const asked = addressOf(query, home);
-  /** Of a folder that the user may list only in part, the list shows the part with the open key, or else all parts. */
+  /**
+   * If the user may list only some prefixes of a folder, show the prefix that contains the open
+   * key, or else all of those prefixes.
+   */
   const partsOf = (whole: string) => listable.filter((it) => it !== whole && it.startsWith(whole));
   const openPart = partsOf(asked.prefix).find((it) => asked.key?.startsWith(it));
   const address = { ...asked, prefix: openPart ?? asked.prefix };

@@ -1,4 +1,7 @@
-/** Checks the text of the editor against the schemas of its key while the user types. The gateway decides, as for a write. */
+/**
+ * Checks the text of the editor against the schemas of its key while the user types. The gateway
+ * validates the text, just as it would for a write.
+ */
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { KeyProps } from './editing.ts';
 

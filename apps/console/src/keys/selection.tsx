@@ -1,5 +1,5 @@
 /**
- * Several keys of one page of the list, to export or delete together.
+ * Selects several keys on one page of the list, to export or delete them together.
  *
  * Invariant: only keys that are in the list are selected. They are deleted in one transaction, and only if each
  * is still at the revision that is listed.
@@ -21,7 +21,10 @@ export function useSelection(entries: readonly Entry[]) {
   const lastClicked = useRef<string>(null);
   const selected = entries.filter(({ key }) => keys.has(key));
   const select = (chosen: readonly Entry[]): void => setKeys(new Set(chosen.map(({ key }) => key)));
-  /** With `isRange`, all keys from the one that was clicked before take the new state of this one. */
+  /**
+   * Toggles a key. With `isRange` (shift-click), every key between the last clicked key and `entry`
+   * gets the same new state.
+   */
   const toggle = (entry: Entry, isRange: boolean): void => {
     const at = entries.indexOf(entry);
     const before = entries.findIndex(({ key }) => key === lastClicked.current);
@@ -97,7 +100,7 @@ export function SelectionActions({
 /** The file has the format of `kvstore export`, which leaves out keys with a lease. */
 async function exportKeys(kv: KvClient, keys: readonly string[]): Promise<string> {
   const entries = await kv.getMany(keys);
-  // The browser's clock may have been set since the login.
+  // Resync with the store's time, because the browser's clock may have changed since the login.
   if (entries.some((entry) => entry?.expiresAt)) setStoreTime((await kv.call('WhoAmI', {})).time);
   const lines = entries.flatMap((entry) => (entry && !entry.lease ? lineOf(entry) : []));
   saveFile(`${kv.namespaceName}.jsonl`, new Blob(lines));

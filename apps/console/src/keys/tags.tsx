@@ -1,4 +1,4 @@
-/** The tags of a key, a row for each. */
+/** Edits the tags of a key, one row per tag. */
 import { Field } from '../parts/controls.tsx';
 import type { Tag } from './editable.ts';
 

@@ -1,4 +1,4 @@
-/** The editor of a text. Its code is large, so it is loaded when the first value is opened. */
+/** The text editor for values. Its code is large, so it is loaded when the first value is opened. */
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import type { Editor, EditorContent } from '../editor/code-mirror.ts';
 import type { EditorModule } from '../editor/main.ts';
@@ -20,7 +20,7 @@ export function ValueEditor({ module, onInput, ...content }: ValueEditorProps) {
     editor.current = module.createEditor(host.current as HTMLElement, (it) => listener.current(it));
     return editor.current.destroy;
   }, []);
-  // Not after the paint: the user may have typed on by then.
+  // Update before the paint, or stale content could overwrite what the user has typed since.
   useLayoutEffect(() => editor.current?.show(content));
   return <div ref={host} class="editor" />;
 }

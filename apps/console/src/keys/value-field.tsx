@@ -1,4 +1,7 @@
-/** The value of a key as text, with its language and what is wrong with it. */
+/**
+ * The form field for a key's value: the text editor, the detected language, and any syntax or
+ * schema error.
+ */
 import type { EditorContent } from '../editor/code-mirror.ts';
 import type { EditorModule } from '../editor/main.ts';
 import { indentJson, jsonError, type Language } from './formats.ts';
@@ -7,7 +10,7 @@ import { ValueEditor } from './value-editor.tsx';
 interface ValueFieldProps extends EditorContent {
   readonly module: EditorModule;
   readonly error: string | undefined;
-  /** Of a schema. It is shown if there is no `error`. */
+  /** The schema violation, if any. Shown only if there is no `error`. */
   readonly violation: string | undefined;
   readonly notes: readonly (string | false)[];
   readonly onInput: (text: string) => void;

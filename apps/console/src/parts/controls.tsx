@@ -1,4 +1,4 @@
-/** Parts that all views use. They are the browser's own elements, so they work with a keyboard. */
+/** UI controls shared by all views. They use native HTML elements, so they work with a keyboard. */
 import { KvError } from '@kvstore/client';
 import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
@@ -152,7 +152,7 @@ export function FileButton({ label, multiple = false, onFiles }: FileButtonProps
         multiple={multiple}
         onChange={({ currentTarget }) => {
           onFiles([...(currentTarget.files ?? [])]);
-          // So that the same file can be chosen again.
+          // Reset the input, so that the same file can be chosen again.
           currentTarget.value = '';
         }}
       />
@@ -217,13 +217,13 @@ export function Question({ text, answer, onConfirm, onClose }: QuestionProps) {
 
 interface ConfirmProps {
   readonly label: string;
-  /** Tells the buttons of a table apart for a screen reader. */
+  /** The name of the affected item, which lets a screen reader distinguish the buttons of a table. */
   readonly of?: string;
   readonly question: string;
   readonly onConfirm: () => void;
 }
 
-/** A button for what cannot be taken back. */
+/** A button that asks for confirmation before an irreversible action. */
 export function Confirm({ label, of, question, onConfirm }: ConfirmProps) {
   const [isAsking, setAsking] = useState(false);
   return (
@@ -254,12 +254,15 @@ export interface TableProps<Row> {
   readonly title: string;
   readonly rows: readonly Row[] | undefined;
   readonly idOf: (row: Row) => string | number | undefined;
-  /** A title that begins with `#` is that of numbers. The column `Actions` stays in view on a phone. */
+  /** A title that begins with `#` marks a numeric column. The `Actions` column stays in view on a phone. */
   readonly columns: readonly (Column<Row> | false)[];
   readonly empty?: ComponentChildren;
-  /** The rows could not be refreshed. They lose their colours, so that nothing looks healthy that may not be. */
+  /**
+   * Whether the last refresh failed. Stale rows lose their colours, so that outdated data does not
+   * look healthy.
+   */
   readonly isStale?: boolean;
-  /** On a phone, a row takes several lines and does not scroll sideways. */
+  /** Whether rows wrap onto several lines on a phone, instead of scrolling sideways. */
   readonly wraps?: boolean;
   /** Controls between the title and the rows. */
   readonly children?: ComponentChildren;

@@ -36,7 +36,7 @@ export function time(at: Date | string | null | undefined): string | undefined {
   return at ? new Date(at).toLocaleString('sv') : undefined;
 }
 
-/** The remaining time, in the largest unit of which there are two. */
+/** Formats the remaining time in the largest unit that gives a value of at least 2. */
 export function timeLeft(until: Date | string | undefined): string | undefined {
   if (until === undefined) return undefined;
   const seconds = Math.max(0, secondsUntil(until));

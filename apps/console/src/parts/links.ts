@@ -8,7 +8,7 @@ export function viewLink(hash: string, fields: Fields): string {
   return `${hash}?${new URLSearchParams(given).toString()}`;
 }
 
-/** A field that is missing or empty has its default. */
+/** Parses the query. Missing or empty fields get their defaults. */
 export function fieldsOf<Name extends string>(
   query: string,
   defaults: Readonly<Record<Name, string>>,

@@ -1,4 +1,7 @@
-/** Large parts of the console are scripts of their own, which are loaded when they are first needed. Each sets one global. */
+/**
+ * Loads a large part of the console on first use. Each such part is a separate script that sets one
+ * global variable.
+ */
 import { STORE } from '../session.ts';
 
 /** Runs the script inline, because the content security policy allows scripts only by hash, not by URL. */

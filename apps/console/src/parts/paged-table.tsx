@@ -1,4 +1,4 @@
-/** A table of named things, sorted by id. A long one gets a filter and pages. */
+/** A table whose rows are sorted by id. Long tables get a filter and pagination. */
 import { useState } from 'preact/hooks';
 import { Field, Table, type TableProps } from './controls.tsx';
 
@@ -8,7 +8,7 @@ const SHORT_ROWS = 10;
 const NATURAL = new Intl.Collator(undefined, { numeric: true });
 
 interface PagedTableProps<Row> extends TableProps<Row> {
-  /** The plural for the rows, such as `roles`. */
+  /** The plural noun for the rows, such as `roles`. */
   readonly noun: string;
   /** The texts that the filter searches besides the id. */
   readonly textsOf?: (row: Row) => readonly (string | undefined)[] | undefined;

@@ -1,4 +1,4 @@
-/** The store's time, by which keys expire. The browser's clock may differ from it. */
+/** Tracks the store's clock, which determines when keys expire. The browser's clock may differ from it. */
 let aheadMs = 0;
 
 export function setStoreTime(now: Date | string | null | undefined): void {

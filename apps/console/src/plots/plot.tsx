@@ -1,4 +1,4 @@
-/** Lines over time. The legend has their newest values, or those under the pointer. */
+/** A line chart over time. The legend shows the newest values, or the values under the pointer. */
 import { useEffect, useRef } from 'preact/hooks';
 import type UPlot from 'uplot';
 import { Problem } from '../parts/controls.tsx';
@@ -10,11 +10,14 @@ import type { Span } from './time-range.ts';
 interface PlotProps {
   readonly title: string;
   readonly lines: readonly { readonly label: string; readonly colour: string }[];
-  /** Seconds of Unix time, then the values of each line. */
+  /** The first array holds Unix times in seconds, and each further array the values of one line. */
   readonly data: readonly (readonly (number | null)[])[];
-  /** Of a user's series: any period, and values of any size and sign. */
+  /**
+   * Whether the plot shows a user's time series, which may cover any period and have values of any
+   * size and sign.
+   */
   readonly isOfUser?: boolean;
-  /** The time that is shown. By default it is that of the data. */
+  /** The time range to show. Defaults to the range of the data. */
   readonly span?: Span;
   /** Called when the user has dragged over a part of the plot. */
   readonly onZoom?: (span: Span) => void;
@@ -43,7 +46,7 @@ const USER_AXES: UPlot.Axis[] = [
 export function Plot({ title, lines, data, isOfUser = false, span, onZoom }: PlotProps) {
   const place = useRef<HTMLDivElement>(null);
   const plot = useRef<UPlot>(null);
-  // The chart is made once, and its callbacks need the present props.
+  // The chart is created once, so its callbacks read the current props from this ref.
   const latest = useRef({ span, onZoom });
   latest.current = { span, onZoom };
   const { value: Chart, error } = useLoaded(() => loadScript<typeof UPlot>('plot'), []);

@@ -1,11 +1,11 @@
-/** Chooses the time that plots show: a period that follows the present, or fixed times. */
+/** Selects the time range of plots: a rolling period that ends now, or fixed start and end times. */
 import { Field, Form, Problem, Select } from '../parts/controls.tsx';
 import { time } from '../parts/format.ts';
 import { PERIODS, rangeOf, spanOf, type TimeRange } from './time-range.ts';
 
 interface RangePickerProps {
   readonly range: TimeRange;
-  /** No longer period is offered. */
+  /** The longest period to offer. */
   readonly secondsMax?: number;
   readonly onRange: (range: TimeRange) => void;
 }
@@ -19,7 +19,10 @@ export function RangePicker({ range, secondsMax = Infinity, onRange }: RangePick
   const periods = [...PERIODS]
     .filter(([, seconds]) => seconds <= secondsMax)
     .map(([name]) => [name, `last ${name}`] as const);
-  /** Fixes the range at its present times, or one length before or after them. */
+  /**
+   * Pins the range to fixed times, shifted back (-1) or forward (1) by its own length, or not
+   * shifted (0).
+   */
   const move = (direction: -1 | 0 | 1): void => {
     const present = spanOf(range);
     if (present instanceof Error) return;

@@ -31,13 +31,13 @@ export function spanOf({ period, from, until }: TimeRange, nowMs = Date.now()): 
   return start < end ? [start, end] : new Error('"From" must be earlier than "Until".');
 }
 
-/** The times are in UTC, so that a link shows the same in every time zone. */
+/** The times are in UTC, so that a link shows the same range in every time zone. */
 export function rangeOf([from, until]: Span): TimeRange {
   const textOf = (second: number): string => new Date(second * 1_000).toISOString();
   return { period: '', from: textOf(Math.floor(from)), until: textOf(Math.ceil(until)) };
 }
 
-/** The shortest round length of a bucket that does not give a plot too many points. */
+/** Returns the shortest round bucket length that gives at most `BUCKETS_MAX` points. */
 export function stepOf([from, until]: Span): number {
   const least = (until - from) / BUCKETS_MAX;
   return STEPS.find((step) => step >= least) ?? Math.ceil(least / DAY) * DAY;

@@ -1,4 +1,7 @@
-/** The JSON Schemas of a namespace. The address names the namespace, and the prefix and version of an open schema. */
+/**
+ * Lists the JSON Schemas of a namespace. The URL holds the namespace, and the prefix and version of
+ * the open schema.
+ */
 import { Confirm, Field, Form, Outcome, Problem } from '../parts/controls.tsx';
 import { useAction, useLoaded } from '../parts/hooks.ts';
 import { fieldsOf, viewLink } from '../parts/links.ts';

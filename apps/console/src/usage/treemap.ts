@@ -7,7 +7,10 @@ export interface Tile {
   readonly height: number;
 }
 
-/** One tile for each size, which must be above 0. Each cut halves the sum, across the longer side. */
+/**
+ * Returns one tile per size. Sizes must be above 0. Recursively cuts the rectangle's longer side,
+ * so that both parts hold about half of the total.
+ */
 export function tilesOf(sizes: readonly number[], whole: Tile): readonly Tile[] {
   if (sizes.length < 2) return sizes.map(() => whole);
   const total = sizes.reduce((sum, size) => sum + size);

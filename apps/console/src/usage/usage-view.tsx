@@ -1,4 +1,7 @@
-/** What fills a namespace, as a treemap, and the hottest keys, as bars. The address names the folder. */
+/**
+ * Shows the space usage of a namespace as a treemap, and the hottest keys as bars. The URL holds
+ * the selected folder.
+ */
 import type { KvClient, Usage } from '@kvstore/client';
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import { type Address, addressOf, foldersOf, linkTo } from '../keys/address.ts';
@@ -71,7 +74,7 @@ function Sizes({
   kv: KvClient;
   address: Address;
 }) {
-  // A scan may be long: it ends when the user leaves.
+  // A scan can take long, so abort it when the user leaves the view.
   const scan = useMemo(() => new AbortController(), []);
   useEffect(() => () => scan.abort(), []);
   const options = { delimiter: separator, limit: GROUPS, signal: scan.signal };
@@ -146,10 +149,10 @@ function Sizes({
   );
 }
 
-/** Steps of the golden angle keep neighbours apart. */
+/** Stepping by the golden angle gives neighbouring tiles distinct colours. */
 const hueOf = (place: number): string => String((212 + 137.5 * place) % 360);
 
-/** The groups beyond the limit, as one without a name. */
+/** Sums the groups beyond the limit into one unnamed group. */
 function othersOf(usage: Usage): Usage['groups'] {
   const rest = (of: 'keys' | 'bytes') => usage.groups.reduce((sum, it) => sum - it[of], usage[of]);
   const others = { name: '', folder: false, keys: rest('keys'), bytes: rest('bytes') };

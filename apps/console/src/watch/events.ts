@@ -1,5 +1,6 @@
 /**
- * The latest changes of a prefix. They are read from the feed, because a watch does not tell when a change happened.
+ * The latest changes of a prefix. They are read from the change feed, because a watch does not
+ * report when a change happened.
  *
  * Invariant: after an outage, reading continues at the same cursor, so no change is missed or shown twice.
  */

@@ -1,4 +1,7 @@
-/** Changes as they happen. The address names the revision where they begin, so they are there again after a visit to a key. */
+/**
+ * Shows changes live. The URL holds the starting revision, so the same changes reappear when the
+ * user opens a key and comes back.
+ */
 import type { KvClient } from '@kvstore/client';
 import { useState } from 'preact/hooks';
 import { KeyLink } from '../keys/key-link.tsx';

@@ -1,4 +1,4 @@
-/** `kvstore restore`: a backup becomes the data directory of a new cluster of one node. */
+/** `kvstore restore` builds the data directory of a new single-node cluster from a backup. */
 import { enableCompileCache } from 'node:module';
 
 enableCompileCache();

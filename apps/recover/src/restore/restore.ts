@@ -1,11 +1,11 @@
 /**
- * Makes the data directory of a new cluster of one node from a backup. Its log begins after the restored
- * storage, so a node that joins later takes a snapshot.
+ * Builds the data directory of a new single-node cluster from a backup. The log begins after the
+ * restored storage, so a node that joins later receives a snapshot.
  *
  * Invariants
- *   1. Everything is built in `restore.new`, and one rename makes it `standalone` when it is durable.
- *   2. Nothing starts in the data directory between these two steps. So after a kill it refuses to serve until
- *      the restore is run again, or has the whole result.
+ *   1. Everything is built in `restore.new`. Once durable, the result is renamed to `standalone`.
+ *   2. No node starts in the data directory during a restore. After a crash, the directory either
+ *      has the complete result, or cannot be served until the restore is run again.
  *   3. Existing data is never changed.
  */
 import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs';

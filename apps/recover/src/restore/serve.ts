@@ -1,4 +1,4 @@
-/** Runs the command once, and exits. */
+/** Runs `kvstore restore`, and exits. */
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { BackupError, destinationOf, openTarget } from '@kvstore/backup';

@@ -3,8 +3,8 @@
  * is down, so a connection attempt (a call) here means that a cluster expects one of its nodes at
  * this address.
  *
- * A call cannot be authenticated, because the secret of the cluster may have been lost with the disk.
- * So it may keep an unused store from serving, but never stops one that has data.
+ * A call cannot be authenticated, because the secret of the cluster may have been lost with the
+ * disk. So a call may keep an unused store from serving, but never stops one that has data.
  */
 import { randomBytes } from 'node:crypto';
 import { type LinkEndpoint, LinkListener, type LinkRefusal } from '@kvstore/bus';
@@ -23,13 +23,13 @@ export interface Call {
 
 /** Members of version 0.2 pause for up to 5 s between two calls, later ones for up to 1 s. */
 const SILENCE_MS = 6_000;
-/** Members call four times a second within one machine. The start of a node takes about as long. */
+/** On a single machine, members call four times a second. A node takes about that long to start anyway. */
 const LAPTOP_SILENCE_MS = 300;
 const SECRET_BYTES = 32;
 const GROUP = 'g0';
 
 export class ClusterCalls {
-  /** Whether the node is reached from its own machine only, at the default address. */
+  /** Whether the node listens only on loopback, with the default link port. */
   readonly isOnLaptop: boolean;
   readonly endpoint: LinkEndpoint;
   onCall: (call: Call) => void = () => undefined;
@@ -66,7 +66,7 @@ export class ClusterCalls {
     }
   }
 
-  /** The last call, unless members have been silent since. */
+  /** The last call, if it arrived within `SILENCE_MS`. */
   get recent(): Call | undefined {
     if (this.#last === undefined) return undefined;
     return performance.now() - this.#last.atMs < SILENCE_MS ? this.#last.call : undefined;
@@ -84,7 +84,8 @@ export class ClusterCalls {
 
   async #listen({ config, log, shutdown }: ServiceStart): Promise<void> {
     this.#listener = await LinkListener.open({
-      // The secret is random, so every call is refused, and reported with its greeting.
+      // The secret is random, so every handshake fails, and `onRefused` gets the node names that
+      // the caller sent.
       identity: {
         cluster: config.cluster,
         group: GROUP,

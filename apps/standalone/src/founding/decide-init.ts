@@ -1,9 +1,9 @@
 /**
  * Decides what `kvstore init` does at a node without a store. Pure.
  *
- * Invariant: of the nodes that share a `join` list, at most one founds a store. Each marks itself
- * as founding before it asks the others, and founds only if all have answered and none has a store,
- * data or that mark.
+ * Invariant: of the nodes that share a `join` list, at most one founds (creates) a store. A node
+ * sets its `founding` flag before it queries the others, and proceeds only if all have answered and
+ * none has a store, data or that flag.
  */
 import { failure, type Failure } from '@kvstore/contract';
 import type { Reason } from './late-data.ts';
@@ -51,7 +51,7 @@ export function decideInit(facts: InitFacts): 'found' | 'exists' | Failure {
   return 'found';
 }
 
-/** Returns undefined if none of the nodes waits with data. */
+/** Explains which waiting nodes already hold data. Returns undefined if none does. */
 export function dataElsewhere(nodes: readonly Surveyed[]): Reason | undefined {
   const holders = holdersOfData(nodes).join(', ');
   if (holders === '') return undefined;

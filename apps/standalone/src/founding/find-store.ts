@@ -1,11 +1,12 @@
 /**
- * Decides what `kvstore start` does with a data directory that holds no member of a cluster.
+ * Decides what `kvstore start` does with a data directory that holds no cluster member. A cluster
+ * "calls" when its members dial this address, expecting one of their nodes.
  *
  *   the store of a single node            it runs alone
  *   empty, with `wait_for_init`           it joins through `join`, or waits for `kvstore init`
  *   empty, with `join`                    it joins
  *   empty, and a cluster has called once  it waits for `kvstore init`, or for a start with `join`
- *   empty                                 it founds a store, which gives way if a cluster calls
+ *   empty                                 it creates a store, which is set aside if a cluster calls
  */
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -17,7 +18,7 @@ import { wasExpected } from './set-aside.ts';
 import { survey } from './survey.ts';
 import { type OnFounded, waitForStore } from './wait-for-store.ts';
 
-/** The node is to open its own store, or to found one. */
+/** The result for a node that runs standalone: it opens its own store, or creates one. */
 export interface Alone {
   readonly calls: ClusterCalls | undefined;
   /** Set if `kvstore init` waits for its answer. */
@@ -45,7 +46,10 @@ export async function findStore(start: ServiceStart): Promise<Alone | undefined>
   return onFounded && { calls, onFounded };
 }
 
-/** After `kvstore init`, the other nodes of `join` have no store until they have joined this one. */
+/**
+ * Whether a node listed in `join` has a store. If this node received `kvstore init`, the others
+ * have none until they have joined it.
+ */
 async function isStoreElsewhere(config: Config): Promise<boolean> {
   // A node that refuses to answer does not keep this one from serving its data.
   const nodes = await survey(config).catch(() => []);

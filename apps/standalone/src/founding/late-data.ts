@@ -30,7 +30,7 @@ export class LateData {
     this.#known = new Set(nodeFilesIn(dataDir).filter((path) => path !== store));
   }
 
-  /** Returns why the node may neither found nor join a store, or undefined if no data has arrived. */
+  /** Returns why the node may neither create nor join a store, or undefined if no data has arrived. */
   check(): Reason | undefined {
     const dataDir = this.#dataDir;
     // Check this before listing the files, because a restore counts as unfinished until it has put

@@ -1,10 +1,13 @@
 /**
- * Keeps a node that runs alone from becoming a second store at the address of a member that has lost its disk.
+ * Prevents a member that has lost its disk from coming back as a second, standalone store at the
+ * same address. The cluster's other members keep dialing (calling) that address, which reveals the
+ * mistake.
  *
  * Invariants
- *   1. A store without keys serves only after it has listened for calls of a cluster.
+ *   1. An empty store serves only after it has listened for such calls.
  *   2. If a cluster calls, the store stops, and the node waits to be joined to that cluster.
- *   3. A store that users have written to (`isUnusedStore`) is not set aside. It serves, and raises the alarm.
+ *   3. A store that users have written to (see `isUnusedStore`) is never set aside. It keeps
+ *      serving, and raises an alarm.
  */
 import { resolve } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -18,9 +21,9 @@ import { setStoreAside } from './set-aside.ts';
 export type StoreUse = 'used' | 'unused' | 'replaying';
 
 const POLL_MS = 5;
-/** A wait of this length is explained in the log. */
+/** A longer wait is explained in the log. */
 const NOTICEABLE_MS = 1_000;
-/** A node on a laptop frees the link port after this time: other programs may want it. */
+/** A loopback-only node frees the link port after this time: other programs may want it. */
 const LAPTOP_LISTEN_MS = 10_000;
 
 export class NewStoreGuard {
@@ -30,7 +33,10 @@ export class NewStoreGuard {
   #isGivingWay = false;
   #isUnusedAtStop = false;
 
-  /** Create the guard before the store is opened, so that its step of the shutdown finds the store closed. */
+  /**
+   * Create the guard before the store is opened, so that the guard's shutdown step runs after the
+   * store has closed.
+   */
   constructor(start: ServiceStart, calls: ClusterCalls) {
     this.#start = start;
     this.#calls = calls;
@@ -41,7 +47,7 @@ export class NewStoreGuard {
       setTimeout(() => void calls.close().catch(crash), LAPTOP_LISTEN_MS).unref();
   }
 
-  /** Call it once the storage runs, and before the gateway listens. */
+  /** Must be called after the storage has started, and before the gateway listens. */
   watch(use: () => StoreUse, alarm: OtherStoreAlarm): void {
     this.#use = use;
     // Check again at shutdown, because writes can be acknowledged until the gateway is closed.

@@ -1,6 +1,7 @@
 /**
- * The folder of an unused store that gave way to a cluster. It is renamed, not deleted. As long as
- * it is there, the node knows that it was expected, and founds no store by itself even if the members are down.
+ * Sets an unused store aside when a cluster turns out to expect a member at this address. The
+ * folder is renamed, not deleted. While the folder exists, the node does not create a store by
+ * itself, even if the cluster's members are down.
  */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -13,7 +14,10 @@ export function setStoreAside(dataDir: string): Promise<void> {
   return moveMember(join(dataDir, STANDALONE), join(dataDir, `${PREFIX}${Date.now()}`));
 }
 
-/** A directory that cannot be read is reported when the node opens it. */
+/**
+ * Whether a store was set aside here. Read errors are ignored, because the node reports them when
+ * it opens the directory.
+ */
 export function wasExpected(dataDir: string): boolean {
   try {
     return readdirSync(dataDir).some((name) => name.startsWith(PREFIX));

@@ -1,4 +1,4 @@
-/** Asks the nodes of `join` whether they have a store. */
+/** Asks the nodes listed in the `join` option whether they have a store. */
 import type { Config } from '@kvstore/config';
 import { askGateway } from '@kvstore/gateway';
 import { refusedWith } from '../accept-invitation.ts';
@@ -44,7 +44,7 @@ export function hasSeveralStores(nodes: readonly Surveyed[]): boolean {
   return new Set(ids).size > 1;
 }
 
-/** The addresses of the nodes that wait with data, which they serve after a restart. */
+/** The addresses of the waiting nodes that hold data, which they will serve after a restart. */
 export function holdersOfData(nodes: readonly Surveyed[]): readonly string[] {
   return nodes.flatMap((each) =>
     each.kind === 'waiting' && each.node.has_data ? each.address : [],

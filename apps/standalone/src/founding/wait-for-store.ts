@@ -1,9 +1,9 @@
 /**
- * A node with an empty data directory that may not found a store by itself. It waits, without a time
- * limit, until it has joined a cluster or `kvstore init` lets it found one. Meanwhile it answers every
- * request with the reason.
+ * The waiting state of a node that has an empty data directory and may not found (create) a store
+ * by itself. The node waits indefinitely, until it has joined a cluster or receives `kvstore init`.
+ * Meanwhile it refuses every request with the reason.
  *
- * Invariant: it neither founds nor joins a store once data has arrived in its directory.
+ * Invariant: the node neither founds nor joins a store once data has arrived in its directory.
  */
 import { randomUUID } from 'node:crypto';
 import { resolve } from 'node:path';
@@ -21,7 +21,7 @@ import { dataElsewhere, decideInit } from './decide-init.ts';
 import { LateData, type Reason } from './late-data.ts';
 import { hasSeveralStores, survey, type Surveyed, type WaitingNode } from './survey.ts';
 
-/** Call it when the new store is durable. It answers `kvstore init`, and frees the HTTP port. */
+/** Answers `kvstore init`, and frees the HTTP port. To be called once the new store is durable. */
 export type OnFounded = () => Promise<void>;
 
 const PAUSE_MS = 500;
@@ -70,7 +70,7 @@ class StoreWait {
       }
       if (await Promise.race([this.#mayFound.promise, pause(PAUSE_MS, false)])) break;
       const { cause, remedy } = this.#reason(this.#lateData.check());
-      // Deduplicate by remedy, because the cause names whichever member called last.
+      // Deduplicate by remedy, because the cause names whichever member dialed this node last.
       if (remedy !== logged) {
         this.#start.log.event('warn', 'this node has no store, and serves nothing', {
           cause,

@@ -52,7 +52,10 @@ export class UsageHistory {
     return this.#days;
   }
 
-  /** Days after `now` are kept, because the clock may be behind now. Projections ignore them. */
+  /**
+   * Records a measurement. Days after `now` are kept, because the clock may have been set back.
+   * Projections ignore those days.
+   */
   note(now: Day): void {
     const dayOf = ({ atMs }: Day): number => Math.floor(atMs / DAY_MS);
     const same = this.#days.find((each) => dayOf(each) === dayOf(now));

@@ -1,4 +1,7 @@
-/** Measures what a storage uses, for the figures of the last minute and for the capacity of its node. */
+/**
+ * Measures a storage's resource usage, for the last-minute statistics and for the node's capacity
+ * projection.
+ */
 import { statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Config } from '@kvstore/config';

@@ -2,9 +2,9 @@
  * The command line of `kvstore cluster` and `npm run cluster`: flags override `KVSTORE_` variables,
  * which override defaults.
  *
- * Nothing is ignored silently: a flag or command that does not exist is an error that names the
- * nearest one, and so is a value that its option cannot have. Variables that are not the command's
- * own are passed to the processes, which check them.
+ * Nothing is ignored silently: an invalid value is an error, and so is an unknown flag or command,
+ * for which the closest match is suggested. Variables that this command does not use are passed to
+ * the child processes, which check them.
  */
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
@@ -45,7 +45,7 @@ export interface ClusterOptions {
   readonly dataDir: string;
   readonly cluster: string;
   readonly layout: Layout;
-  /** Defaults to the number that the data directory was founded with, or 3 for a new one. */
+  /** Defaults to the number that the data directory was created with, or 3 for a new one. */
   readonly nodes: number | undefined;
   /** Defaults to the gateways recorded in the data directory, or else 1. */
   readonly gateways: number | undefined;

@@ -1,8 +1,8 @@
 /**
- * Reads the settings from `kvstore.yaml` that the command needs too: the address that the processes
- * listen on, the token, the certificate and the etcd port of the gateways, whether there are
- * backups, and the master key. The file's `data_dir` applies only to a standalone node. A cluster's
- * data directory comes from the flag or the variable.
+ * Reads the settings from `kvstore.yaml` that `kvstore cluster` itself needs: the address that the
+ * processes listen on, the token, the certificate and the etcd port of the gateways, whether there
+ * are backups, and the master key. The file's `data_dir` applies only to a standalone node. A
+ * cluster's data directory comes from `--data-dir` or KVSTORE_DATA_DIR.
  */
 import { resolve } from 'node:path';
 import {
@@ -22,7 +22,7 @@ import { CommandError } from '../command-error.ts';
 
 export interface FileOutcome {
   readonly options: ClusterOptions;
-  /** One line for a user that expects the data elsewhere. */
+  /** A notice to print if the file's `data_dir` suggests that the user expects the data elsewhere. */
   readonly notice: string | undefined;
 }
 
@@ -93,7 +93,7 @@ function tlsOf(
       'tls.enabled is false, and this cluster speaks TLS: remove that setting, or start without --tls and without the folder tls in the data directory',
     );
   }
-  // Without a certificate, the gateways say what is missing.
+  // If the certificate is missing, the gateways report that themselves.
   if (tlsEnabled === 'false' || (tlsCertFile === undefined && !isSecure)) return {};
   const client =
     certFile && keyFile ? { certFile: resolve(certFile), keyFile: resolve(keyFile) } : undefined;

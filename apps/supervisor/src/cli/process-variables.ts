@@ -1,6 +1,6 @@
 /**
- * Distinguishes the options that the command sets for each process from the options that the user
- * sets for all processes.
+ * Distinguishes the options that `kvstore cluster` sets for each process from the options that the
+ * user sets for all processes.
  */
 import { configTable, flagOf, variableOf } from '@kvstore/config';
 import { FEATURE_OPTIONS } from '@kvstore/features/options';
@@ -34,8 +34,8 @@ export const PER_PROCESS: ReadonlySet<string> = new Set(
 );
 
 /**
- * Returns the environment variable to use instead of a standalone node's flag that this command
- * lacks, or undefined if there is none.
+ * Maps a flag of `kvstore start` to the environment variable to use with `kvstore cluster`. Returns
+ * undefined if there is none.
  */
 export function variableForFlag(flag: string): string | undefined {
   const option = Object.values(configTable(FEATURE_OPTIONS)).find((each) => flagOf(each) === flag);

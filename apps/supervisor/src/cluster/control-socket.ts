@@ -28,7 +28,10 @@ export type ControlRequest =
   | { readonly kind: Named; readonly name: string }
   /** Without a name, resumes adding the pending gateway, or else uses the next free name. */
   | { readonly kind: 'add-gateway'; readonly name: string | undefined }
-  /** Without a name, resumes the pending node with the same purpose, or else uses the next free name. */
+  /**
+   * Without a name, resumes an interrupted addition with the same `replaces`, or else uses the next
+   * free name.
+   */
   | {
       readonly kind: 'add-node';
       readonly name: string | undefined;
@@ -43,7 +46,7 @@ export type ControlRequest =
 export interface Outdated {
   /** The processes that do not run the selected build yet. */
   readonly older: readonly string[];
-  /** The processes in `older` that an earlier upgrade restarted last. */
+  /** The processes in `older` that were restarted in the last step of an earlier upgrade. */
   readonly last: readonly string[];
 }
 
@@ -131,7 +134,7 @@ async function serve(
   socket.end(`${JSON.stringify(reply)}\n`);
 }
 
-/** The same message as in earlier versions. */
+/** The text must not change: commands match it to detect an older supervisor. */
 export const NOT_UNDERSTOOD = {
   kind: 'refused',
   reason: 'the request is not understood',

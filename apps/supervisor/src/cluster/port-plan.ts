@@ -8,12 +8,12 @@
  *
  * In the layout `nodes`, a replacement has the ports of the node that it has replaced.
  *
- * For its metrics, a node or a gateway that is added later gets the next numbers that are free
- * until the next start of the supervisor.
+ * A node or gateway that is added later gets the next free metrics ports, and keeps them until the
+ * supervisor restarts.
  *
  * Free ports are taken from below the range of ephemeral ports: an outgoing connection could
- * otherwise take the port of a process that is down for a moment. For the same reason each is
- * claimed against other supervisors on this machine.
+ * otherwise take the port of a process that is down for a moment. For the same reason each port is
+ * reserved, so that no other supervisor on this machine picks it.
  */
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
@@ -222,8 +222,8 @@ export async function laterGatewayPorts(
 }
 
 /**
- * The successor takes over the position and the ports, except the link port, by which the other
- * nodes know it.
+ * Removes a node from the plan. Its successor, if any, inherits its position and ports, but keeps
+ * its own link port, which the other nodes already know.
  */
 export function withoutNode(plan: PortPlan, number: number, successor?: number): PortPlan {
   const heir = plan.gateways.find((each) => each.number === successor);

@@ -39,8 +39,9 @@ const NODES_DEFAULT = 3;
 const MISSING_NOTICE_MS = 10_000;
 
 /**
- * Resolves with the exit code when everything has ended. Rejects with `CommandError`. `findPrograms` may write to the directory:
- * neither a process of an earlier start nor another supervisor uses it then. With `newer` it is called for an upgrade.
+ * Resolves with the exit code when all processes have exited. Rejects with `CommandError`.
+ * `findPrograms` may write to the directory, because it runs after the lock is taken and leftover
+ * processes are killed. For an upgrade it is called again, with `newer`.
  */
 export async function runCluster(
   options: ClusterOptions,

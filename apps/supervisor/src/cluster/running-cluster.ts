@@ -3,8 +3,8 @@
  * gateways. It manages processes, ports, passwords and directories. Membership is decided by the
  * cluster itself, which `member-commands.ts` asks through a gateway.
  *
- * Invariant: a node is on the list before its first process runs, and its directory is moved only
- * when both processes have exited and it is off the list.
+ * Invariant: a node is on the member list before its first process runs, and its directory is moved
+ * only when both processes have exited and it is off the list.
  */
 import { existsSync, mkdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
@@ -59,14 +59,14 @@ export class RunningCluster {
 
   /**
    * Spawns the processes of a new node, or of an existing one that is not running. Without `name`
-   * it resumes the pending node with the same purpose, or takes the next unused number. Resolves
-   * with the name once they are spawned. Rejects with `CommandError`.
+   * it resumes an interrupted addition with the same `replaces`, or takes the next unused number.
+   * Resolves with the name once they are spawned. Rejects with `CommandError`.
    */
   addNode(name: string | undefined, replaces: string | undefined): Promise<string> {
     return this.#inTurn(() => this.#addNode(name, replaces));
   }
 
-  /** The node votes now, so the next `add` without a name creates another. */
+  /** Records that the node has become a voter, so that the next `add` without a name creates a new node. */
   nodeAdded(name: string): Promise<void> {
     return this.#inTurn(async () => this.#keep(withAdded(this.#input.members, numberOf(name))));
   }
@@ -87,7 +87,7 @@ export class RunningCluster {
     return this.#inTurn(() => this.#addGateway(name));
   }
 
-  /** The gateway is ready, so the next `add` without a name creates another. */
+  /** Records that the gateway is ready, so that the next `add` without a name creates a new gateway. */
   gatewayAdded(name: string): Promise<void> {
     return this.#inTurn(async () => {
       const { numbers, begun } = this.#gateways;

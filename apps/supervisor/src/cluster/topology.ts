@@ -1,6 +1,6 @@
 /**
  * The processes of a cluster as data: what each is called, where it listens, which environment and
- * arguments it gets. node-i is the member that consensus-i and storage-i make up.
+ * arguments it gets. The member node-i consists of the processes consensus-i and storage-i.
  */
 import {
   type BusIdentity,
@@ -148,9 +148,9 @@ function memberPlans(
 }
 
 /**
- * The `initial_cluster` of a consensus. Founders always get the same list, even after nodes were added.
- * An added node gets the current members, but never itself: only a node on its own list can found a
- * cluster.
+ * The `initial_cluster` of a consensus process. Founders always get the same list, even after nodes
+ * were added. An added node gets the current members, but never itself: only a node on its own list
+ * can found a cluster.
  */
 function initialCluster({ founders, numbers }: MemberList, number: number): string {
   const asked = founders.includes(number) ? founders : numbers.filter((each) => each !== number);
@@ -212,7 +212,10 @@ function gatewayVariables(
   };
 }
 
-/** Clients replace their endpoints with these URLs. On a wildcard address, only the user knows them. */
+/**
+ * etcd clients replace their endpoints with these URLs. If the gateways listen on a wildcard
+ * address, only the user can supply the URLs.
+ */
 function etcdClientUrls({ options, ports }: Planned): Readonly<Record<string, string>> {
   if (options.hasEtcdClientUrls === true || reachableHost(options.host) !== options.host) return {};
   const urls = ports.gateways.map(({ etcd = 0 }) => publicUrl(etcd, options));

@@ -32,7 +32,10 @@ export class Refused extends CommandError {
   }
 }
 
-/** These commands have no flags for credentials, but find the token file by themselves. */
+/**
+ * The hint for authentication errors. The cluster commands have no credential flags; they find the
+ * token file themselves.
+ */
 export const CREDENTIALS =
   'KVSTORE_USER and KVSTORE_PASSWORD_FILE set the user to log in as; KVSTORE_CERT_FILE and KVSTORE_KEY_FILE set a client certificate';
 const TIMEOUT_S = 15;
@@ -83,7 +86,10 @@ export class AdminClient {
     return this.#ask('PUT', `members/${node}/priority`, { priority });
   }
 
-  /** Throws `Refused`, even if no gateway answers, because a restarting gateway will answer soon. */
+  /**
+   * Throws `Refused`. If no gateway answers, the code is the retryable UNAVAILABLE, because a
+   * gateway may be restarting.
+   */
   async #ask<Answer = Members>(
     method: string,
     path: string,

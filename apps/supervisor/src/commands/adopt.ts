@@ -5,9 +5,9 @@
  *   standalone/{identity.json, consensus/g0, storage/g0}
  *   node-1/consensus/{identity.json, g0}, node-1/storage/{identity.json, g0}
  *
- * Invariant: there is one copy at every moment, which exactly one of them can serve. A single
- * rename moves it, and the steps before do not affect the standalone node, so an interrupted
- * command can be run again.
+ * Invariant: there is always exactly one copy of the data, which either the standalone node or the
+ * cluster can serve. A single rename moves the data, and the steps before do not affect the
+ * standalone node, so an interrupted command can be run again.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -90,7 +90,7 @@ async function adopt(alone: string, directory: ClusterDirectory): Promise<Adopte
       throw new CommandError(`cannot rename ${alone} to ${to} (${code ?? 'unknown error'})`);
     });
   } catch (error) {
-    // Remove the member list, or the next start would found an empty cluster of that one node.
+    // Remove the member list, or the next start would create an empty cluster of that one node.
     removeMemberList(directory);
     throw error;
   }

@@ -41,8 +41,8 @@ export async function askGateway(
 
 /**
  * Pins the gateway's certificate, which need not name this machine's address. The rest of the chain
- * in the file is not trusted, because it has signed others too. Unreadable files are skipped, and
- * the request then fails.
+ * in the file is not trusted, because those authorities have signed other certificates too.
+ * Unreadable files are skipped, and the request then fails.
  */
 function securityOf(certFile: string, client: GatewayEntry['client']): RequestOptions {
   const orNothing = <Content>(read: () => Content): Content | undefined => {

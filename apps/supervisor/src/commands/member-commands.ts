@@ -1,13 +1,16 @@
 /**
- * Adds and removes members of a running cluster: the supervisor manages the processes, the cluster
- * the membership. Every step is idempotent, so an interrupted command can be run again.
+ * Adds and removes members of a running cluster. The supervisor manages the processes, and the
+ * cluster manages the membership. Every step is idempotent, so an interrupted command can be run
+ * again.
  *
- *   add       processes first, which wait to be admitted; then the member; done when it votes, which the
- *             supervisor is told: until then `add` without a name means this node
- *   remove    the member first; done when its processes have ended
- *   replace   add, then remove: a node that lost its disk comes back under another name, which the supervisor
- *             keeps until the lost one is gone. In the layout `nodes`, it then restarts on the
- *             ports of the lost node
+ * `add` starts the processes, adds the member, waits until it is a voter, and then notifies the
+ * supervisor. Until then, `add` without a name resumes this node.
+ *
+ * `remove` removes the member, then stops its processes.
+ *
+ * `replace` adds a node under a new name, then removes the lost node. The supervisor remembers the
+ * new name until the lost node is gone. In the layout `nodes`, the new node then restarts on the
+ * lost node's ports.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { faultsOf, type HeldBack, STORAGES_BEHIND } from '@kvstore/contract';
@@ -23,7 +26,7 @@ export interface MemberCommands {
    * `replaces`.
    */
   addNode(name: string | undefined, replaces: string | undefined): Promise<string>;
-  /** Notifies the supervisor that an added node votes. */
+  /** Notifies the supervisor that an added node has become a voter. */
   nodeAdded(name: string): Promise<void>;
   /**
    * Asks the supervisor; resolves when the processes have exited, with a description of where the
@@ -40,7 +43,7 @@ export interface MemberCommands {
 const POLL_MS = 100;
 /** A spawned process normally answers within about a second, and a leader is elected even sooner. */
 const ANSWER_WAIT_MS = 30_000;
-/** How long to wait without progress of a log, and for storages to flush. */
+/** How long to wait for a learner's log to advance, or for storages to flush. */
 const STALL_MS_MAX = 120_000;
 
 export async function addMember(

@@ -1,9 +1,9 @@
 /**
- * `upgrade`: replaces the processes of a running cluster by those of this version, a node at a
- * time. Followers come first, the leader hands over before its turn, and gateways come last. An
+ * `upgrade`: replaces the processes of a running cluster with this version, a node at a time.
+ * Followers come first, the leader hands over before its turn, and gateways come last. An
  * interrupted upgrade can be run again.
  *
- * Invariant: no process that is ready is stopped unless all members and gateways are, and `member
+ * Invariant: a ready process is stopped only if all members and gateways are ready, and `member
  * can-stop` allows it. So the upgrade never breaks the majority. Processes at which an earlier
  * upgrade failed are replaced first, while they are not ready.
  */
@@ -19,7 +19,7 @@ export interface UpgradeCommands {
   readonly processes: readonly ProcessEntry[];
   /** The timeout of each step. */
   readonly timeoutMs: number;
-  /** Makes the supervisor use this version for the processes that it renews from now on. */
+  /** Makes the supervisor use this version for the processes that it restarts from now on. */
   takeBuild(): Promise<Outdated>;
   /**
    * Resolves with an empty list once the processes are ready, or with what is still missing at the
@@ -117,7 +117,10 @@ async function requireStoppable(commands: UpgradeCommands, node: string): Promis
   }
 }
 
-/** The node itself has to work too, because a process on a stalled disk cannot exit. */
+/**
+ * Returns why the node cannot be stopped now. A fault of the node itself also counts, because a
+ * process on a stalled disk cannot exit.
+ */
 async function obstacleTo(commands: UpgradeCommands, node: string): Promise<string | undefined> {
   const verdict = await commands.canStop(node);
   if (verdict?.can_stop === false) return verdict.reasons.join(' ');

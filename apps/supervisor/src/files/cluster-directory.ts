@@ -1,16 +1,16 @@
 /**
- * The files of the command below the data directory, readable by their owner only.
+ * The files that `kvstore cluster` keeps in the data directory, readable by their owner only.
  *
  *   cluster-secret                     key of the frames' MAC, shared with a standalone node
  *   cluster-secret-also                a second secret, accepted during rotation; else empty
- *   tls/                               certificates, where the cluster speaks TLS: `cluster-tls.ts`
+ *   tls/                               certificates, if the cluster uses TLS: `cluster-tls.ts`
  *   cluster/lock                       held for the life of the supervisor
- *   cluster/control.sock               where other terminals reach it
- *   cluster/passwords/<user>           one NATS password per process, and one of the routes
+ *   cluster/control.sock               the supervisor's control socket
+ *   cluster/passwords/<user>           one NATS password per process, and one for the routes between nats-servers
  *   cluster/nats-1.conf                written at every start
  *   logs/<process>.log                 standard output and error, appended
  *
- * Secrets are generated once. A process that has none of the files is a new one.
+ * Secrets are generated once. A process without any of these files is treated as new.
  */
 import { randomBytes } from 'node:crypto';
 import { chmodSync, mkdirSync, readFileSync } from 'node:fs';

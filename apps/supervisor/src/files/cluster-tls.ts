@@ -1,7 +1,7 @@
 /**
- * The certificates of `kvstore cluster --tls`, below `<data>/tls`: an authority, made once, one
- * certificate for each process, and one for a client. While that authority exists, every start uses
- * TLS, because clients identify the cluster by it.
+ * The certificates of `kvstore cluster --tls`, below `<data>/tls`: a certificate authority (CA),
+ * generated once, one certificate for each process, and one for a client. While that authority
+ * exists, every start uses TLS, because clients identify the cluster by it.
  */
 import { existsSync } from 'node:fs';
 import { hostname, networkInterfaces } from 'node:os';
@@ -15,7 +15,10 @@ const FOLDER = 'tls';
 const LOCAL = ['localhost', '127.0.0.1', '::1'];
 const ALL_ADDRESSES = ['0.0.0.0', '::'];
 
-/** True even for part of a CA: a cluster whose CA is damaged must not fall back to plain text. */
+/**
+ * True even if only one of the CA's two files exists: a cluster whose CA is damaged must not fall
+ * back to plain text.
+ */
 export function hasAuthority(dataDir: string): boolean {
   return ['ca.crt', 'ca.key'].some((file) => existsSync(join(dataDir, FOLDER, file)));
 }

@@ -1,6 +1,6 @@
 /**
  * Which gateways a cluster has: gateway-1, gateway-2 … They are stateless, so names are reused.
- * What `add` and `remove` have changed is kept in `members.json`, for later starts without
+ * Changes made by `add` and `remove` are saved in `members.json`, for later starts without
  * `--gateways`.
  */
 import { CommandError } from '../command-error.ts';

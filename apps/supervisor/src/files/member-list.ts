@@ -23,7 +23,10 @@ export interface Begun {
 }
 
 export interface MemberList {
-  /** The founders, which never change: a member that has not begun must agree with the others. */
+  /**
+   * The founding members. This list never changes, because a founder that has not started yet must
+   * get the same list as the others.
+   */
   readonly founders: readonly number[];
   /** The node numbers (node-1, node-2 …), in the order in which the nodes were added. */
   readonly numbers: readonly number[];
@@ -93,7 +96,7 @@ export function withPortsPassed(list: MemberList, from: number, to: number): Mem
   return { ...list, portsOf: { ...others, [to]: first } };
 }
 
-/** Reserves the next number, and records its purpose. */
+/** Reserves the next node number as a pending addition, or as the pending replacement for `replaces`. */
 export function withBegun(list: MemberList, replaces: number | undefined): MemberList {
   const node = list.highest + 1;
   return { ...withMember(list, node), begun: [...list.begun, { node, replaces }] };

@@ -37,7 +37,7 @@ export function copyBuild({ node, root }: Build, to: string): void {
   }
   copyAddons(join(root, 'package.json'), to);
   try {
-    // `npm ci` deletes the Node.js of a checkout before it installs it.
+    // Link Node.js too, because `npm ci` deletes a checkout's Node.js before reinstalling it.
     if (isInCheckout(root)) linkSync(node, join(to, 'node'));
   } catch {
     // This Node.js is the system's, or on another disk. It is too large to copy, and not part of
@@ -45,7 +45,10 @@ export function copyBuild({ node, root }: Build, to: string): void {
   }
 }
 
-/** Puts the addons that `importer` finds into `node_modules` of `to`, each with the binary that is installed for it. */
+/**
+ * Copies the native addons, as resolved from `importer`, into `to/node_modules`, with their
+ * platform binaries.
+ */
 export function copyAddons(importer: string, to: string, names: readonly string[] = ADDONS): void {
   const folders = createRequire(importer).resolve.paths('any-package') ?? [];
   for (const name of names) {

@@ -3,8 +3,8 @@
  * same version, whatever is pulled, installed or built meanwhile.
  *
  * In a checkout, the copy is `dist/running/<n>`, locked by the supervisor that runs it. The next
- * supervisor takes the first free folder, and copies again only if the build has changed: at the
- * same path, V8 reuses its compiled code.
+ * supervisor takes the first unlocked folder, and copies again only if the build has changed: at
+ * the same path, V8 reuses its compiled code.
  *
  * For an installed package, the copy is `cluster/running` in the data directory, because npm
  * replaces the package folder, which may also belong to another user. Each upgrade makes a further

@@ -1,7 +1,7 @@
 /**
- * Chooses the layout. On a machine without nats-server, the start falls back to the layout `nodes`,
- * and says so, only if that overrides nothing: no flag asks for NATS, and the cluster did not run
- * on NATS the last time.
+ * Chooses the process layout. If nats-server is missing, falls back to the layout `nodes` (one
+ * process per node) and prints a notice. The fallback is refused if a flag asks for NATS, or if the
+ * cluster last ran on NATS.
  */
 import type { ClusterOptions, RunCommand } from '../cli/arguments.ts';
 import { CommandError } from '../command-error.ts';

@@ -1,7 +1,7 @@
 /**
- * How much of its disk each nats-server may fill: the archived log, and as much again for what is
- * about to be deleted or was left by an earlier cluster. Beyond that the archive waits, and writes
- * continue.
+ * The JetStream disk limit of each nats-server: twice the size of the archived log, to leave room
+ * for data that is about to be deleted or was left by an earlier cluster. At the limit, archiving
+ * pauses, but writes continue.
  */
 import { loadConfig, processSources } from '@kvstore/config';
 import { FEATURE_OPTIONS } from '@kvstore/features/options';
@@ -10,8 +10,8 @@ import type { Environment } from '../cli/arguments.ts';
 const PARTS = 2;
 
 /**
- * Derived from the configuration of the consensus processes, which report an invalid one
- * themselves.
+ * Uses the defaults if the configuration is invalid, because the consensus processes report that
+ * error themselves.
  */
 export async function fileStoreBytes(environment: Environment): Promise<number> {
   const sources = { ...processSources(), argv: [], env: environment };

@@ -1,7 +1,8 @@
 /**
- * The nats-server that the cluster command and the tests run. It is looked for in KVSTORE_NATS_BIN, in PATH, where Debian
- * installs it (which a user's PATH may lack) and in a cache. If there is none, the distribution's package is unpacked into
- * that cache. Nothing is ever installed into the system.
+ * Finds the nats-server that the cluster command and the tests run. The search order is
+ * KVSTORE_NATS_BIN, PATH, the sbin directories (where Debian installs it), and a cache. If there is
+ * none, the distribution's package is unpacked into that cache. Nothing is ever installed into the
+ * system.
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';

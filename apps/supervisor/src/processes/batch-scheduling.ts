@@ -1,8 +1,8 @@
 /**
  * Runs the processes of a cluster under SCHED_BATCH (sched(7)) if `chrt` is available, so that a
- * waking process does not preempt a running one. Every entry wakes every process; preempting each
- * time splits the work of a turn into many small batches, each with cold caches. No process's CPU
- * share changes, and no privilege is needed.
+ * waking process does not preempt a running one. Every log entry wakes every process; preempting
+ * each time splits the work of an event loop turn into many small batches, each with cold caches.
+ * No process's CPU share changes, and no privilege is needed.
  */
 import { isLinux } from '@kvstore/system';
 import { directoriesOf, findExecutable } from './executables.ts';

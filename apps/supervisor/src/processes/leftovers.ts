@@ -1,7 +1,8 @@
 /**
- * Kills orphans of a supervisor that died without its sentinel, which would hold ports and data
- * directories. A process is killed only if the last `cluster.json` names it and its environment
- * shows that it belongs to this data directory, so a reused pid is left alone.
+ * Kills the orphaned processes of an earlier supervisor, which would hold ports and data
+ * directories. Orphans remain if the supervisor's cleanup shell (`sentinel.ts`) died with it. A
+ * process is killed only if the last `cluster.json` names it and its environment shows that it
+ * belongs to this data directory, so a reused pid is left alone.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { readProc } from '@kvstore/system';

@@ -1,7 +1,8 @@
 /**
  * Kills the children when the supervisor cannot: a shell in its own session holds the read end of a
- * pipe. Its arguments, and then each line, are the complete list of live process groups. When the
- * pipe closes, however the supervisor died, it kills those on the last list.
+ * pipe. The shell gets the list of live process groups as arguments, and each line on the pipe
+ * replaces that list. When the pipe closes, however the supervisor died, the shell kills the groups
+ * on the last list.
  *
  * Children that exit are removed from the list at once, so a reused pid is never on it.
  */

@@ -1,10 +1,11 @@
 /**
- * The processes of one cluster, under one supervisor: all started at once, kept running, stopped in
- * order, and described by `cluster.json` after every change.
+ * Supervises the processes of one cluster: starts them all at once, keeps them running, stops them
+ * in order, and rewrites `cluster.json` after every change. The supervisor is given their programs,
+ * and knows nothing about what they do.
  *
- * Invariants: the sentinel knows of every child that lives, so none outlives the supervisor; the
- * file names a child before anything else is done with it. The supervisor knows nothing of what the
- * processes do; their programs are given to it.
+ * Invariants
+ *   1. The sentinel (a cleanup shell) knows every live child, so no child outlives the supervisor.
+ *   2. `cluster.json` lists a child before anything else is done with that child.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { LOG_ROTATION, rotateByRename } from '@kvstore/lifecycle';
@@ -49,7 +50,7 @@ export class Supervisor {
   readonly #sentinel = new Sentinel();
   #starting = false;
   #stopping = false;
-  /** `cluster.json` or `prometheus.json` is out of date. */
+  /** Whether `cluster.json` or `prometheus.json` is out of date. */
   #isBehind = false;
   #describing: NodeJS.Timeout | undefined;
   readonly #logs: NodeJS.Timeout;
