@@ -1,4 +1,7 @@
-/** The client of an adapter. An adapter keeps its keys in a namespace of its own, because it may clear all of them. */
+/**
+ * Creates the client that an adapter (keyv, sessions, unstorage) uses. Each adapter has its own
+ * namespace, because it may clear all keys in it.
+ */
 import { checkBoolean, checkName, type Rules, shown } from './checks.ts';
 import { checkTimeout } from './duration.ts';
 import type { CallOptions } from './http/transport.ts';

@@ -1,4 +1,7 @@
-/** Adds an index and waits for its build. `IndexAdd` alone also succeeds while it is being built, or has failed. */
+/**
+ * Adds an index and waits until it is built. The `IndexAdd` call alone does not wait: it succeeds
+ * even if the build is still running or has failed.
+ */
 import {
   checkArray,
   checkBoolean,

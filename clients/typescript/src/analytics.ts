@@ -1,4 +1,7 @@
-/** Usage and aggregates of any number of keys: the pages of a scan, which show one revision, are added up here. */
+/**
+ * Computes usage and aggregates over any number of keys, by adding up the pages of a scan. All
+ * pages read the same revision.
+ */
 import { checkCount, checkMembers, checkText, type Rules } from './checks.ts';
 import type { OperationName, ReplyOf, RequestOf } from './http/operation-call.ts';
 import type { CallOptions } from './http/transport.ts';

@@ -161,7 +161,10 @@ export class Atomic {
     return { ok: true, revision, results: await Promise.all(parsed) };
   }
 
-  /** The entries and the watch events of a collection have a `key` without its prefix. */
+  /**
+   * Returns the full key of a check. In a collection's entries and watch events, `key` omits the
+   * collection's prefix.
+   */
   #keyOf(check: Check): string {
     const entry = 'entry' in check ? check.entry : check;
     if (!(entry instanceof Entry) || entry.key !== check.key) return check.key;

@@ -8,7 +8,10 @@ export interface RetryPolicy {
   readonly pauseMsMax: number;
 }
 
-/** The pause after `earlierPauses` others in a row. Each is twice the one before, up to a limit. */
+/**
+ * Returns the next pause. Pauses start at `pauseMsMin`, and double with each of the
+ * `earlierPauses`, up to `pauseMsMax`.
+ */
 export function backoffMs({ pauseMsMin, pauseMsMax }: RetryPolicy, earlierPauses: number): number {
   return Math.min(pauseMsMin * 2 ** earlierPauses, pauseMsMax);
 }

@@ -2,8 +2,10 @@
  * Calls on one key take effect in the order in which they were made.
  *
  * Invariants
- *   1. a write starts when all earlier calls on its keys have ended, a read when all earlier writes have
- *   2. a call that waits for none starts at once, so calls on different keys still share requests
+ *   1. a write starts when all earlier calls on its keys have ended, a read when all earlier writes
+ *      have ended
+ *   2. a call with nothing to wait for starts at once, so calls on different keys still share
+ *      requests
  *   3. a call that was abandoned while it waited is never sent
  */
 import { isThenable } from './checks.ts';
@@ -188,7 +190,10 @@ export class CallOrder {
     if (pending.keys.size + pending.ranges.size === 0) this.#pending.delete(namespace);
   }
 
-  /** A call with its own timeout waits that long. Others wait as long as the store answers: a long queue is not a failure. */
+  /**
+   * Limits the time in the queue. A call with its own timeout waits that long. Other calls wait as
+   * long as the store keeps responding, because a long queue is not a failure.
+   */
   #limitWait({ timeout }: CallOptions, giveUp: (error: KvError) => void): () => void {
     const limitMs = timeout === undefined ? this.#transport.timeoutMs : millisecondsOf(timeout);
     const check = (): void => {

@@ -6,7 +6,7 @@
 import { KvError } from './errors.ts';
 import { remedyFor, warnOnce } from './warnings.ts';
 
-/** Throws `INVALID_ARGUMENT`. `name` is that of the argument or option. */
+/** Throws `INVALID_ARGUMENT`. `name` identifies the argument or option in the message. */
 export interface Rule {
   (value: unknown, name: string): void;
   /** Whether the rule rejects every value. Messages never suggest such an option. */
@@ -25,7 +25,10 @@ export function rule(expected: string, holds: (value: unknown) => boolean): Rule
   };
 }
 
-/** A rule that rejects an option which this call cannot honour, and which the caller would rely on. */
+/**
+ * A rule that rejects an option which this call cannot honour. Ignoring the option would mislead
+ * the caller.
+ */
 export function unsupported(remedy: string): Rule {
   const refuse: Rule = (_value, name) => {
     throw invalid(`this call does not support ${name}: ${remedy}`);

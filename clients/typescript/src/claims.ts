@@ -17,7 +17,7 @@ const WRITES: ReadonlySet<OperationName> = new Set([
   'BatchDelete',
   'Transaction',
 ]);
-/** Fields whose items are keys, or have one. */
+/** Request fields that list keys, or objects with a `key`. */
 const LISTS = ['keys', 'entries', 'operations', 'compare', 'success', 'failure'];
 
 /** Returns undefined for operations that wait for no other call, such as listings, leases and locks. */

@@ -53,7 +53,7 @@ export class Counter {
   }
 }
 
-/** Accepts what the store accepts for an addition. */
+/** Parses the value by the same rules as the store's `increment`. */
 function integerOf(entry: Entry | undefined): number {
   if (entry === undefined) return 0;
   const text = entry.text();

@@ -1,4 +1,4 @@
-/** Recognises a gateway of an earlier release by what it refuses. */
+/** Detects an older gateway from its error messages. */
 import { KvError } from './errors.ts';
 
 /**

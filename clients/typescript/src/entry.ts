@@ -19,7 +19,7 @@ interface More<Value> {
   readonly why?: KvError;
   /** The error that reading `value` throws. */
   readonly valueError?: unknown;
-  /** The key in the store, if the entry has another name. */
+  /** The full key in the store, if `key` omits a collection's prefix. */
   readonly fullKey?: string;
 }
 

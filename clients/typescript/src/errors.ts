@@ -93,7 +93,10 @@ export function errorOf(problem: Problem): KvError {
   });
 }
 
-/** An unknown parameter, field or option of an index has no error code of its own. */
+/**
+ * Matches the message text, because an unknown parameter, field or index option has no dedicated
+ * error code.
+ */
 function isUnknownToGateway({ code, detail }: Problem): boolean {
   if (code === 'ROUTE_NOT_FOUND' || code === 'METHOD_NOT_ALLOWED') return true;
   const unknown = /Unknown query parameter "|has no field "|fields has "(?:nocase|each):/;

@@ -1,4 +1,7 @@
-/** Queries of an index: what to match, and the pages of the result, all of one revision. */
+/**
+ * Index queries: the types that describe a match, and paging through the results. All pages read
+ * the same revision.
+ */
 import {
   checkMembers,
   checkName,

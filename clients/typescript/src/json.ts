@@ -66,12 +66,12 @@ function isPlain(value: object): boolean {
   return prototype === null || Object.getPrototypeOf(prototype) === null;
 }
 
-/** Matches the last escape of a name, and rarely something else. */
+/** Matches a member name that contains an escape. There are rare false positives. */
 const ESCAPED_NAME = /\\.[^"\\]*"\s*:/;
 
 /**
- * `JSON.parse`, without its bug in Node.js 24 and 25: it may replace a member name that has an escape by
- * a name from an earlier text (nodejs/node#63785).
+ * `JSON.parse`, with a workaround for a bug in Node.js 24 and 25: a member name that contains an
+ * escape may be replaced with a name from previously parsed text (nodejs/node#63785).
  */
 export function fromJson(text: string): unknown {
   const value: unknown = JSON.parse(text);

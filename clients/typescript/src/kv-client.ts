@@ -188,7 +188,7 @@ export class KvClient implements AsyncDisposable {
     return this.#write(item) as Promise<number>;
   }
 
-  /** The number and the size of the keys with a prefix, and the largest folders, at one revision. */
+  /** Returns the count and total size of the keys with a prefix, and the largest folders, at one revision. */
   usage(prefix = '', options: UsageOptions = {}): Promise<Usage> {
     return usageOf(this, prefix, options);
   }
@@ -334,7 +334,10 @@ export class KvClient implements AsyncDisposable {
     return addIndex(this.#call, name, options);
   }
 
-  /** The nodes that the edges of an index lead to: `await kv.traverse('follows', 'ann', { follow: '/to' })`. */
+  /**
+   * Traverses a graph whose edges are the entries of an index: `await kv.traverse('follows', 'ann',
+   * { follow: '/to' })`.
+   */
   traverse(
     index: string,
     start: FieldValue | readonly FieldValue[],

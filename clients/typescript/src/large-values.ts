@@ -1,6 +1,6 @@
 /**
- * Values above 320 KiB. The store omits them from entries, and reports only their size. They are
- * read separately, in parts, and a read that is interrupted resumes where it stopped.
+ * Reads values larger than 320 KiB. The store omits them from entries, and reports only their size.
+ * They are read separately, in parts, and a read that is interrupted resumes where it stopped.
  */
 import { backoffMs } from './backoff.ts';
 import { Entry, type JsonEntry } from './entry.ts';
@@ -96,8 +96,8 @@ export class LargeValues {
   }
 
   /**
-   * Finds the version for an entry that was read at a revision. A fenced region serves past
-   * revisions, but not the current one.
+   * Finds the version for an entry that was read at a revision. Needed because a fenced region
+   * serves past revisions, but not the current one.
    */
   async #findAt(
     json: JsonEntry,
@@ -147,7 +147,7 @@ export class LargeValues {
   #open(json: JsonEntry, at: number | undefined, options: CallOptions): Promise<Version> {
     const { key, namespace = '', content_encoding: coding = '', mod_revision = 0 } = json;
     const place = { namespace, key, ...(at !== undefined && { revision: at }) };
-    // Use a query, because `fetch` would decompress the value, and a URL path cannot name every
+    // Use GraphQL, because `fetch` would decompress the value, and a URL path cannot name every
     // key.
     if (coding !== '' || isDotSegment(key)) return this.#query(place, options);
     // Use a different URL from the entry's, or a browser may answer with the cached JSON, which has

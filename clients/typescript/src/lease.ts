@@ -142,7 +142,7 @@ export class Lease implements AsyncDisposable {
     }
   }
 
-  /** Gives the lease up if the call is aborted or runs out of time first. */
+  /** Hands renewal over to the gateway. Gives up the lease if the call is aborted or times out first. */
   async #handOver(client: LeaseClient, { signal, timeout }: CallOptions): Promise<void> {
     const timeoutMs = timeout === undefined ? client.timeoutMs : checkDuration(timeout, 'timeout');
     const late = 'no WebSocket to the store has opened in time, so nothing keeps the lease alive';

@@ -1,4 +1,4 @@
-/** Pages of a listing, all of one revision. */
+/** Yields the pages of a listing. All pages read the same revision. */
 import { checkOptions } from './checks.ts';
 import type { JsonEntry } from './entry.ts';
 import type { Call } from './lease.ts';

@@ -123,7 +123,7 @@ export class Lock implements AsyncDisposable {
     } catch (thrown) {
       if (!KvError.is(thrown, 'PERMISSION_DENIED')) throw thrown;
     }
-    // A user who may only write checks by acquiring the lock again: the holder gets the same
+    // A user without read permission checks by acquiring the lock again: the holder gets the same
     // revision.
     try {
       const again = await kv.call('LockAcquire', { name, lease: lease.id }, { signal });

@@ -50,7 +50,10 @@ export interface PutOptions extends WriteOptions, Omit<SetOptions, 'ttl'> {
   readonly ttl?: Duration | 'keep';
 }
 
-/** Marks the options of a collection's put: a string that a schema of the store refuses as text is sent again as JSON. */
+/**
+ * An internal flag on a collection's put: if a server-side schema rejects a string sent as plain
+ * text, the string is resent as JSON.
+ */
 export const JSON_IF_REQUIRED = Symbol('JSON if required');
 
 export type DeleteOptions = WriteOptions;

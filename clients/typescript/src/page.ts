@@ -1,12 +1,12 @@
-/** One page of a listing or of an index query, for programs that pass the cursor on. */
+/** One page of a listing or of an index query, for programs that handle pagination themselves. */
 import { checkObject, rule } from './checks.ts';
 import type { JsonEntry } from './entry.ts';
 import type { ListOptions } from './options.ts';
 
 export interface Page<Item> {
-  /** There may be fewer than the limit, or none, although more pages follow. */
+  /** May hold fewer items than the limit, or none, even if more pages follow. */
   readonly items: Item[];
-  /** The option `cursor` for the next page. The last page has none. */
+  /** Pass this as `cursor` to get the next page. Undefined on the last page. */
   readonly nextCursor: string | undefined;
   /** All pages show the store at this revision. */
   readonly revision: number;

@@ -1,4 +1,7 @@
-/** JSON merge patches (RFC 7396). The store applies them, so the members that a patch does not name keep their text. */
+/**
+ * JSON merge patches (RFC 7396). The store applies them, so members that a patch does not mention
+ * keep their exact JSON text.
+ */
 import { checkName, checkOptions, invalid, type Rules, shown, unsupported } from './checks.ts';
 import type { Connection } from './connection.ts';
 import type { Entry } from './entry.ts';
@@ -20,7 +23,7 @@ export type MergePatch<Value> = Value extends readonly unknown[] | Date
 
 export type PatchOptions = WriteOptions;
 
-/** The option in which a collection passes its check. */
+/** The internal option through which a collection passes its schema check. */
 export const CHECK_RESULT = Symbol('check result');
 
 /** Throws to refuse the value that a patch would result in. */
@@ -63,8 +66,8 @@ export class Patch {
   }
 
   /**
-   * Applies the patch to the revision for which its result has passed `check`. Retries if another
-   * write came first.
+   * Reads the entry, runs `check` on the patched value, and sends the patch on condition that the
+   * revision is unchanged. Retries if another write came first.
    */
   #applyChecked(check: ResultCheck): Promise<Written> {
     const options = this.#options;

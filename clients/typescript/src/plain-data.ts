@@ -1,4 +1,7 @@
-/** Objects and arrays as `JSON.parse` makes them, also in another realm. */
+/**
+ * Helpers for plain data: objects and arrays like those that `JSON.parse` returns, including those
+ * from another realm.
+ */
 import { typeOf } from './checks.ts';
 
 export function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {

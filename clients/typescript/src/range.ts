@@ -52,7 +52,10 @@ export function overlaps(one: Interval, other: Interval): boolean {
   return one.from < other.to && other.from < one.to;
 }
 
-/** The store orders keys by their UTF-8, where surrogate pairs come after all other characters. */
+/**
+ * Remaps a key so that `<` matches the store's UTF-8 order, in which surrogate pairs come after all
+ * other characters.
+ */
 function sortable(key: string): string {
   return key.replaceAll(/[\ud800-\uffff]/g, (unit) => {
     const code = unit.charCodeAt(0);

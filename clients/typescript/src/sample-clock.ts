@@ -1,6 +1,7 @@
 /**
- * Times for samples that have none. Within a series they ascend, a millisecond apart if necessary, so
- * the samples of a client keep their order. No call begins more than a second ahead of the clock.
+ * Assigns timestamps to samples that have none. Within a series the timestamps increase by at least
+ * a millisecond, so a client's samples keep their order. The first timestamp of a call is never
+ * more than a second ahead of the clock.
  */
 const AHEAD_MS_MAX = 1_000;
 const SERIES_MAX = 10_000;

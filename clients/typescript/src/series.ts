@@ -1,4 +1,4 @@
-/** A time series: numbers by time, in milliseconds. */
+/** A time series: numeric samples with millisecond timestamps. */
 import { type Caller, pagesOf } from './analytics.ts';
 import {
   checkArray,

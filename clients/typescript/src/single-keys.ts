@@ -1,7 +1,7 @@
 /**
- * Sends single-key calls, alone or batched. Reads are combined into a batch, in which each has its
- * own result. Writes are combined into one transaction, so the store remembers one request for all
- * of them, and a retry applies none twice.
+ * Sends single-key calls, alone or batched. Reads are combined into a batch, in which each read has
+ * its own result. Writes are combined into one transaction, so the store keeps one idempotency key
+ * for all of them, and a retry applies none twice.
  */
 import type { BatchItem, BatchKind } from './batches.ts';
 import { checkInteger, checkName, checkOptions } from './checks.ts';

@@ -1,10 +1,13 @@
 /**
- * Keeps the members that a schema strips, such as those that a newer version of the program has written, through an update.
+ * Preserves the members that a schema strips, so that an update does not lose them. A newer version
+ * of the program may have written such members.
  *
  * Invariants
- *   1. a member that the program has seen or set is never restored
- *   2. a member returns to the object that it came from, also if that was moved or spread. A new object gets the members of
- *      the one at its path, but never by a position in an array
+ *   1. A member that the program has seen or set is never restored.
+ *   2. A member returns to its original object, even if that object was moved or copied with a
+ *      spread.
+ *   3. A new object inherits the members of the old object at the same path, but never by array
+ *      index.
  */
 import { isRecord, isSame } from './plain-data.ts';
 

@@ -1,4 +1,4 @@
-/** Traversal of the edges of an index. */
+/** Graph traversal, in which each entry of an index is an edge. */
 import { checkCount, checkName, checkOptions, checkText, invalid } from './checks.ts';
 import { type FieldValue, textsOf } from './find.ts';
 import type { Call } from './lease.ts';
@@ -11,7 +11,7 @@ export interface TraverseOptions extends Omit<ReadOptions, 'omitLarge'> {
   readonly depth?: number;
   /** The maximum number of nodes: 1 to 10,000. Default: 10,000. */
   readonly limit?: number;
-  /** Only edges with these values in the further fields of the index. */
+  /** Follows only edges that have these values in the index fields after the first. */
   readonly eq?: FieldValue | readonly FieldValue[];
   /** Follows only edges whose keys have this prefix. Permissions are needed only for those keys. */
   readonly prefix?: string;
@@ -39,8 +39,8 @@ export interface Traversal {
   /** The number of examined edges that have no node in the field `follow`. `warning` names the first. */
   readonly skippedEdges: number;
   /**
-   * The number of keys that lack a field of the index, and so are never followed. Undefined for a
-   * part of an index, or one built by 0.2.0.
+   * The number of keys that lack a field of the index, and so are never followed. Undefined if the
+   * traversal covers only part of the index, or if version 0.2.0 built the index.
    */
   readonly leftOutKeys: number | undefined;
   /** Says why nodes may be missing. */

@@ -33,7 +33,7 @@ type Types<Schema extends StandardSchema> = NonNullable<Schema['~standard']['typ
 export type InputOf<Schema extends StandardSchema> = Types<Schema>['input'];
 export type OutputOf<Schema extends StandardSchema> = Types<Schema>['output'];
 
-/** A stored value as the schema got it, and the schema's verdict. */
+/** A stored value as it was passed to the schema, and the validation result. */
 interface Reading {
   readonly input: unknown;
   readonly result: Validated<unknown>;
@@ -77,7 +77,7 @@ export class ValueSchema {
     });
   }
 
-  /** Returns what `change` makes of the entry, with the members that the schema does not know. */
+  /** Applies `change` to the entry's value, and preserves the members that the schema does not know. */
   async change(entry: Entry, change: (value: unknown) => unknown): Promise<unknown> {
     const { input, result } = await this.#reading(entry.value, entry.contentType);
     const output = outputOf(entry.key, result);
@@ -109,7 +109,10 @@ export class ValueSchema {
     return withMembers(ignored);
   }
 
-  /** Text and bytes that do not fit as they are may be JSON that was written without its content type. */
+  /**
+   * Validates a stored value. Text or bytes that fail are retried as JSON, which may have been
+   * written without its content type.
+   */
   #reading(input: unknown, contentType: string): MaybePromise<Reading> {
     return andThen(this.#validate(input), (result): MaybePromise<Reading> => {
       const parsed = result.issues === undefined ? undefined : asJson(input, contentType);

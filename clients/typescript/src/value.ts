@@ -1,6 +1,6 @@
 /**
- * Values: a text, bytes, or anything that JSON can hold. The content type that is stored with a value says what it is read
- * as, so that what was put comes back.
+ * Encodes and decodes values: strings, bytes, or anything that JSON can hold. The content type
+ * stored with a value decides how it is decoded, so `get` returns what `put` was given.
  */
 import { checkText, invalid, shown, typeOf } from './checks.ts';
 import { fromJson, toJson } from './json.ts';

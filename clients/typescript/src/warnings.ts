@@ -1,4 +1,7 @@
-/** Warnings about arguments that have no effect, but that running programs may pass. */
+/**
+ * Warnings about arguments that have no effect. They are not errors, because existing programs may
+ * pass such arguments.
+ */
 
 /** Bounds the memory and the log of a program that passes data as options. */
 const WARNINGS_MAX = 100;

@@ -2,8 +2,8 @@
  * A storage adapter for keyv and the libraries built on it: `new Keyv({ store: new
  * KeyvKvStore('http://127.0.0.1:8080') })`.
  *
- * Keyv 5 and 6 expect different behaviour, and no call reveals the version. The adapter detects it
- * because only keyv 5 reads `opts`, before its first call.
+ * Keyv 5 and 6 expect different behaviour, and no call reveals the version. The adapter tells them
+ * apart because only keyv 5 reads `opts`, before its first call.
  */
 import { ADAPTER_RULES, type AdapterCallOptions, adapterClient } from '../adapter-client.ts';
 import { checkOptions, checkText, invalid, shown } from '../checks.ts';
@@ -160,7 +160,10 @@ export class KeyvKvStore {
     return prefixOf(this.#namespace);
   }
 
-  /** Keyv 5 has put the namespace before the key, unless its `useKeyPrefix` is off. */
+  /**
+   * Maps a keyv key to the store's key. Keyv 5 has already prepended its namespace, unless its
+   * `useKeyPrefix` is off.
+   */
   #placeOf(key: string): string {
     checkText(key, 'the key');
     if (!this.#isOfKeyv5) return this.#prefix + key;

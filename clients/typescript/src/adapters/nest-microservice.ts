@@ -1,10 +1,11 @@
 /**
- * A transport for NestJS microservices: it reads a sink with the destination `pull`, and calls the handlers of
- * `@EventPattern` with each change.
+ * A transport for NestJS microservices: it reads a pull sink (a change feed whose cursor the store
+ * keeps), and calls the handlers of `@EventPattern` with each change.
  *
  * Invariants
  *   1. One change at a time, in the order of the feed. A handler that fails is retried, and nothing overtakes it.
- *   2. The cursor of the sink passes a change only after its handlers have succeeded.
+ *   2. The cursor of the sink advances past a change only after the change's handlers have
+ *      succeeded.
  */
 import { type CustomTransportStrategy, Server } from '@nestjs/microservices';
 import { Backoff } from '../backoff.ts';

@@ -59,7 +59,10 @@ export function InjectKv(name?: string): PropertyDecorator & ParameterDecorator 
   return Inject(kvToken(name));
 }
 
-/** Watches, leases and locks of its clients end when the application shuts down. */
+/**
+ * Provides `KvClient`s. When the application shuts down, their watches are closed and their leases
+ * and locks released.
+ */
 export class KvModule {
   static forRoot({ name, isGlobal, ...options }: KvModuleOptions & KvPlace): DynamicModule {
     return KvModule.forRootAsync({

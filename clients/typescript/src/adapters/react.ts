@@ -14,7 +14,10 @@ export function useView<Item>(view: View<Item> | undefined): ViewSnapshot<Item> 
   return useSyncExternalStore(store.subscribe, store.getSnapshot, loading);
 }
 
-/** React reads a snapshot before it subscribes, and that snapshot may belong to a former login. */
+/**
+ * Reports `loading` until the subscription delivers a snapshot. React reads a snapshot before it
+ * subscribes, and that snapshot may belong to a previously logged-in user.
+ */
 function checked<Item>(view: View<Item>): Pick<View<Item>, 'subscribe' | 'getSnapshot'> {
   let received: ViewSnapshot<Item> = LOADING;
   return {

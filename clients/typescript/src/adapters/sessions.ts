@@ -1,5 +1,6 @@
 /**
- * Sessions of Express and Fastify: `session({ store: sessionStore('http://127.0.0.1:8080', { Store: session.Store }) })`.
+ * A session store for Express and Fastify: `session({ store: sessionStore('http://127.0.0.1:8080',
+ * { Store: session.Store }) })`.
  *
  * A request that began before its session was destroyed, and ends later, does not recreate it. Extending a session writes no
  * data.
@@ -119,7 +120,8 @@ export function sessionStore<Store = object>(
     const ttl = secondsOf(session);
     if (ttl === undefined) {
       if (!(Number(session.cookie.originalMaxAge) > 0)) return end(id);
-      // The cookie has expired during this request, but others may have extended the session.
+      // The cookie has expired during this request, but other requests may have extended the
+      // session.
       return kv
         .put(place, session, { ...call, ttl: 'keep', ifExists: true })
         .catch((thrown: unknown) => {

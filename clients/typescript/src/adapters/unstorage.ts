@@ -28,7 +28,10 @@ export interface KvDriverOptions extends KvClientOptions {
   readonly base?: string;
   /** The default time to live of items, in seconds. 0 means no expiry. */
   readonly ttl?: number;
-  /** Gets the errors of watches, which are retried, and of their listeners. By default `console.error`. */
+  /**
+   * Called when a watch fails (it is then retried), or when a watch listener throws. Default:
+   * `console.error`.
+   */
   readonly onError?: (error: unknown) => void;
 }
 
@@ -100,7 +103,10 @@ export default function kvstore(options: KvDriverOptions) {
     await kv.put(prefix + key, value, { ttl: given?.ttl ?? ttl ?? 0 });
   };
   const watches = new Set<AbortController>();
-  /** Never rejects: unstorage has no way to report the error of a watch, and the process would end. */
+  /**
+   * Never rejects: unstorage has no way to report the error of a watch, and an unhandled rejection
+   * would end the process.
+   */
   const follow = async (first: Watch, changed: Changed, signal: AbortSignal): Promise<void> => {
     let changes = first;
     let fromRevision: number | undefined = first.revision;

@@ -34,7 +34,10 @@ export function isUnauthenticated(error: unknown): boolean {
   return Array.isArray(error) && extensionsOf(error)?.code === 'UNAUTHENTICATED';
 }
 
-/** Whether the gateway does not know a part of the document, or subscriptions over server-sent events. */
+/**
+ * Whether the gateway is too old for the request: it rejects part of the GraphQL document, or does
+ * not support subscriptions over server-sent events.
+ */
 export function isNotUnderstood(error: unknown): boolean {
   if (Array.isArray(error)) {
     return (error as GraphqlError[]).some(

@@ -1,7 +1,9 @@
 /**
- * The keys of a `watch(current: true)`, built from its results.
+ * A local copy of the watched keys, built from the results of a `watch(current: true)`
+ * subscription.
  *
- * Invariant: `entries` shows one revision of the store. A snapshot replaces it only when it is complete.
+ * Invariant: `entries` shows one revision of the store. A snapshot replaces `entries` only once all
+ * its pages have arrived.
  */
 import { KvError } from '../errors.ts';
 import { sortEntries } from '../view/entry-order.ts';

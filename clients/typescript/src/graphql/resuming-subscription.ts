@@ -1,5 +1,5 @@
 /**
- * One `watch` subscription, over as many connections as it takes.
+ * A `watch` subscription that reconnects and resumes after interruptions.
  *
  * Invariant: each attempt starts at the revision of the last result that the sink has received, and an attempt that was
  * abandoned delivers nothing. So no change is lost or repeated. The extension `store` names the store of that revision.
@@ -41,7 +41,10 @@ export interface SubscriptionClient {
 }
 
 export interface ResumingHooks {
-  /** Called when a subscription is interrupted, and after each failed attempt. Its next result shows that it is back. */
+  /**
+   * Called when a subscription is interrupted, and after each failed attempt. The next result
+   * signals that the subscription has recovered.
+   */
   readonly onRetry?: (error: unknown) => void;
 }
 

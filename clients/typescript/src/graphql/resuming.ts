@@ -1,4 +1,7 @@
-/** A client of graphql-ws or graphql-sse whose subscriptions wait through any outage and resume exactly. */
+/**
+ * Wraps a graphql-ws or graphql-sse client, so that its subscriptions survive any outage and resume
+ * without losing or repeating changes.
+ */
 import { KvError } from '../errors.ts';
 import { withEventChunks } from './event-chunks.ts';
 import {

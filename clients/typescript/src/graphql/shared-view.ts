@@ -1,6 +1,6 @@
 /**
- * The view of a `watch` subscription. It bypasses Apollo and urql, whose late subscribers would
- * miss the snapshot.
+ * A live view of a `watch` subscription that several components can share. It bypasses Apollo and
+ * urql, whose late subscribers would miss the snapshot.
  */
 import { checkText } from '../checks.ts';
 import { KvError, type KvErrorCode } from '../errors.ts';

@@ -96,7 +96,7 @@ export class Endpoints {
   }
 }
 
-/** `host:port` is enough. */
+/** Normalizes an address to a base URL. The scheme defaults to `http://`. */
 function urlOf(address: string): string {
   checkText(address, 'the address of a gateway');
   const text = /^[a-z][a-z\d+.-]*:\/\//i.test(address) ? address : `http://${address}`;

@@ -1,10 +1,11 @@
 /**
- * Keeps a client with several endpoints in one store. Before the first request it asks all endpoints
- * for their store. Each request then names that store, and a gateway of another one refuses it.
+ * Ensures that a client with several endpoints talks to only one store. Before the first request, a
+ * survey asks all endpoints for their store id. Each request then carries that id, and a gateway of
+ * another store refuses the request.
  *
- * A gateway reports the id of its store, then those of the regions that it mirrors or has mirrored.
- * Two reports that share an id are related. Released gateways report nothing and serve every request.
- * The clients for Go and Python follow the same rules (`docs/build/client.md`).
+ * A gateway reports the id of its store, then the ids of the regions that it mirrors or has
+ * mirrored. Two reports that share an id are related. Older gateways report nothing and serve every
+ * request. The clients for Go and Python follow the same rules (`docs/build/client.md`).
  */
 import { KvError } from '../errors.ts';
 import type { Endpoint, Endpoints } from './endpoints.ts';
@@ -27,7 +28,7 @@ interface SurveyOptions {
 
 export class ExpectedStore {
   needsSurvey = true;
-  /** The value of `KV-Store-Id`. Only a gateway that cannot name its store accepts `none`. */
+  /** The value of `KV-Store-Id`. Only a gateway that does not know its store id accepts `none`. */
   header = 'none';
   readonly #endpoints: Endpoints;
   readonly #options: SurveyOptions;
@@ -55,8 +56,8 @@ export class ExpectedStore {
   }
 
   /**
-   * `reported` is `store_ids` of a refusal. Returns undefined if the request may be sent there
-   * again at once.
+   * Handles a WRONG_STORE response, whose `store_ids` is `reported`. Returns the error to throw, or
+   * undefined if the request may be resent to the same endpoint immediately.
    */
   refused(endpoint: Endpoint, reported: unknown): KvError | undefined {
     const ids = String(reported).split(',');

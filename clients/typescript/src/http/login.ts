@@ -1,6 +1,6 @@
 /**
- * Distinguishes a renewed token from other credentials. Nothing is verified here: the result only
- * decides when to reconnect.
+ * Tells a refreshed token for the same login from a token for a different login. Nothing is
+ * verified here: the result only decides when to reconnect.
  */
 import { currentToken, type Token } from './token.ts';
 import type { Transport } from './transport.ts';
@@ -10,7 +10,10 @@ export type LoginReader = () => Promise<string>;
 
 const RENEWED_CLAIMS = new Set(['exp', 'iat', 'nbf', 'jti']);
 
-/** Equal for two JWTs that differ only in their times and ids. Any other claim may change permissions. */
+/**
+ * Returns a fingerprint of the login. Two JWTs that differ only in their timestamps and ids get the
+ * same fingerprint; any other claim may change permissions.
+ */
 export function loginOf(token = ''): string {
   const [, payload = ''] = token.split('.');
   try {

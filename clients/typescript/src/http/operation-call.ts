@@ -152,8 +152,8 @@ export function replyOf<Name extends OperationName>(
 ): ReplyOf<Name> {
   const document = text === '' ? {} : (JSON.parse(text) as object);
   const { answer } = routes[name];
-  // A value arrives as its entry. Any other route with `answer` returns just that field of the
-  // reply.
+  // If the route has `answer`, the body is just that field of the reply. The exception is `value`,
+  // for which the whole entry was requested.
   if (answer !== '' && answer !== 'value') return { [answer]: document };
   const revision = Number(headers.get('kv-revision') ?? 0);
   return { ...document, ...(revision > 0 && !('revision' in document) && { revision }) };
@@ -161,8 +161,8 @@ export function replyOf<Name extends OperationName>(
 
 /**
  * A URL cannot have the segments `.` and `..`, however they are written, so such a key goes into
- * the query. Older gateways refuse that: callers prefer a route with a body, where one does the
- * same.
+ * the query. Older gateways reject that form, so callers prefer an equivalent route that takes the
+ * key in its body.
  */
 export function isDotSegment(key: string): boolean {
   return key === '.' || key === '..';

@@ -36,7 +36,7 @@ export class Timer {
   readonly #abort = (): void => this.#controller.abort(this.#outer?.reason);
 }
 
-/** Rejects with the reason of the signal. `mark` is called with the timer. */
+/** If `signal` aborts, rejects with its reason. `mark` receives the timer, for example to `unref` it. */
 export function sleep(
   ms: number,
   signal?: AbortSignal,

@@ -2,7 +2,7 @@
  * Sends requests and retries them, at another gateway if there is one, until they are answered or
  * time out. Retrying is safe: a write has an idempotency key, under which it is applied once.
  * Regions do not share these keys. So the retry of a write that may have been applied carries its
- * age, and a region that was promoted since then refuses it.
+ * age, and a region that became primary after the first attempt refuses the retry.
  */
 import { Backoff, withJitter } from '../backoff.ts';
 import { clearTimeout, nowMs, setTimeout } from '../clock.ts';
@@ -66,8 +66,8 @@ const RETRY = { pauseMsMin: 10, pauseMsMax: 500 };
 const SHARE_OF_TRY = 3;
 const TRY_MIN_MS = 500;
 /**
- * A first wrong-store refusal can trigger a survey, and a second one can reveal a region that the
- * survey missed.
+ * A first wrong-store refusal can trigger a survey of the endpoints' store ids, and a second one
+ * can reveal a region that the survey missed.
  */
 const RESENDS_MAX = 2;
 /** The assumed upload speed. A slower client must set its own timeout. */
@@ -339,7 +339,10 @@ function retryAfterMs({ details }: KvError): number {
   return typeof seconds === 'number' ? seconds * 1_000 : 0;
 }
 
-/** A gateway that is down must not hide why the others refuse. */
+/**
+ * Adds the store's last response to the final error, so that a gateway that is down does not hide
+ * why the other gateways refused.
+ */
 function withAnswer(last: KvError, answer: KvError | undefined): KvError {
   if (answer === undefined || answer === last) return last;
   if (answer.code === 'WRONG_STORE' && last.retryable) return answer;

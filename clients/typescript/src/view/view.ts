@@ -1,10 +1,11 @@
 /**
- * The live result of one query, for any number of subscribers. It is an external store as React defines one.
+ * The live result of one query, for any number of subscribers. It works with React's
+ * `useSyncExternalStore`.
  *
  * Invariants
  *   1. A snapshot never changes, and its entries are those of one revision of the store.
  *   2. A view has at most one watch, from its first subscriber until shortly after its last one.
- *   3. A new subscriber gets no snapshot that was loaded with a former login.
+ *   3. A new subscriber gets no snapshot that was loaded with a previous user's credentials.
  */
 import { checkFunction } from '../checks.ts';
 import { clearTimeout, setTimeout } from '../clock.ts';
@@ -103,7 +104,7 @@ export class View<Item> {
   };
 
   /**
-   * Watches again if the login has changed. Earlier subscribers keep their snapshot meanwhile:
+   * Restarts the watch if the login has changed. Earlier subscribers keep their snapshot meanwhile:
    * `loading` could unmount the new subscriber, whose next mount would repeat the cycle.
    */
   async #checkLogin(): Promise<void> {
@@ -112,7 +113,7 @@ export class View<Item> {
     if (running === this.#running && (now === undefined || now !== before)) this.#start();
   }
 
-  /** An error of the token function is reported by the watch, which calls the function too. */
+  /** Ignores an error from the token function: the watch calls that function too, and reports the error. */
   #presentLogin(): Promise<string | undefined> | undefined {
     return this.#readLogin?.().catch(() => undefined);
   }

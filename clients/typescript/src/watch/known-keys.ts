@@ -1,4 +1,7 @@
-/** The keys that a watch with `current` has delivered. A later snapshot is reduced to its differences from them. */
+/**
+ * Tracks the keys that a watch with `current` has delivered, so that a later snapshot produces
+ * events only for what has changed.
+ */
 import { Entry } from '../entry.ts';
 import { type JsonEvent, putEvent, type WatchEvent } from './events.ts';
 
@@ -52,13 +55,16 @@ export class KnownKeys {
     return gone.map((key) => ({ type: 'delete', key, revision }));
   }
 
-  /** Forgets the revisions of the keys, which cannot be compared with those of another history. */
+  /**
+   * Forgets the revisions of the keys, which are meaningless once the watch reaches a different or
+   * restored store.
+   */
   forgetRevisions(): void {
     for (const key of this.#states.keys()) this.#states.set(key, 0);
   }
 }
 
-/** A rebuilt index can give an unchanged key another order. */
+/** The state includes `order`, because rebuilding an index can change the order of an unchanged key. */
 function stateOf({ order }: Listed, revision: number): number | string {
   return order === undefined ? revision : `${revision} ${order}`;
 }

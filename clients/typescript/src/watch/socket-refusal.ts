@@ -1,4 +1,7 @@
-/** Finds out why a WebSocket does not open. Its own error has no cause, so an HTTP request has to show it. */
+/**
+ * Diagnoses why a WebSocket does not open. WebSocket errors carry no cause, so this sends an HTTP
+ * request to find one.
+ */
 import { KvError } from '../errors.ts';
 import type { Transport } from '../http/transport.ts';
 

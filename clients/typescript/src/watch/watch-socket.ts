@@ -4,7 +4,8 @@
  * that it received: nothing is lost or delivered twice. Watches fail only if no socket has ever
  * opened, and the cause is permanent.
  *
- * Invariant: a new watch is sent only on a socket whose login the token function has returned since the watch was added.
+ * Invariant: a new watch never uses an outdated login. Before the watch is sent, the token function
+ * is called again, and must return the login that the socket was opened with.
  */
 import { Backoff, withJitter } from '../backoff.ts';
 import { clearTimeout, nowMs, setTimeout } from '../clock.ts';
@@ -30,7 +31,7 @@ export interface Subscription {
   readonly previous: boolean;
   /** Changes after this revision are delivered. If undefined, the watch starts from now. */
   from: number | undefined;
-  /** The id of the store that `from` belongs to. Released gateways name none. */
+  /** The id of the store that `from` belongs to. Older gateways do not report one. */
   store: string | undefined;
   /** True once a gateway has accepted the watch. */
   hasBegun: boolean;

@@ -50,7 +50,7 @@ export interface WatchOf {
   readonly closing: AbortSignal;
   readonly namespace: string;
   readonly range: Range;
-  /** Pages of one revision. Each may take `extraMs` longer than other calls. */
+  /** Lists the range in pages, all at one revision. Each page's timeout is extended by `extraMs`. */
   readonly list: (extraMs: number) => AsyncIterable<JsonPage>;
   /** Reads a large value. */
   readonly complete: (entry: Entry) => Promise<Entry>;
@@ -68,7 +68,10 @@ const RULES: Rules = {
 const EVENTS_MAX = 10_000;
 /** The pause before retrying the read of a large value or a listing. */
 const PAUSE_MS = 200;
-/** Each failed listing doubles the extra time for a page: on a slow link it would otherwise never arrive. */
+/**
+ * Each failed listing doubles the extra time for a page: on a slow link the page would otherwise
+ * never arrive.
+ */
 const EXTRA_MS = { first: 30_000, max: 480_000 };
 
 export class Watch<Value = unknown>
@@ -329,7 +332,7 @@ export class Watch<Value = unknown>
     if (hasGap) return this.#beginListing();
     if (!KvError.is(error, 'INVALID_ARGUMENT') || !this.#wasAccepted) return this.#fail(error);
     // The same request was accepted before with another revision, so the rejected revision belongs
-    // to another history.
+    // to a different or restored store.
     this.#wasAccepted = false;
     this.#known.forgetRevisions();
     return this.#beginListing();
