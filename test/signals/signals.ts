@@ -2,7 +2,7 @@
 import { get as httpGet, type IncomingMessage } from 'node:http';
 import { get as httpsGet } from 'node:https';
 import { json } from 'node:stream/consumers';
-import { needsOf } from '../../apps/console/src/cluster/needs.ts';
+import { alertsOf } from '../../apps/console/src/cluster/needs.ts';
 import { conditionHolds } from '../alerts/evaluation.ts';
 import { Recorder } from '../alerts/recording.ts';
 import type { Observers, Target } from '../faults/fault.ts';
@@ -55,7 +55,7 @@ export function consoleNotice(text: string): Signal {
     title: 'a notice in the console',
     async read(target) {
       const seen = JSON.stringify(
-        needsOf(await getJson(`${gatewayOf(target)}/api/v1/admin/status`)),
+        alertsOf(await getJson(`${gatewayOf(target)}/api/v1/admin/status`)),
       );
       return { isRed: patternOf(text).test(seen), seen };
     },

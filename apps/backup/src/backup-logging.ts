@@ -57,7 +57,7 @@ export function logBackupNotice(log: EventLog, notice: BackupNotice): void {
       }
       return;
     case 'failed':
-      log.event('error', `${WORK[notice.job]} failed`, {
+      log.event('error', `${JOB_DESCRIPTIONS[notice.job]} failed`, {
         cause: notice.error.message,
         code: notice.error.code,
         remedy: notice.error.remedy,
@@ -141,7 +141,7 @@ export function logBackupNotice(log: EventLog, notice: BackupNotice): void {
   }
 }
 
-const WORK = {
+const JOB_DESCRIPTIONS = {
   backup: 'a backup',
   retention: 'the removal of old backups',
   verification: 'the verification of a backup',

@@ -21,14 +21,14 @@ import type { OpenedService } from './open-service.ts';
  * Errors that may be specific to this node. A full destination is not listed, because it is full
  * for all nodes.
  */
-const OF_ONE_NODE = new Set<string | undefined>([
+const NODE_SPECIFIC_CODES = new Set<string | undefined>([
   'TARGET_INVALID',
   'TARGET_DENIED',
   'TARGET_UNREACHABLE',
 ]);
 const ENTRIES_MAX = 1_000;
 /** An empty list for the reply to a restore request, which does not wait for the real list. */
-const NOTHING: BackupList = { backups: [], unreadable: [] };
+const EMPTY_LIST: BackupList = { backups: [], unreadable: [] };
 
 export async function answerBackupRequest(
   { service, restores, target, clusterTag }: OpenedService,
@@ -41,15 +41,15 @@ export async function answerBackupRequest(
   if (request.kind === 'verify-all') service.verifyAll().catch(crash);
   const refused =
     request.kind === 'restore'
-      ? await restores.restore(request).then(() => undefined, troubleOf)
+      ? await restores.restore(request).then(() => undefined, toErrorReport)
       : undefined;
   // Read the state first: a job that finishes while the list is read may be missing from the list,
   // and must not be reported as finished.
-  const { running: before } = service.state;
-  const isOfRestore = request.kind === 'restore' || request.kind === 'restore-state';
-  const listed = isOfRestore ? NOTHING : await service.list().catch(troubleOf);
+  const { running: runningBefore } = service.state;
+  const isRestoreRequest = request.kind === 'restore' || request.kind === 'restore-state';
+  const listed = isRestoreRequest ? EMPTY_LIST : await service.list().catch(toErrorReport);
   const {
-    running = before,
+    running = runningBefore,
     nextAtMs,
     archived,
     lag,
@@ -78,13 +78,14 @@ export async function answerBackupRequest(
       target: copy.target,
       lagMs: copy.lagMs,
       newest: copy.newest?.id,
-      trouble: copy.error && troubleOf(copy.error),
+      trouble: copy.error && toErrorReport(copy.error),
       health: copy.health && healthOf(copy.health),
     },
     trouble:
       'message' in listed
         ? listed
-        : ((error && troubleOf(error)) ?? (list?.unreadable[0] && troubleOf(list.unreadable[0]))),
+        : ((error && toErrorReport(error)) ??
+          (list?.unreadable[0] && toErrorReport(list.unreadable[0]))),
   };
 }
 
@@ -99,7 +100,7 @@ export function destinationTrouble({
 }: BackupState): DestinationTrouble | 'none' {
   const error = archiveError ?? health?.error ?? copy?.error ?? copy?.health?.error;
   if (error === undefined) return 'none';
-  return { ...troubleOf(error), blocksBackups: OF_ONE_NODE.has(archiveError?.code) };
+  return { ...toErrorReport(error), blocksBackups: NODE_SPECIFIC_CODES.has(archiveError?.code) };
 }
 
 function entryOf(
@@ -130,12 +131,12 @@ function healthOf({
     state: isRestorable === undefined ? 'unverified' : checked,
     point: point && { timeMs: point.timeMs, backup: point.backup },
     verifiedAtMs,
-    trouble: error && troubleOf(error),
+    trouble: error && toErrorReport(error),
     repaired,
   };
 }
 
-function troubleOf(error: unknown): BackupTrouble {
+function toErrorReport(error: unknown): BackupTrouble {
   if (!(error instanceof BackupError)) throw error;
   const { code, message, remedy } = error;
   return { code, message, remedy };

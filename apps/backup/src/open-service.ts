@@ -78,8 +78,8 @@ export interface OpenedService {
 }
 
 /** Timeout of status requests. An unresponsive member delays a backup by this long. */
-const STATUS_MS = 2_000;
-const ANY_KEY: GetRequest = {
+const STATUS_TIMEOUT_MS = 2_000;
+const PROBE_READ: GetRequest = {
   namespace: 'default',
   key: Uint8Array.of(0x2e),
   consistency: { kind: 'linearizable' },
@@ -136,7 +136,10 @@ export async function openService(
       version,
       committed: async () => {
         // Sync the clock now, because the backup gets its timestamp right after this.
-        const [nodes] = await Promise.all([context.client.status(STATUS_MS), logClock.sync()]);
+        const [nodes] = await Promise.all([
+          context.client.status(STATUS_TIMEOUT_MS),
+          logClock.sync(),
+        ]);
         return Math.max(0, ...nodes.map(({ consensus }) => consensus?.commitIndex ?? 0));
       },
       cluster: { id: clusterId, name: context.cluster },
@@ -170,13 +173,13 @@ export async function openService(
   return { service, restores, target: target.name, clusterTag };
 }
 
-/** `note` is the name of the file in the data directory that records the mount of a backup folder. */
+/** `mountFile` is the name of the file in the data directory that records the mount of a backup folder. */
 async function open(
   settings: TargetSettings,
-  note: string,
+  mountFile: string,
   { dataPath, clusterId, shutdown, clock }: ServiceContext,
 ): Promise<BackupTarget> {
-  const mount = { notePath: join(dataPath, note), clusterId };
+  const mount = { notePath: join(dataPath, mountFile), clusterId };
   const target = await openTarget(settings, mount).catch((error: unknown) =>
     unusableTarget(settings, error),
   );
@@ -208,9 +211,11 @@ function startRetentionClock(
  * its term.
  */
 async function confirmedCommit(client: ServiceContext['client']): Promise<number | undefined> {
-  const read = await client.get(ANY_KEY, STATUS_MS);
+  const read = await client.get(PROBE_READ, STATUS_TIMEOUT_MS);
   if (isFailure(read)) return undefined;
-  const members = (await client.status(STATUS_MS)).flatMap(({ consensus }) => consensus ?? []);
+  const members = (await client.status(STATUS_TIMEOUT_MS)).flatMap(
+    ({ consensus }) => consensus ?? [],
+  );
   if (!members.some(({ role }) => role === 'leader')) return undefined;
   return Math.max(...members.map(({ commitIndex }) => commitIndex));
 }

@@ -30,10 +30,10 @@ export async function serveInThread(): Promise<void> {
   const { cluster, backupName: name } = start.config;
   const metrics = new MetricRegistry();
   observeThread(metrics, { thread: 'backup' });
-  const begun = Promise.withResolvers<void>();
+  const beginSignal = Promise.withResolvers<void>();
   let service: BackupService | undefined;
   main.on('message', (message: ToBackupThread | ToEveryThread) => {
-    if (message.kind === 'begin') begun.resolve();
+    if (message.kind === 'begin') beginSignal.resolve();
     else if (message.kind === 'stop') start.shutdown.run('the node stops', 0).catch(crash);
     else if (message.kind === 'trouble') {
       post({
@@ -65,7 +65,7 @@ export async function serveInThread(): Promise<void> {
     opened: (opened) => {
       service = opened;
       post({ kind: 'opened' });
-      return begun.promise;
+      return beginSignal.promise;
     },
   });
   post({ kind: 'serves' });

@@ -15,7 +15,7 @@ import {
   type FrameCodec,
   FrameKind,
   type Lanes,
-  MARKS_HEARD_MS,
+  MARK_LISTEN_MS,
 } from '@kvstore/contract';
 import { StreamArchive } from '@kvstore/event-log';
 import { DEFINITION_KINDS } from '@kvstore/features/apply';
@@ -47,8 +47,8 @@ import { monitorStore } from './store-monitor.ts';
 
 export const GROUP = 'g0';
 const ROLE = 'backup';
-const ASK_MS = 1_000;
-const PAUSE_MS = 250;
+const STATUS_TIMEOUT_MS = 1_000;
+const POLL_INTERVAL_MS = 250;
 
 export async function startBackup(start: ServiceStart): Promise<void> {
   const { config, log, shutdown } = start;
@@ -202,22 +202,28 @@ async function clusterIdFrom(
   ownTag: number | undefined,
 ): Promise<string> {
   const choice = new ClusterChoice({ diskTag: () => ownTag }, systemClock);
-  const listensUntilMs = systemClock.monotonicMs() + MARKS_HEARD_MS;
+  const listenDeadlineMs = systemClock.monotonicMs() + MARK_LISTEN_MS;
   const isChosen = (): boolean =>
-    (ownTag ?? choice.tag) !== undefined || systemClock.monotonicMs() >= listensUntilMs;
+    (ownTag ?? choice.tag) !== undefined || systemClock.monotonicMs() >= listenDeadlineMs;
   let nodes = founders;
   const marks = lanes.control.subscribe(subjects.mark, ({ payload }) => {
     const mark = frames.receive(payload, FrameKind.mark, decodeMark)?.body;
     if (mark !== undefined && choice.hear(mark) !== 'foreign') nodes = mark.members;
   });
   try {
-    for (let at = 0; ; at++) {
-      const node = nodes[at % nodes.length] as NodeId;
+    for (let attempt = 0; ; attempt++) {
+      const node = nodes[attempt % nodes.length] as NodeId;
       const subject = subjects.control('consensus', node, 'status');
-      const status = await askControl<ConsensusStatus>(lanes.control, frames, subject, {}, ASK_MS);
+      const status = await askControl<ConsensusStatus>(
+        lanes.control,
+        frames,
+        subject,
+        {},
+        STATUS_TIMEOUT_MS,
+      );
       const id = status?.clusterId;
       if (id !== undefined && isChosen() && choice.admits(clusterTagOf(id))) return id;
-      await new Promise((done) => setTimeout(done, PAUSE_MS));
+      await new Promise((done) => setTimeout(done, POLL_INTERVAL_MS));
     }
   } finally {
     marks.unsubscribe();

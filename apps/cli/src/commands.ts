@@ -1,5 +1,5 @@
 /** The commands of `kvstore` that need no running store. `overview.ts` describes them. */
-import { callByKvstore } from '@kvstore/std';
+import { markCalledByKvstore } from '@kvstore/std';
 import type { Command } from './dispatch.ts';
 import { exitWithShell } from './exit-with-shell.ts';
 import { ignoreOutputErrors } from './output-errors.ts';
@@ -45,7 +45,7 @@ function service(name: string, app: string): Command {
     async run(words) {
       // The service parses `process.argv` itself, and shows the program name in its help.
       process.argv.splice(1, Infinity, `kvstore ${name}`, ...words);
-      callByKvstore(process.env);
+      markCalledByKvstore(process.env);
       exitWithShell(process);
       ignoreOutputErrors();
       const program = new URL(`../../../dist/${app}/main.js`, import.meta.url);

@@ -58,7 +58,7 @@ interface Stores {
 
 const TOKEN_BYTES = 8;
 /** Files that a running consensus never replaces. */
-const LASTING_FILES = ['hard-state', 'log/durable-mark'];
+const PINNED_FILES = ['hard-state', 'log/durable-mark'];
 
 export class Consensus {
   /** Set once the sequencer's metrics are registered. */
@@ -89,7 +89,7 @@ export class Consensus {
   readonly #logger: KvLogger;
   #sequencer: Sequencer | undefined;
   /** The pending log line about a lost majority, which is delayed while the other members are asked. */
-  #askingAboutLoss: Promise<void> = Promise.resolve();
+  #pendingLossNotice: Promise<void> = Promise.resolve();
 
   private constructor(
     context: NodeContext,
@@ -164,7 +164,7 @@ export class Consensus {
     const { clusterId } = this.#context.directory.identity;
     if (start.clusterId === clusterId) return answerStart(this.#stores.starts, start);
     // Without a sequencer yet, the notice can be dropped, because the other member asks again.
-    if (clusterId !== undefined) this.#sequencer?.hearForeign(start.node);
+    if (clusterId !== undefined) this.#sequencer?.reportForeign(start.node);
     return undefined;
   }
 
@@ -175,8 +175,10 @@ export class Consensus {
   #logNotice(notice: SequencerNotice): void {
     const log = (): void => logSequencerNotice(this.#logger, notice, this.#context);
     if (notice.kind === 'majority-lost' && this.isRemoved !== undefined) {
-      this.#askingAboutLoss = this.isRemoved().then((isRemoved) => (isRemoved ? undefined : log()));
-    } else if (notice.kind === 'majority-back') this.#askingAboutLoss.then(log).catch(crash);
+      this.#pendingLossNotice = this.isRemoved().then((isRemoved) =>
+        isRemoved ? undefined : log(),
+      );
+    } else if (notice.kind === 'majority-back') this.#pendingLossNotice.then(log).catch(crash);
     else log();
   }
 
@@ -270,7 +272,7 @@ async function openStores(context: NodeContext, logger: KvLogger): Promise<Store
         remedy: 'none; if it happens again, check the disk',
       });
     }
-    for (const file of LASTING_FILES) {
+    for (const file of PINNED_FILES) {
       await context.directoryCheck?.pin(join(context.dataPath, directory, file));
     }
     const hold = await openBackupHold(disk, directory);

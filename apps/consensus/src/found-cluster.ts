@@ -24,7 +24,12 @@ import {
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import type { Self } from '@kvstore/nest-kit';
 import { type NodeContext, requireKeysOf } from '@kvstore/process';
-import { decideFounding, decideReturn, type Founding, type Return } from '@kvstore/sequencer';
+import {
+  decideFounding,
+  decideRejoin,
+  type Founding,
+  type RejoinDecision,
+} from '@kvstore/sequencer';
 import { assert, assertNever, isStarted, type NodeId } from '@kvstore/std';
 import type { Consensus } from './consensus.ts';
 import { howToReplace, howToReturn } from './how-to-replace.ts';
@@ -47,8 +52,8 @@ export interface FoundingOptions {
   >;
 }
 
-const ANSWER_MS = 500;
-const PAUSE_MS = 100;
+const REPLY_TIMEOUT_MS = 500;
+const POLL_MS = 100;
 /** How often a waiting member logs that it is waiting. */
 const NOTICE_MS = 10_000;
 /** With `wait_for_init`, waiting is normal at first: Compose and Helm start the other nodes, and then run `kvstore init`. */
@@ -92,21 +97,21 @@ export async function foundCluster(options: FoundingOptions): Promise<string> {
       return directory.identity.clusterId;
     }
     options.consensus.founding = statusOf(decision);
-    const late = clock.monotonicMs() >= noticeAtMs;
-    if (late) noticeAtMs += NOTICE_MS;
-    const isUsualAtFirst = decision.kind === 'wait' || decision.kind === 'needs-init';
-    if (decision.kind !== logged && (late || !isUsualAtFirst)) {
+    const isNoticeDue = clock.monotonicMs() >= noticeAtMs;
+    if (isNoticeDue) noticeAtMs += NOTICE_MS;
+    const isNormalAtStartup = decision.kind === 'wait' || decision.kind === 'needs-init';
+    if (decision.kind !== logged && (isNoticeDue || !isNormalAtStartup)) {
       logged = decision.kind;
       logDecision(options.log, node, decision, Object.keys(identity.founders ?? {}));
     }
-    await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
+    await new Promise((resolve) => setTimeout(resolve, POLL_MS));
   }
 }
 
 async function decide(
   options: FoundingOptions,
   required: readonly NodeId[],
-): Promise<Founding | Return> {
+): Promise<Founding | RejoinDecision> {
   const { directory, node, nodes } = options.context;
   const { identity } = directory;
   if (identity.clusterId === undefined) {
@@ -119,9 +124,9 @@ async function decide(
     if (decision.kind === 'found') options.consensus.foundedBy = init;
     return decision;
   }
-  const alone = decideReturn(node, identity, nodes, new Map());
+  const alone = decideRejoin(node, identity, nodes, new Map());
   if (alone.kind === 'ours') return alone;
-  return decideReturn(node, identity, nodes, await askOthers(options, nodes));
+  return decideRejoin(node, identity, nodes, await askOthers(options, nodes));
 }
 
 /** The id of a `kvstore init` that still waits for its answer. */
@@ -139,14 +144,14 @@ async function askOthers(
   await Promise.all(
     others.map(async (other) => {
       const subject = subjects.control('consensus', other, ControlOperation.hello);
-      const hello = await requestHello(bus, frames, subject, self.process, ANSWER_MS);
+      const hello = await requestHello(bus, frames, subject, self.process, REPLY_TIMEOUT_MS);
       if (hello?.member !== undefined) answers.set(other, hello.member);
     }),
   );
   return answers;
 }
 
-type Undecided = Exclude<Founding | Return, { kind: 'found' | 'admitted' | 'ours' }>;
+type Undecided = Exclude<Founding | RejoinDecision, { kind: 'found' | 'admitted' | 'ours' }>;
 
 function statusOf(decision: Undecided): FoundingStatus {
   if (decision.kind === 'wait') return { missing: decision.missing };

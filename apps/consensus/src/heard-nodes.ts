@@ -17,7 +17,7 @@ import {
 } from '@kvstore/contract';
 import { isNodeId, type NodeId } from '@kvstore/std';
 
-export interface HeardNodesOptions {
+export interface NodeDiscoveryOptions {
   readonly node: NodeId;
   readonly bus: Bus;
   readonly frames: FrameCodec;
@@ -28,14 +28,14 @@ export interface HeardNodesOptions {
 const NODES_MAX = 255;
 
 export class HeardNodes {
-  readonly #own: NodeId;
+  readonly #ownId: NodeId;
   readonly #nodes = new Set<NodeId>();
   readonly #subscriptions: readonly BusSubscription[];
 
   /** Listens until `stop`. */
-  constructor({ node, bus, frames, subjects }: HeardNodesOptions) {
-    this.#own = node;
-    const senders = (subject: string, kind: FrameKind): BusSubscription =>
+  constructor({ node, bus, frames, subjects }: NodeDiscoveryOptions) {
+    this.#ownId = node;
+    const collectSenders = (subject: string, kind: FrameKind): BusSubscription =>
       bus.subscribe(subject, ({ payload }) => {
         const sender = frames.open(payload, kind)?.sender;
         const isNode = sender?.role === SenderRole.consensus || sender?.role === SenderRole.storage;
@@ -47,9 +47,9 @@ export class HeardNodes {
         const mark = frames.receive(payload, FrameKind.mark, decodeMark)?.body;
         for (const member of mark?.members ?? []) this.#add(member);
       }),
-      senders(subjects.beacon, FrameKind.beacon),
-      senders(subjects.consensus(node, ConsensusOperation.vote), FrameKind.raft),
-      senders(hello, FrameKind.controlRequest),
+      collectSenders(subjects.beacon, FrameKind.beacon),
+      collectSenders(subjects.consensus(node, ConsensusOperation.vote), FrameKind.raft),
+      collectSenders(hello, FrameKind.controlRequest),
     ];
   }
 
@@ -63,6 +63,7 @@ export class HeardNodes {
   }
 
   #add(name: string): void {
-    if (isNodeId(name) && name !== this.#own && this.#nodes.size < NODES_MAX) this.#nodes.add(name);
+    if (isNodeId(name) && name !== this.#ownId && this.#nodes.size < NODES_MAX)
+      this.#nodes.add(name);
   }
 }

@@ -36,7 +36,7 @@ import { crash, DiskError, type Timer } from '@kvstore/std';
 
 const ENCRYPTION_LEVEL = 9;
 const POLL_MS = 500;
-const ANSWER_MS = 1_000;
+const REPLY_TIMEOUT_MS = 1_000;
 const RESEAL_MS_MAX = 120_000;
 const NOT_ARCHIVED =
   'the backup service has not archived the old log, or none has reported to this member. Start it, and check it with `kvstore backup list`. ' +
@@ -153,18 +153,18 @@ export class LogEncryption implements SealedData {
     // Keep the streams while a backup is pending, because they may hold the only copy of compacted
     // entries.
     const hold = sequencer.awaitsBackup() ? NOT_ARCHIVED : undefined;
-    const ofArchive = await this.archive?.keys.deleteStale(hold);
+    const archiveObstacle = await this.archive?.keys.deleteStale(hold);
     const staleUpTo = await this.#log.encrypt();
-    if (staleUpTo === 'none') return ofArchive;
+    if (staleUpTo === 'none') return archiveObstacle;
     if (staleUpTo === 'new-segment') return 'its disk has no space for another segment';
     const reader = sequencer.cutWithoutReserve(staleUpTo);
     const { leader } = sequencer.status();
     if (leader === undefined) return 'the cluster has no leader';
-    await this.#ask(SenderRole.consensus, leader, { flushTo: staleUpTo });
-    if (sequencer.awaitsBackup(staleUpTo)) return ofArchive ?? NOT_ARCHIVED;
+    await this.#requestStatus(SenderRole.consensus, leader, { flushTo: staleUpTo });
+    if (sequencer.awaitsBackup(staleUpTo)) return archiveObstacle ?? NOT_ARCHIVED;
     if (reader === undefined) return `the storages have not flushed entry ${staleUpTo}`;
     const who = reader.node === undefined ? reader.kind : `${reader.kind} of ${reader.node}`;
-    return ofArchive ?? `the ${who} still needs entry ${reader.needs}`;
+    return archiveObstacle ?? `the ${who} still needs entry ${reader.needs}`;
   }
 
   async #encrypt(): Promise<void> {
@@ -179,8 +179,8 @@ export class LogEncryption implements SealedData {
         .catch((error: unknown) => {
           // A retryable error is not fatal: on a full disk, marking the directory may fail, and the
           // next poll retries.
-          const isPassing = error instanceof DiskError && error.retryable;
-          if (!isPassing && !this.#stopped) this.#context.onFatal(error);
+          const isTransient = error instanceof DiskError && error.retryable;
+          if (!isTransient && !this.#stopped) this.#context.onFatal(error);
         })
         .then(() => {
           if (this.#level < ENCRYPTION_LEVEL && !this.#stopped) this.#pollLevel();
@@ -193,7 +193,7 @@ export class LogEncryption implements SealedData {
     const { voters = [] } = this.#sequencer?.configuration ?? {};
     const nodes = [...new Set([this.#context.node, ...voters])];
     const answers = await Promise.all(
-      nodes.map((node) => this.#ask<StorageStatus>(SenderRole.storage, node, {})),
+      nodes.map((node) => this.#requestStatus<StorageStatus>(SenderRole.storage, node, {})),
     );
     const levels = answers.map((status) => (status === undefined ? 0 : (status.featureLevel ?? 1)));
     const level = Math.max(this.#level, ...levels);
@@ -201,7 +201,7 @@ export class LogEncryption implements SealedData {
     this.#level = level;
   }
 
-  #ask<Answer>(
+  #requestStatus<Answer>(
     role: SenderRole,
     node: string,
     request: StatusRequest,
@@ -210,6 +210,6 @@ export class LogEncryption implements SealedData {
     const sender = { role: SenderRole.consensus, name, incarnation };
     this.#frames ??= new FrameCodec({ cluster, group, secret, sender });
     const subject = new Subjects(cluster, group).control(role, node, ControlOperation.status);
-    return askControl<Answer>(lanes.control, this.#frames, subject, request, ANSWER_MS);
+    return askControl<Answer>(lanes.control, this.#frames, subject, request, REPLY_TIMEOUT_MS);
   }
 }

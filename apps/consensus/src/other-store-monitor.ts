@@ -42,7 +42,7 @@ export interface OtherStoreMonitorOptions {
   readonly log: EventLog;
 }
 
-const ANSWER_MS = 500;
+const REPLY_TIMEOUT_MS = 500;
 const CHECK_INTERVAL_MS = 250;
 
 export class OtherStoreMonitor {
@@ -79,11 +79,11 @@ export class OtherStoreMonitor {
     const { context, sequencer, bus, frames, subjects, self, log } = this.#options;
     const { node, directory } = context;
     const hello = subjects.control(SenderRole.consensus, other, ControlOperation.hello);
-    const member = (await requestHello(bus, frames, hello, self.process, ANSWER_MS))?.member;
+    const member = (await requestHello(bus, frames, hello, self.process, REPLY_TIMEOUT_MS))?.member;
     if (member === undefined || member.clusterId === directory.identity.clusterId) return;
     if (!knowsAnotherDisk(member, node, directory.identity.disk)) return;
     const status = subjects.control(SenderRole.storage, node, ControlOperation.status);
-    const storage = await askControl<StorageStatus>(bus, frames, status, {}, ANSWER_MS);
+    const storage = await askControl<StorageStatus>(bus, frames, status, {}, REPLY_TIMEOUT_MS);
     // An unhealthy storage may hold the data of the other store.
     if (storage?.healthy !== true) return;
     // Decide by revision only: keys can be deleted later, but the revision never decreases.

@@ -31,14 +31,14 @@ export interface RemovalMonitorOptions {
 }
 
 const PERIOD_MS = 5_000;
-const ANSWER_MS = 500;
+const REPLY_TIMEOUT_MS = 500;
 
 /** The returned function checks immediately, and resolves with whether this member was removed. */
 export function monitorRemoval(options: RemovalMonitorOptions): () => Promise<boolean> {
   const { sequencer, node, log, shutdown, periodMs = PERIOD_MS } = options;
   let isRemoved = false;
   const check = async (): Promise<boolean> => {
-    const reporter = isRemoved ? undefined : await whoRemoved(options);
+    const reporter = isRemoved ? undefined : await findRemovalReporter(options);
     if (reporter === undefined || isRemoved) return isRemoved;
     isRemoved = true;
     clearInterval(timer);
@@ -59,14 +59,14 @@ export function monitorRemoval(options: RemovalMonitorOptions): () => Promise<bo
   return check;
 }
 
-async function whoRemoved(options: RemovalMonitorOptions): Promise<NodeId | undefined> {
+async function findRemovalReporter(options: RemovalMonitorOptions): Promise<NodeId | undefined> {
   const { sequencer, node, nodes, bus, frames, subjects, self } = options;
   const { voters, outgoing } = sequencer.configuration;
   const others = [...new Set([...nodes, ...voters, ...outgoing])].filter((each) => each !== node);
   const reporter = await Promise.all(
     others.map(async (other) => {
       const subject = subjects.control('consensus', other, ControlOperation.hello);
-      const hello = await requestHello(bus, frames, subject, self.process, ANSWER_MS);
+      const hello = await requestHello(bus, frames, subject, self.process, REPLY_TIMEOUT_MS);
       // Why: another store with the same name may have removed a node of this name.
       if (hello?.member?.clusterId !== sequencer.status().clusterId) return undefined;
       return hello?.member?.removed?.includes(node) === true ? other : undefined;

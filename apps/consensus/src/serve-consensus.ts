@@ -4,7 +4,7 @@
  * vote. Parts are stopped in the reverse order.
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import { type Lanes, type LeaseBoard, MARKS_HEARD_MS, type StorageLanes } from '@kvstore/contract';
+import { type Lanes, type LeaseBoard, MARK_LISTEN_MS, type StorageLanes } from '@kvstore/contract';
 import { claimName, type ControlServerOptions } from '@kvstore/nest-kit';
 import {
   initialNodes,
@@ -131,7 +131,7 @@ export async function serveConsensus(
   await opened?.();
 
   await claimName(connection.lanes.control, frames, subjects, self);
-  const asking = { bus, frames, subjects, self, log };
+  const peerOptions = { bus, frames, subjects, self, log };
   const waitsForInit = config.waitForInit === 'true';
   consensus.foundsWith = foundsWith(config, name, nodes);
   const { clusterId: storedId, yieldedTo } = context.directory.identity;
@@ -142,12 +142,12 @@ export async function serveConsensus(
     await new Promise<never>(() => undefined);
   }
   const heard =
-    nats && storedId === undefined ? new HeardNodes({ ...asking, node: name }) : undefined;
+    nats && storedId === undefined ? new HeardNodes({ ...peerOptions, node: name }) : undefined;
   // A sole founder waits for no answer, so it first listens for an existing cluster.
-  if (heard !== undefined && nodes.every((each) => each === name)) await pause(MARKS_HEARD_MS);
+  if (heard !== undefined && nodes.every((each) => each === name)) await pause(MARK_LISTEN_MS);
   const known = [...new Set([...nodes, ...(nats ? (heard?.nodes ?? []) : peerNodes(config))])];
   const clusterId = await foundCluster({
-    ...asking,
+    ...peerOptions,
     context,
     known,
     heard,
@@ -158,9 +158,17 @@ export async function serveConsensus(
   const alarm = OtherStoreAlarm.of(metrics, log);
   consensus.alarm = alarm;
   const { log: files, hardStates, starts } = consensus.stores;
-  const starting = { node: name, clusterId, starts, bus, frames, subjects, process: self.process };
+  const startOptions = {
+    node: name,
+    clusterId,
+    starts,
+    bus,
+    frames,
+    subjects,
+    process: self.process,
+  };
   await takePart({
-    ...starting,
+    ...startOptions,
     configuration: lastConfigurationOf(files.recovered, foundersOf(context)),
     nodes,
     hardStates,
@@ -183,16 +191,16 @@ export async function serveConsensus(
   if (cut !== undefined) logTornTail(log, cut);
   let stopping: Promise<void> | undefined;
   const stop = (): Promise<void> => (stopping ??= sequencer.stop());
-  const otherStores = new OtherStoreMonitor({ ...asking, context, sequencer, stop, alarm });
+  const otherStores = new OtherStoreMonitor({ ...peerOptions, context, sequencer, stop, alarm });
   consensus.onOtherStore = (sender) => otherStores.heard(sender);
   await sequencer.start(clusterId);
   shutdown.add(ROLE, stop);
-  const renewing = context.timers.every(RENEW_MS, () => {
-    renewStart(starting, sequencer.configuration).catch(context.onFatal);
+  const renewTimer = context.timers.every(RENEW_MS, () => {
+    renewStart(startOptions, sequencer.configuration).catch(context.onFatal);
   });
-  shutdown.add('starts', async () => renewing.cancel());
+  shutdown.add('starts', async () => renewTimer.cancel());
   consensus.isRemoved = monitorRemoval({
-    ...asking,
+    ...peerOptions,
     sequencer,
     node: name,
     nodes: known,
@@ -200,9 +208,9 @@ export async function serveConsensus(
   });
   const { eventLogSize } = config;
   if (nats !== undefined) {
-    const archived = { sequencer, context, frames, lanes: nats, eventLogSize };
+    const archiveOptions = { sequencer, context, frames, lanes: nats, eventLogSize };
     archive?.startArchiver({
-      ...archived,
+      ...archiveOptions,
       encryption: consensus.sealedData,
       metrics,
       log,

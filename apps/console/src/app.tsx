@@ -12,20 +12,23 @@ import { type Credentials, openSession, type Session } from './session.ts';
 import { HOME, sectionsFor, type View } from './views.ts';
 
 /** How often the user's permissions are reloaded, because roles may change while the page is open. */
-const STANDING_MS = 5_000;
+const PERMISSIONS_REFRESH_MS = 5_000;
 
 export function App() {
   const [session, setSession] = useState<Session | 'asking' | 'locked'>('asking');
   const [hash = '', query = ''] = useHash().split(/\?(.*)/s);
   const [unreachable, setUnreachable] = useState<unknown>();
-  const known = typeof session === 'object' ? session : undefined;
+  const activeSession = typeof session === 'object' ? session : undefined;
   useEffect(() => {
     if (session === 'locked') return undefined;
     let isCurrent = true;
-    const ask = async (): Promise<void> => {
+    const refreshSession = async (): Promise<void> => {
       try {
-        const next = known
-          ? { ...known, standing: await known.kv.call('WhoAmI', {}, { retry: false }) }
+        const next = activeSession
+          ? {
+              ...activeSession,
+              standing: await activeSession.kv.call('WhoAmI', {}, { retry: false }),
+            }
           : await openSession();
         if (isCurrent) setSession(next);
         setUnreachable(undefined);
@@ -34,14 +37,14 @@ export function App() {
         else if (isCurrent) setSession('locked');
       }
     };
-    if (known === undefined) ask().catch(reportError);
-    const timer = setInterval(ask, STANDING_MS);
+    if (activeSession === undefined) refreshSession().catch(reportError);
+    const timer = setInterval(refreshSession, PERMISSIONS_REFRESH_MS);
     return () => {
       isCurrent = false;
       clearInterval(timer);
     };
   }, [session]);
-  const sections = known ? sectionsFor(known) : [];
+  const sections = activeSession ? sectionsFor(activeSession) : [];
   const views = sections.flatMap((each) => each.views);
   const viewAt = (wanted: string) => views.find((each) => each.hash === wanted);
   const view = viewAt(hash) ?? viewAt(HOME) ?? views[0];
@@ -70,8 +73,10 @@ export function App() {
             GraphQL
           </a>
         </nav>
-        {known?.credentials && <LogOut session={known} onLogOut={() => setSession('locked')} />}
-        {known?.standing.guest && (
+        {activeSession?.credentials && (
+          <LogOut session={activeSession} onLogOut={() => setSession('locked')} />
+        )}
+        {activeSession?.standing.guest && (
           <div class="user">
             <button onClick={() => setSession('locked')}>Log in</button>
           </div>
@@ -89,11 +94,17 @@ export function App() {
         )}
         {session === 'asking' && <Problem of={unreachable} />}
         {session === 'locked' && <Login onSession={setSession} />}
-        {known && view && (
-          <Shown key={view.title} view={view} session={known} query={query} isAsked={hash !== ''} />
+        {activeSession && view && (
+          <ViewFrame
+            key={view.title}
+            view={view}
+            session={activeSession}
+            query={query}
+            isAsked={hash !== ''}
+          />
         )}
-        {known && !view && (
-          <p>The roles of {known.standing.principal} do not grant access to this page.</p>
+        {activeSession && !view && (
+          <p>The roles of {activeSession.standing.principal} do not grant access to this page.</p>
         )}
       </main>
       <footer>
@@ -125,7 +136,7 @@ function LogOut({ session, onLogOut }: { session: Session; onLogOut: () => void 
   );
 }
 
-function Unsaved({ session }: { session: Session }) {
+function UnsavedDrafts({ session }: { session: Session }) {
   const { all } = useDrafts(session);
   const others = othersWithDrafts(session);
   if (all.length + others.length === 0) return null;
@@ -142,7 +153,7 @@ function Unsaved({ session }: { session: Session }) {
   );
 }
 
-interface ShownProps {
+interface ViewFrameProps {
   readonly view: View;
   readonly session: Session;
   readonly query: string;
@@ -150,7 +161,7 @@ interface ShownProps {
 }
 
 /** Renders a view. If the URL selected the view, its heading gets the keyboard focus. */
-function Shown({ view, session, query, isAsked }: ShownProps) {
+function ViewFrame({ view, session, query, isAsked }: ViewFrameProps) {
   const heading = useRef<HTMLHeadingElement>(null);
   useEffect(() => {
     if (isAsked) heading.current?.focus();
@@ -161,7 +172,7 @@ function Shown({ view, session, query, isAsked }: ShownProps) {
         <h1 ref={heading} tabIndex={-1}>
           {view.title}
         </h1>
-        <Unsaved session={session} />
+        <UnsavedDrafts session={session} />
       </div>
       <view.Content session={session} query={query} />
     </>

@@ -6,15 +6,15 @@ import { useAction, useLoaded } from './parts/hooks.ts';
 import { may } from './permissions.ts';
 import type { Session } from './session.ts';
 
-const EVERY_MS = 1_000;
+const POLL_MS = 1_000;
 /** A long timeout, because a membership change waits until it is committed. */
-const CHANGE = { timeout: '60s' } as const;
+const CHANGE_OPTIONS = { timeout: '60s' } as const;
 
 export function MembersView({ session: { kv, standing } }: { session: Session }) {
-  const list = useLoaded(() => kv.call('MemberList', {}, { timeout: '3s' }), [kv], EVERY_MS);
+  const list = useLoaded(() => kv.call('MemberList', {}, { timeout: '3s' }), [kv], POLL_MS);
   // Also load the status, because `healthy` in the member list covers only a member's log, not its
   // storage.
-  const status = useLoaded(() => kv.call('Status', {}, { timeout: '3s' }), [kv], EVERY_MS);
+  const status = useLoaded(() => kv.call('Status', {}, { timeout: '3s' }), [kv], POLL_MS);
   const states = status.error === undefined ? status.value?.groups?.[0]?.members : undefined;
   const action = useAction(list.again);
   const { leader, members } = list.value?.members ?? {};
@@ -22,7 +22,7 @@ export function MembersView({ session: { kv, standing } }: { session: Session })
   const change = (call: () => Promise<unknown>, notice: string): void =>
     action.run(() => call().then(() => notice));
   const stateOf = (node?: string) => states?.find((each) => each.node === node);
-  const askToStop = (node: string): void =>
+  const checkCanStop = (node: string): void =>
     action.run(async () => {
       const {
         can_stop: isSafe,
@@ -68,7 +68,7 @@ export function MembersView({ session: { kv, standing } }: { session: Session })
           [
             'Maintenance',
             ({ node = '' }) => (
-              <button aria-label={`May I stop it? ${node}`} onClick={() => askToStop(node)}>
+              <button aria-label={`May I stop it? ${node}`} onClick={() => checkCanStop(node)}>
                 May I stop it?
               </button>
             ),
@@ -83,7 +83,7 @@ export function MembersView({ session: { kv, standing } }: { session: Session })
                     question={`Remove ${node} permanently? It cannot rejoin under this name.`}
                     onConfirm={() =>
                       change(
-                        () => kv.call('MemberRemove', { node }, CHANGE),
+                        () => kv.call('MemberRemove', { node }, CHANGE_OPTIONS),
                         `${node} is no longer a member. Stop its processes.`,
                       )
                     }
@@ -92,7 +92,10 @@ export function MembersView({ session: { kv, standing } }: { session: Session })
                     <button
                       aria-label={`Make leader: ${node}`}
                       onClick={() =>
-                        change(() => kv.call('LeaderTransfer', { node }, CHANGE), `${node} leads.`)
+                        change(
+                          () => kv.call('LeaderTransfer', { node }, CHANGE_OPTIONS),
+                          `${node} leads.`,
+                        )
                       }
                     >
                       Make leader
@@ -135,7 +138,7 @@ export function MembersView({ session: { kv, standing } }: { session: Session })
           <Form
             onSubmit={({ added: node = '' }) =>
               change(
-                () => kv.call('MemberAdd', { node }, CHANGE),
+                () => kv.call('MemberAdd', { node }, CHANGE_OPTIONS),
                 `${node} was added. It becomes a voter once it has caught up.`,
               )
             }

@@ -1,4 +1,4 @@
-import { firstRange, listablePrefixes, may, permissionsIn } from './permissions.ts';
+import { firstRange, listablePrefixes, may, parsePermissions } from './permissions.ts';
 
 const shop = { permissions: ['kvstore:*:app:*', 'kvstore:read:conf', 'cluster:read'] };
 
@@ -37,7 +37,7 @@ test('roles apply only within the prefix of their user', () => {
 });
 
 test('a typed permission may have a space in its pattern', () => {
-  expect(permissionsIn(' kvstore:read:my docs/*  cluster:read ')).toEqual([
+  expect(parsePermissions(' kvstore:read:my docs/*  cluster:read ')).toEqual([
     'kvstore:read:my docs/*',
     'cluster:read',
   ]);

@@ -1,6 +1,6 @@
 /** Decides which actions the console offers a user. Only the store enforces permissions. */
 
-interface Standing {
+interface UserAccess {
   readonly everything_allowed?: boolean | undefined;
   readonly permissions?: readonly string[] | undefined;
   readonly namespace_prefix?: string | undefined;
@@ -11,17 +11,17 @@ interface Standing {
  * `needed` has the form `service:verb`. Without `key`, returns whether the user has the permission
  * for at least one key.
  */
-export function may(standing: Standing, needed: string, key?: string): boolean {
+export function may(standing: UserAccess, needed: string, key?: string): boolean {
   if (standing.everything_allowed === true) return true;
   if (key?.startsWith(standing.namespace_prefix ?? '') === false) return false;
-  return keysOf(standing, needed).some(
+  return keyPatternsFor(standing, needed).some(
     (keys) =>
       key === undefined || (keys.endsWith('*') ? key.startsWith(keys.slice(0, -1)) : key === keys),
   );
 }
 
 /** Returns the range of the shortest prefix that the user may list. */
-export function firstRange(standing: Standing): {
+export function firstRange(standing: UserAccess): {
   readonly namespace: string;
   readonly prefix: string;
 } {
@@ -31,18 +31,18 @@ export function firstRange(standing: Standing): {
 }
 
 /** The prefixes that the user's roles allow listing, sorted. None is a prefix of another. */
-export function listablePrefixes(standing: Standing): readonly string[] {
-  const own = standing.namespace_prefix ?? '';
-  const prefixes = keysOf(standing, 'kvstore:list')
+export function listablePrefixes(standing: UserAccess): readonly string[] {
+  const userPrefix = standing.namespace_prefix ?? '';
+  const prefixes = keyPatternsFor(standing, 'kvstore:list')
     .flatMap((keys) => (keys.endsWith('*') ? keys.slice(0, -1) : []))
-    .map((prefix) => (own.startsWith(prefix) ? own : prefix))
-    .filter((prefix) => prefix.startsWith(own));
+    .map((prefix) => (userPrefix.startsWith(prefix) ? userPrefix : prefix))
+    .filter((prefix) => prefix.startsWith(userPrefix));
   return [...new Set(prefixes)]
     .filter((prefix) => !prefixes.some((other) => other !== prefix && prefix.startsWith(other)))
     .toSorted();
 }
 
-function keysOf({ permissions = [] }: Standing, needed: string): readonly string[] {
+function keyPatternsFor({ permissions = [] }: UserAccess, needed: string): readonly string[] {
   return permissions.flatMap((permission) => {
     const [service, verb, ...keys] = permission.split(':');
     const isNeeded =
@@ -52,6 +52,6 @@ function keysOf({ permissions = [] }: Standing, needed: string): readonly string
 }
 
 /** Splits a space-separated list of permissions, whose key patterns may contain spaces too. */
-export function permissionsIn(text = ''): string[] {
+export function parsePermissions(text = ''): string[] {
   return text.trim().split(/\s+(?=\w+:)/);
 }

@@ -3,7 +3,7 @@ import type { RequestOf } from '@kvstore/client';
 import { Confirm, Field, Form, Outcome, Problem } from './parts/controls.tsx';
 import { useAction, useLoaded } from './parts/hooks.ts';
 import { PagedTable } from './parts/paged-table.tsx';
-import { permissionsIn } from './permissions.ts';
+import { parsePermissions } from './permissions.ts';
 import type { Session } from './session.ts';
 
 const wordsOf = (text = ''): string[] => text.split(/\s+/).filter(Boolean);
@@ -80,7 +80,7 @@ export function RolesView({ session: { kv } }: { session: Session }) {
       <Form
         onSubmit={({ role = '', permissions }) =>
           change(
-            () => kv.call('RoleSet', { role, permissions: permissionsIn(permissions) }),
+            () => kv.call('RoleSet', { role, permissions: parsePermissions(permissions) }),
             `The role ${role} was saved.`,
           )
         }

@@ -10,11 +10,11 @@ import { RangePicker } from './plots/range-picker.tsx';
 import { LAST_HOUR, rangeOf, spanOf, stepOf, type TimeRange } from './plots/time-range.ts';
 import type { Session } from './session.ts';
 
-const EVERY_MS = 5_000;
+const POLL_MS = 5_000;
 const AGGREGATES = ['avg', 'min', 'max', 'sum', 'count', 'first', 'last'];
-const MARK = '/@samples/';
+const SAMPLES_DELIMITER = '/@samples/';
 
-type Shown = TimeRange & Readonly<Record<'namespace' | 'name' | 'aggregate', string>>;
+type PlotSettings = TimeRange & Readonly<Record<'namespace' | 'name' | 'aggregate', string>>;
 
 export function SeriesView({
   session: { kv, standing },
@@ -23,9 +23,9 @@ export function SeriesView({
   session: Session;
   query: string;
 }) {
-  const home = firstRange(standing);
-  const shown: Shown = fieldsOf(query, {
-    namespace: home.namespace,
+  const defaultRange = firstRange(standing);
+  const shown: PlotSettings = fieldsOf(query, {
+    namespace: defaultRange.namespace,
     name: '',
     aggregate: 'avg',
     ...LAST_HOUR,
@@ -34,13 +34,14 @@ export function SeriesView({
   // Only one page: a namespace may have millions of other keys.
   const request = {
     namespace,
-    prefix: home.prefix,
-    delimiter: MARK,
+    prefix: defaultRange.prefix,
+    delimiter: SAMPLES_DELIMITER,
     keys_only: true,
     limit: 1_000,
   };
   const listed = useLoaded(() => kv.call('List', request), [kv, namespace]);
-  const names = listed.value?.prefixes?.map((each) => each.slice(0, -MARK.length)) ?? [];
+  const names =
+    listed.value?.prefixes?.map((each) => each.slice(0, -SAMPLES_DELIMITER.length)) ?? [];
   const link = (fields: Fields): string => viewLink('#series', { ...shown, ...fields });
   const show = (fields: Fields): void => {
     location.hash = link(fields);
@@ -91,12 +92,12 @@ export function SeriesView({
 
 interface SeriesPlotProps {
   readonly kv: KvClient;
-  readonly shown: Shown;
+  readonly shown: PlotSettings;
   readonly onRange: (range: TimeRange) => void;
 }
 
 function SeriesPlot({ kv, shown, onRange }: SeriesPlotProps) {
-  const everyMs = shown.until === '' ? EVERY_MS : undefined;
+  const everyMs = shown.until === '' ? POLL_MS : undefined;
   const { value, error } = useLoaded(() => load(kv, shown), [kv], everyMs);
   if (value === undefined) return <Problem of={error} />;
   const { data, span, step, latest } = value;
@@ -132,12 +133,12 @@ function SeriesPlot({ kv, shown, onRange }: SeriesPlotProps) {
  * Reads the whole buckets that cover the range. Returns undefined for an invalid range, which the
  * range picker reports.
  */
-async function load(kv: KvClient, shown: Shown) {
-  const asked = spanOf(shown);
-  if (asked instanceof Error) return undefined;
-  const step = stepOf(asked);
-  const from = Math.floor(asked[0] / step) * step;
-  const until = Math.ceil(asked[1] / step) * step;
+async function load(kv: KvClient, shown: PlotSettings) {
+  const requested = spanOf(shown);
+  if (requested instanceof Error) return undefined;
+  const step = stepOf(requested);
+  const from = Math.floor(requested[0] / step) * step;
+  const until = Math.ceil(requested[1] / step) * step;
   const series = kv.namespace(shown.namespace).series(shown.name);
   const options = {
     from: from * 1_000,

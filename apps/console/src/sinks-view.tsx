@@ -9,7 +9,7 @@ import type { Session } from './session.ts';
 
 type Sink = NonNullable<ReplyOf<'SinkGet'>['sink']>;
 
-const EVERY_MS = 1_000;
+const POLL_MS = 1_000;
 /** Any other state is critical. */
 const LEVELS: Readonly<Record<string, string>> = {
   running: 'ok',
@@ -28,7 +28,7 @@ function stateOf({ state = '', destination, detail, read_at: readAt }: Sink): st
 }
 
 export function SinksView({ session: { kv, standing } }: { session: Session }) {
-  const list = useLoaded(() => kv.call('SinkList', {}, { timeout: '3s' }), [kv], EVERY_MS);
+  const list = useLoaded(() => kv.call('SinkList', {}, { timeout: '3s' }), [kv], POLL_MS);
   const action = useAction(list.again);
   const { destinations = [] } = list.value ?? {};
   const sinks = list.value?.sinks?.map((sink) => ({ ...sink, state: stateOf(sink) }));

@@ -17,7 +17,7 @@ interface GatewayAnswer {
   readonly problem: string;
 }
 
-const ANSWER_MS = 10_000;
+const TIMEOUT_MS = 10_000;
 
 /** A POST if there is a `document`, otherwise a GET. Throws `StartError` if the token file cannot be read. */
 export async function askGateway(
@@ -28,7 +28,7 @@ export async function askGateway(
   const [token] = authTokenFile ? await readTokens(resolve(authTokenFile)) : [];
   const request = {
     method: document === undefined ? 'GET' : 'POST',
-    silenceMs: ANSWER_MS,
+    silenceMs: TIMEOUT_MS,
     headers: {
       ...(document && { 'content-type': 'application/json' }),
       ...(token && { authorization: `Bearer ${token}` }),
@@ -44,11 +44,11 @@ export async function askGateway(
     const { status, text } = await exchange(target, request, textAnswer());
     return { status, body: text, problem: detailOf(text, status) };
   } catch (error) {
-    const isLate = error instanceof LimitError && error.code === 'TIMEOUT';
+    const isTimeout = error instanceof LimitError && error.code === 'TIMEOUT';
     return {
       status: 0,
       body: '',
-      problem: isLate ? 'no answer in time' : (error as Error).message,
+      problem: isTimeout ? 'no answer in time' : (error as Error).message,
     };
   }
 }

@@ -8,8 +8,8 @@ import { needsUpgrade } from '@kvstore/cluster-client';
 import { failure, faultsOf, isFailure } from '@kvstore/contract';
 import { API_FEATURES } from '@kvstore/features/api';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
-import { HttpApp, lastAnswer } from '@kvstore/nest-kit';
-import { clusterStatus, noticeIfOpen, OpenGateways, Service } from '@kvstore/service';
+import { HttpApp, closingResponse } from '@kvstore/nest-kit';
+import { clusterStatus, warnIfOpen, OpenGateways, Service } from '@kvstore/service';
 import { crash, crashIfInvariant } from '@kvstore/std';
 import type { EtcdServer } from './etcd/etcd-server.ts';
 import type { GatewayOptions } from './gateway-options.ts';
@@ -36,7 +36,7 @@ import type { Acceptors, PortNumbers, ServingThreads } from './threads/ports.ts'
 import type { GatewayTls } from './tls/gateway-tls.ts';
 
 /** How long `/readyz?verbose` waits for the status of all members. */
-const INQUIRY_MS = 1_000;
+const STATUS_TIMEOUT_MS = 1_000;
 const CLOSE_GRACE_MS = 5_000;
 
 export class Gateway {
@@ -77,7 +77,7 @@ export class Gateway {
     this.#sockets = serveSockets(http, service, log);
     this.#grpc = new GrpcServer(service, log, options.bodiesBytesMax, options.grpcLimits, proxies);
     if (proxies !== undefined) http.onConnection((socket) => proxies.inspect(socket));
-    if (tls !== undefined) serveBehind(tls, http, this.#grpc);
+    if (tls !== undefined) serveBehindTls(tls, http, this.#grpc);
     health.addReadiness('cluster', () => service.kv.notReady ?? this.threads?.notReady);
     health.addInquiry('members', () => faultyMembers(service));
   }
@@ -151,10 +151,10 @@ export class Gateway {
   #prepare(): void {
     const { access, client, authenticator, health, host, log, tls } = this.#options;
     const { isIsolated = false } = this.#options;
-    access.readBy(client);
+    access.attachClient(client);
     access.warnOfUnusedSettings(authenticator.logins).catch(crash);
     if (tls?.requiresClientCertificate !== true)
-      noticeIfOpen({ authenticator, host, isIsolated, log, health, known: access.known() });
+      warnIfOpen({ authenticator, host, isIsolated, log, health, known: access.known() });
     health.addNote('upgrade', () => {
       const pending = client.upgradePending;
       if (pending.length === 0) return undefined;
@@ -223,7 +223,7 @@ function monitorOpenGateways(options: GatewayOptions): OpenGateways | undefined 
  * A client that offers only HTTP/2 is a gRPC client. This lets HTTP and gRPC share one port behind
  * a load balancer.
  */
-function serveBehind(tls: GatewayTls, http: HttpApp, grpc: GrpcServer): void {
+function serveBehindTls(tls: GatewayTls, http: HttpApp, grpc: GrpcServer): void {
   http.putBehind((serve) =>
     tls.listener(
       ['http/1.1', 'h2'],
@@ -231,7 +231,7 @@ function serveBehind(tls: GatewayTls, http: HttpApp, grpc: GrpcServer): void {
         if (protocol === 'h2') grpc.accept(socket);
         else serve(socket);
       },
-      ({ detail }) => lastAnswer(failure('UNAUTHENTICATED', `TLS: ${detail}.`)),
+      ({ detail }) => closingResponse(failure('UNAUTHENTICATED', `TLS: ${detail}.`)),
     ),
   );
 }
@@ -270,7 +270,7 @@ function serveSockets(http: HttpApp, service: Service, log: KvLogger): WebSocket
 }
 
 async function faultyMembers({ kv, identity }: Service): Promise<string | undefined> {
-  const nodes = await kv.status(INQUIRY_MS);
+  const nodes = await kv.status(STATUS_TIMEOUT_MS);
   if (isFailure(nodes)) return nodes.detail;
   const members = clusterStatus(identity, nodes, kv).groups.flatMap((group) => group.members);
   const faulty = members.flatMap((member) => {

@@ -13,7 +13,11 @@ import {
   Subjects,
 } from '@kvstore/contract';
 import { DEFINITION_KINDS } from '@kvstore/features/apply';
-import { etcdFault, type FeatureConfig, regionFault } from '@kvstore/features/options';
+import {
+  etcdOptionConflict,
+  type FeatureConfig,
+  regionOptionConflict,
+} from '@kvstore/features/options';
 import { StartError } from '@kvstore/lifecycle';
 import type { MetricRegistry, MetricSource } from '@kvstore/metrics';
 import { claimName, ControlTransport, monitorGatewayName, Self } from '@kvstore/nest-kit';
@@ -92,7 +96,7 @@ export async function openGateway(
   const { config, memory, log, shutdown, thread } = start;
   const { metrics, imports = [] } = host;
   const { cluster, group, gateway: name, incarnation, secret, lanes, timers } = host.cluster;
-  const fault = regionFault(config) ?? etcdFault(config);
+  const fault = regionOptionConflict(config) ?? etcdOptionConflict(config);
   if (fault !== undefined) throw new StartError('CONFIGURATION', fault.message, fault.remedy);
   const isAlone = host.cluster.isAlone === true;
   // Node-wide duties, such as alarms and the control plane, run only on the main thread.

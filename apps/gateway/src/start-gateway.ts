@@ -3,7 +3,7 @@
  * stateless, so it can start anywhere, provided that no other gateway uses its name. Parts are
  * stopped in reverse order.
  */
-import { MARKS_HEARD_MS } from '@kvstore/contract';
+import { MARK_LISTEN_MS } from '@kvstore/contract';
 import type { FeatureConfig } from '@kvstore/features/options';
 import { systemClock, systemTimers } from '@kvstore/lifecycle';
 import {
@@ -36,8 +36,8 @@ export async function startGateway(start: ServiceStart<FeatureConfig>): Promise<
       lanes,
       // The time serves as the incarnation, because a stateless gateway cannot count its starts.
       incarnation: Date.now(),
-      home: numberOf(name),
-      listenMs: MARKS_HEARD_MS,
+      home: homeIndexOf(name),
+      listenMs: MARK_LISTEN_MS,
       clock: systemClock,
       timers: systemTimers,
       random: systemRandom(),
@@ -61,7 +61,7 @@ export async function startGateway(start: ServiceStart<FeatureConfig>): Promise<
  * Returns the number that selects the gateway's home (preferred) storage, so that gateways spread
  * over the storages. Uses the name's numeric suffix, or else the sum of its bytes.
  */
-function numberOf(gateway: string): number {
+function homeIndexOf(gateway: string): number {
   const number = /(\d{1,9})$/.exec(gateway)?.[1];
   if (number !== undefined) return Math.max(0, Number(number) - 1);
   return Buffer.from(gateway).reduce((sum, byte) => sum + byte, 0);

@@ -32,9 +32,9 @@ const NO_STORE = failure('UNAVAILABLE', 'This node has no store: see its log.');
 const LOGIN = /^(Basic |Bearer +eyJ[\w-]+\.)/i;
 const CONNECTIONS_MAX = 256;
 /** The maximum lifetime of a connection, which carries only one short request. */
-const SILENCE_MS = 30_000;
+const CONNECTION_TIMEOUT_MS = 30_000;
 /** The grace period for responses that are in flight when the server closes. */
-const CLOSE_MS = 200;
+const CLOSE_GRACE_MS = 200;
 
 export class WaitingServer {
   readonly #waiting: Waiting;
@@ -42,7 +42,7 @@ export class WaitingServer {
   readonly #port: Server = createPort();
   readonly #sockets = new Set<Socket>();
   /** Stops the monitoring of the TLS files without exiting the process. */
-  readonly #parts = new Shutdown({ log: { event: () => undefined }, exit: () => undefined });
+  readonly #tlsShutdown = new Shutdown({ log: { event: () => undefined }, exit: () => undefined });
 
   private constructor(waiting: Waiting, tokens: TokenAuthenticator | undefined) {
     this.#waiting = waiting;
@@ -61,16 +61,16 @@ export class WaitingServer {
   async close(): Promise<void> {
     const closed = once(this.#port, 'close');
     this.#port.close();
-    const late = setTimeout(() => {
+    const timer = setTimeout(() => {
       for (const socket of this.#sockets) socket.destroy();
-    }, CLOSE_MS);
-    await Promise.all([closed, this.#parts.run('the node has a store', 0)]);
-    clearTimeout(late);
+    }, CLOSE_GRACE_MS);
+    await Promise.all([closed, this.#tlsShutdown.run('the node has a store', 0)]);
+    clearTimeout(timer);
   }
 
   async #listen({ config, log }: ServiceStart): Promise<void> {
     const unused = { metrics: new MetricRegistry(), health: new HealthRegistry() };
-    const tls = await GatewayTls.open(config, { ...unused, log, shutdown: this.#parts });
+    const tls = await GatewayTls.open(config, { ...unused, log, shutdown: this.#tlsShutdown });
     const http = createServer((request, response) => {
       this.#answer(request, response).catch((error: unknown) => {
         crashIfInvariant(error);
@@ -83,9 +83,9 @@ export class WaitingServer {
     this.#port.maxConnections = CONNECTIONS_MAX;
     this.#port.on('connection', (socket: Socket) => {
       this.#sockets.add(socket);
-      const late = setTimeout(() => socket.destroy(), SILENCE_MS);
+      const timer = setTimeout(() => socket.destroy(), CONNECTION_TIMEOUT_MS);
       socket.once('close', () => {
-        clearTimeout(late);
+        clearTimeout(timer);
         this.#sockets.delete(socket);
       });
       if (secure === undefined) serve(socket);

@@ -10,7 +10,7 @@ import { CertificatesInUse } from '@kvstore/outbound';
 import { hasBackups, type HealthRegistry } from '@kvstore/process';
 import { clusterWarnings, type Service } from '@kvstore/service';
 
-const INQUIRY_MS = 1_000;
+const STATUS_TIMEOUT_MS = 1_000;
 
 export function addWarningChecks(
   health: HealthRegistry,
@@ -20,7 +20,7 @@ export function addWarningChecks(
 ): void {
   const add = (topic: ProcessWarning['topic'], textOf: (text: string) => string): void =>
     health.addInquiry(topic, async () => {
-      const nodes = await kv.status(INQUIRY_MS);
+      const nodes = await kv.status(STATUS_TIMEOUT_MS);
       const warnings = clusterWarnings(identity, isFailure(nodes) ? [] : nodes);
       const lines = warnings
         .filter((each) => each.topic === topic)
@@ -39,7 +39,7 @@ export function addWarningChecks(
   // Check the configuration too, because these certificate files are loaded later, or by another
   // thread.
   const { natsTlsCaFile, mirrorCaFile, mirrorCertFile, failoverCaFile, failoverCertFile } = config;
-  const others =
+  const otherCertFile =
     natsTlsCaFile ?? mirrorCaFile ?? mirrorCertFile ?? failoverCaFile ?? failoverCertFile;
-  if (others !== undefined || !CertificatesInUse.of(log).isEmpty) add('tls', (text) => text);
+  if (otherCertFile !== undefined || !CertificatesInUse.of(log).isEmpty) add('tls', (text) => text);
 }

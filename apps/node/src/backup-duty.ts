@@ -44,12 +44,12 @@ export interface BackupDutyOptions {
  * How long to wait for the member that last ran the service to restart. That member is preferred,
  * because the same folder path may be a different disk on each node.
  */
-const RESTART_MS = 20_000;
+const RESTART_GRACE_MS = 20_000;
 /**
  * The added delay for each standby node whose name sorts earlier, so that the nodes do not all
  * start the service at once.
  */
-const RANK_MS = 4_000;
+const STAGGER_MS = 4_000;
 /** The delay before restarting a service that has exited on its own, which lets another node go first. */
 const RETRY_MS = 60_000;
 /**
@@ -58,7 +58,7 @@ const RETRY_MS = 60_000;
  */
 const BLOCKED_MS = 45_000;
 /** The minimum time between two handovers by one node, because a check may pass where backups fail. */
-const HANDOVER_MS = 600_000;
+const HANDOVER_INTERVAL_MS_MIN = 600_000;
 
 export class BackupDuty {
   readonly #options: BackupDutyOptions;
@@ -66,7 +66,7 @@ export class BackupDuty {
   /** The other node that was last seen to run the service. */
   #lastRunner: string | undefined;
   /** The time since which no node has run the service. */
-  #vacantMs: number | undefined;
+  #vacantSinceMs: number | undefined;
   #retryAtMs = -Infinity;
   #blockedSinceMs: number | undefined;
   #handOverAtMs = -Infinity;
@@ -88,7 +88,7 @@ export class BackupDuty {
       this.#blockedSinceMs ??= this.#options.clock.monotonicMs();
     else this.#blockedSinceMs = undefined;
     if (this.#service !== undefined) await this.#reviewRunning(others);
-    else if (this.#isDue(others)) {
+    else if (this.#shouldStart(others)) {
       const { log, startService } = this.#options;
       if (this.#lastRunner !== undefined) {
         log.event('info', 'this node takes over the backups', { node: this.#lastRunner });
@@ -123,7 +123,7 @@ export class BackupDuty {
     } else if (runner !== undefined && runner < node) {
       log.event('info', 'another node makes the backups, and this one stands by', { node: runner });
     } else if (hasCheckedStandby && this.#shouldHandOver) {
-      this.#handOverAtMs = clock.monotonicMs() + HANDOVER_MS;
+      this.#handOverAtMs = clock.monotonicMs() + HANDOVER_INTERVAL_MS_MIN;
       log.event('warn', 'this node cannot make backups, and hands them over', {
         nodes: standby,
       });
@@ -141,12 +141,12 @@ export class BackupDuty {
   #yieldMs({ standby, troubles = [] }: BackupDuties): number {
     const { node, named, isBlocked } = this.#options;
     if (named === node) return 0;
-    if (!isBlocked()) return standby.filter((other) => other < node).length * RANK_MS;
+    if (!isBlocked()) return standby.filter((other) => other < node).length * STAGGER_MS;
     const rank = troubles.filter((other) => other.node < node).length;
-    return (standby.length > 0 ? RETRY_MS : 0) + rank * RANK_MS;
+    return (standby.length > 0 ? RETRY_MS : 0) + rank * STAGGER_MS;
   }
 
-  #isDue(others: BackupDuties): boolean {
+  #shouldStart(others: BackupDuties): boolean {
     const { node: runner, isRunning } = others;
     const { node, named, cluster, clock, log } = this.#options;
     const isMember = (name?: string): boolean => cluster.members().some((each) => each === name);
@@ -156,18 +156,18 @@ export class BackupDuty {
     }
     const isReserved = named !== node && isMember(named);
     if (isRunning || isReserved || !isMember(node) || !cluster.isReady()) {
-      this.#vacantMs = undefined;
+      this.#vacantSinceMs = undefined;
       return false;
     }
     const nowMs = clock.monotonicMs();
-    this.#vacantMs ??= nowMs;
-    const waitMs = (isMember(this.#lastRunner) ? RESTART_MS : 0) + this.#yieldMs(others);
-    return nowMs >= Math.max(this.#vacantMs + waitMs, this.#retryAtMs);
+    this.#vacantSinceMs ??= nowMs;
+    const waitMs = (isMember(this.#lastRunner) ? RESTART_GRACE_MS : 0) + this.#yieldMs(others);
+    return nowMs >= Math.max(this.#vacantSinceMs + waitMs, this.#retryAtMs);
   }
 
   async #stopService(): Promise<void> {
     const service = this.#service;
-    [this.#service, this.#vacantMs, this.#lastRunner] = [undefined, undefined, undefined];
+    [this.#service, this.#vacantSinceMs, this.#lastRunner] = [undefined, undefined, undefined];
     await service?.stop();
   }
 }

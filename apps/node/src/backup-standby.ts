@@ -21,11 +21,11 @@ interface Probes {
   readonly copy: DestinationProbe;
 }
 
-const CHECK_MS = 15_000;
-const ANSWER_MS = 20_000;
+const CHECK_INTERVAL_MS = 15_000;
+const CHECK_TIMEOUT_MS = 20_000;
 /** Most checks only read, because a bucket may keep every version of an object. */
-const WRITE_MS = 300_000;
-const STATUS_MS = 2_000;
+const WRITE_INTERVAL_MS = 300_000;
+const STATUS_TIMEOUT_MS = 2_000;
 
 export class BackupStandby {
   readonly #options: BackupStandbyOptions;
@@ -54,13 +54,13 @@ export class BackupStandby {
     if (this.#probes && expectation) {
       const { first, copy } = this.#probes;
       const writes = isSuspect || clock.monotonicMs() >= this.#writeAtMs;
-      if (writes && expectation.inUse) this.#writeAtMs = clock.monotonicMs() + WRITE_MS;
+      if (writes && expectation.inUse) this.#writeAtMs = clock.monotonicMs() + WRITE_INTERVAL_MS;
       const trouble =
         (await this.#reportIfLate('first', first.check(expectation, writes))) ??
         (await this.#reportIfLate('second', copy.check(expectation, writes)));
       onResult(trouble ?? 'none');
     }
-    this.#checkAtMs = clock.monotonicMs() + CHECK_MS;
+    this.#checkAtMs = clock.monotonicMs() + CHECK_INTERVAL_MS;
   }
 
   async close(): Promise<void> {
@@ -75,7 +75,7 @@ export class BackupStandby {
       context,
       client,
     } = this.#options;
-    const own = (await client.status(STATUS_MS)).find(({ node }) => node === context.node);
+    const own = (await client.status(STATUS_TIMEOUT_MS)).find(({ node }) => node === context.node);
     const clusterId = own?.consensus?.clusterId;
     if (clusterId === undefined) return undefined;
     const checks = await import('@kvstore/backup/standby-check');
@@ -89,10 +89,10 @@ export class BackupStandby {
 
   #reportIfLate<Result>(which: 'first' | 'second', check: Promise<Result>): Promise<Result> {
     const { context, onResult } = this.#options;
-    const timer = context.timers.after(ANSWER_MS, () =>
+    const timer = context.timers.after(CHECK_TIMEOUT_MS, () =>
       onResult({
         code: 'TARGET_UNREACHABLE',
-        message: `the ${which} backup destination has not answered for more than ${ANSWER_MS / 1_000} s`,
+        message: `the ${which} backup destination has not answered for more than ${CHECK_TIMEOUT_MS / 1_000} s`,
         remedy: 'Check its disk or server, and the network.',
         blocksBackups: which === 'first',
       }),

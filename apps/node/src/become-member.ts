@@ -5,9 +5,9 @@ import type { EventLog } from '@kvstore/lifecycle/logs';
 import type { NodeId } from '@kvstore/std';
 import { setTimeout as pause } from 'node:timers/promises';
 
-const ASK_MS = 10_000;
+const REQUEST_TIMEOUT_MS = 10_000;
 const PAUSE_MS = 500;
-const QUIET_MS = 10_000;
+const STARTUP_GRACE_MS = 10_000;
 
 /** `joined` means that the node became a voter during this start, and `member` that it already was one. */
 export type Membership = 'joined' | 'member' | 'refused';
@@ -22,24 +22,24 @@ export async function becomeMember(
   let logged: string | undefined;
   const beganMs = performance.now();
   for (;;) {
-    const list = await client.members({ kind: 'list' }, ASK_MS);
+    const list = await client.members({ kind: 'list' }, REQUEST_TIMEOUT_MS);
     const role = isFailure(list)
       ? undefined
       : list.members.find((each) => each.node === node)?.role;
     // Also check that this node participates in Raft: the listed voter may be this node's former,
     // lost disk. The consensus service logs that case.
-    if (role === 'voter' && (await takesPart(client, node))) {
+    if (role === 'voter' && (await isParticipating(client, node))) {
       log.event('info', `${node} is a member of the cluster, and votes`);
       return isJoining ? 'joined' : 'member';
     }
     isJoining ||= !isFailure(list) && role !== 'voter';
     if (!isFailure(list) && role === undefined) {
-      const added = await client.members({ kind: 'add', node }, ASK_MS);
+      const added = await client.members({ kind: 'add', node }, REQUEST_TIMEOUT_MS);
       if (isFailure(added)) {
         // This refusal is permanent: the node's disk or name has belonged to a member before.
         const isFinal = added.code === 'INVALID_ARGUMENT';
         // Failures are expected while the node's services are still starting.
-        const isEarly = performance.now() - beganMs < QUIET_MS;
+        const isEarly = performance.now() - beganMs < STARTUP_GRACE_MS;
         if (added.detail !== logged && (isFinal || !isEarly)) {
           logRefusal(log, node, added.detail, isFinal);
           logged = added.detail;
@@ -51,7 +51,10 @@ export async function becomeMember(
   }
 }
 
-async function takesPart(client: Pick<ClusterClient, 'status'>, node: NodeId): Promise<boolean> {
+async function isParticipating(
+  client: Pick<ClusterClient, 'status'>,
+  node: NodeId,
+): Promise<boolean> {
   const nodes = await client.status(PAUSE_MS);
   return nodes.find((each) => each.node === node)?.consensus?.clusterId !== undefined;
 }

@@ -10,7 +10,7 @@ import type { NodeStatus } from '@kvstore/cluster-client';
 import type { Clock, NodeId } from '@kvstore/std';
 
 /** A member that is down delays the status by this long. Health probes time out after a second or two. */
-const ANSWER_MS = 750;
+const STATUS_TIMEOUT_MS = 750;
 /**
  * Under load a follower always trails the leader, so its target is the leader's last index at an
  * earlier probe. The target is refreshed at this age.
@@ -37,12 +37,12 @@ export class CatchUp {
   /** Returns why the node has not caught up yet, or undefined if it has. */
   async failing(): Promise<string | undefined> {
     if (this.#isDone) return undefined;
-    const why = this.#lagIn(await this.#members.status(ANSWER_MS));
+    const why = this.#describeLag(await this.#members.status(STATUS_TIMEOUT_MS));
     this.#isDone ||= why === undefined;
     return why;
   }
 
-  #lagIn(members: readonly NodeStatus[]): string | undefined {
+  #describeLag(members: readonly NodeStatus[]): string | undefined {
     const own = members.find(({ node }) => node === this.#node);
     if (own === undefined) return 'this node is not a member yet';
     const { consensus, storage } = own;

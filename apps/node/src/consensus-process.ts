@@ -19,7 +19,7 @@ import type {
 } from './thread-messages.ts';
 
 /** Longer than the slowest read of the archive. */
-const ARCHIVE_MS = 30_000;
+const ARCHIVE_TIMEOUT_MS = 30_000;
 
 export class ConsensusProcess {
   /**
@@ -33,7 +33,7 @@ export class ConsensusProcess {
    */
   readonly outside: Lanes;
   readonly archive: EntryArchive = {
-    read: (epoch, from, maxBytes) => this.#archived({ epoch, from, maxBytes }),
+    read: (epoch, from, maxBytes) => this.#readArchive({ epoch, from, maxBytes }),
   };
   readonly leases = new LeaseBoard(sharedClock);
   /** See `FrameIdentity`. The consensus thread signs what leaves the process. */
@@ -54,22 +54,24 @@ export class ConsensusProcess {
     { config, memory, shutdown }: ServiceStart,
     isShared: (subject: string) => boolean,
   ) {
-    const [data, dataThere] = openPort();
-    const [control, controlThere] = openPort();
-    const ports = { data: dataThere, control: controlThere };
-    const given: ConsensusThreadData = {
+    const [data, threadDataPort] = openPort();
+    const [control, threadControlPort] = openPort();
+    const ports = { data: threadDataPort, control: threadControlPort };
+    const threadData: ConsensusThreadData = {
       config,
       memory,
       ports,
       leases: this.leases.memory,
       localTag: this.localTag,
     };
-    this.#thread = new ServiceThread('consensus', program, given, (message) => this.#hear(message));
-    const near = new MemoryBus();
+    this.#thread = new ServiceThread('consensus', program, threadData, (message) =>
+      this.#onMessage(message),
+    );
+    const localBus = new MemoryBus();
     this.outside = { data: new PortBus(data), control: new PortBus(control) };
     this.lanes = {
-      data: new JoinedBus(near, this.outside.data, isShared),
-      control: new JoinedBus(near, this.outside.control, isShared),
+      data: new JoinedBus(localBus, this.outside.data, isShared),
+      control: new JoinedBus(localBus, this.outside.control, isShared),
     };
     shutdown.add('consensus', () => this.#stop());
   }
@@ -102,12 +104,15 @@ export class ConsensusProcess {
     this.#thread.post({ kind: 'moved', node, endpoint });
   }
 
-  async #archived(read: ArchiveRead): Promise<readonly LogEntry[]> {
-    const entries = await this.#thread.ask((id) => ({ kind: 'archive', id, read }), ARCHIVE_MS);
+  async #readArchive(read: ArchiveRead): Promise<readonly LogEntry[]> {
+    const entries = await this.#thread.ask(
+      (id) => ({ kind: 'archive', id, read }),
+      ARCHIVE_TIMEOUT_MS,
+    );
     return (entries as readonly LogEntry[] | undefined) ?? [];
   }
 
-  #hear(message: FromThread): void {
+  #onMessage(message: FromThread): void {
     if (message.kind === 'ping') this.#pong().catch(crash);
     else {
       this.#nats = message.nats;

@@ -35,9 +35,9 @@ const main = parentPort;
 const post = (message: FromThread | ThreadAnswer): void => main.postMessage(message, []);
 
 await runMain(async () => {
-  const given = workerData as ConsensusThreadData;
-  const { ports, leases, localTag } = given;
-  const start = await threadStart(given);
+  const threadData = workerData as ConsensusThreadData;
+  const { ports, leases, localTag } = threadData;
+  const start = await threadStart(threadData);
   const { config, log, shutdown } = start;
   // Never use the low-memory mode here, because its garbage collections would pause the heartbeats.
   limitGarbage({ garbageBytes: start.memory.garbageBytes, pauseAboveBytes: undefined });
@@ -55,11 +55,11 @@ await runMain(async () => {
   monitorCertificates(metrics, log);
   const near = new MemoryBus();
   const isShared = (subject: string): boolean => subjects.isShared(subject);
-  const beside = (side: MemoryBus): Lanes => ({
+  const joinLanes = (side: MemoryBus): Lanes => ({
     data: new JoinedBus(side, lanes.data, isShared),
     control: new JoinedBus(side, lanes.control, isShared),
   });
-  const served = beside(near.quietSide());
+  const served = joinLanes(near.withoutEcho());
   servers.push(
     new PortServer(ports.data, served.data),
     new PortServer(ports.control, served.control),
@@ -117,7 +117,7 @@ await runMain(async () => {
   const options = {
     connection: { ...connection, localTag },
     nats,
-    lanes: beside(near),
+    lanes: joinLanes(near),
     leaseBoard,
     storageLanes,
     serveControl,

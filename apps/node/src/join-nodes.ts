@@ -7,7 +7,7 @@ import type { LinkEndpoint } from '@kvstore/bus';
 import type { Lanes } from '@kvstore/contract';
 import { NodeDisk } from '@kvstore/disk';
 import {
-  keepPeers,
+  persistPeers,
   type MeshConnection,
   nodeIdOf,
   type NatsLanes,
@@ -49,7 +49,7 @@ interface JoinOptions {
   readonly onStatus: () => void;
 }
 
-const MEMBERS_MS = 1_000;
+const MEMBERSHIP_POLL_MS = 1_000;
 
 /** Throws `StartError`. */
 export async function joinNodes(
@@ -120,8 +120,13 @@ function followPeers(
   { peers, lanes, endpoint }: MeshConnection,
   sequencer: Members,
 ): void {
-  const kept = { cluster: config.cluster, peers, own: endpoint, linkAddress: config.linkAddress };
-  keepPeers(kept, new NodeDisk(join(resolve(config.dataDir), nodeIdOf(config))), log);
+  const peerState = {
+    cluster: config.cluster,
+    peers,
+    own: endpoint,
+    linkAddress: config.linkAddress,
+  };
+  persistPeers(peerState, new NodeDisk(join(resolve(config.dataDir), nodeIdOf(config))), log);
   const follow = (): void => {
     const { voters, outgoing } = sequencer.configuration;
     peers.count([...voters, ...outgoing]);
@@ -132,6 +137,6 @@ function followPeers(
     }
   };
   follow();
-  const timer = setInterval(follow, MEMBERS_MS).unref();
+  const timer = setInterval(follow, MEMBERSHIP_POLL_MS).unref();
   shutdown.add('peers', async () => clearInterval(timer));
 }

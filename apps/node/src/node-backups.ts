@@ -41,8 +41,8 @@ interface DutyAnswer {
   readonly trouble?: DestinationTrouble | 'none' | undefined;
 }
 
-const ANSWER_MS = 750;
-const REVIEW_MS = 2_000;
+const REPLY_TIMEOUT_MS = 750;
+const REVIEW_INTERVAL_MS = 2_000;
 /** The review interval until the node is ready, so that the first service starts without delay. */
 const STARTING_REVIEW_MS = 250;
 /** Ten reviews take about half a minute, including the time that each waits for the service. */
@@ -88,7 +88,7 @@ export class NodeBackups {
       named: config.backupNode,
       clock: context.clock,
       cluster: { members: () => client.memberNames, isReady: () => client.notReady === undefined },
-      others: async () => (others = await this.#ask()),
+      others: async () => (others = await this.#queryMembers()),
       isBlocked: () => isBlocking(this.#trouble),
       startService: () => {
         const host = { nodes: client.memberNames, clusterId: undefined, outside };
@@ -108,7 +108,7 @@ export class NodeBackups {
       () => (this.#trouble === undefined ? undefined : Number(this.#trouble !== 'none')),
       { role: 'standby' },
     );
-    const answering = outside.subscribe(this.#subjectOf(context.node), (message) => {
+    const subscription = outside.subscribe(this.#subjectOf(context.node), (message) => {
       if (!frames.receive(message.payload, FrameKind.controlRequest, decodeControl)) return;
       const answer: DutyAnswer = { isRunning: duty.isRunning, trouble: this.#trouble };
       message.respond(frames.seal(FrameKind.controlReply, term(0), encodeControl(answer)));
@@ -117,7 +117,7 @@ export class NodeBackups {
     shutdown.add('backup', async () => {
       isStopped = true;
       await duty.stop();
-      answering.unsubscribe();
+      subscription.unsubscribe();
       await standby.close();
     });
     const review = async (): Promise<void> => {
@@ -130,7 +130,7 @@ export class NodeBackups {
           .checkIfDue(isRunnerFailing || typeof this.#trouble === 'object')
           .catch(context.onFatal);
       }
-      const ms = client.notReady === undefined ? REVIEW_MS : STARTING_REVIEW_MS;
+      const ms = client.notReady === undefined ? REVIEW_INTERVAL_MS : STARTING_REVIEW_MS;
       await pause(ms, undefined, { ref: false });
       if (!isStopped) review().catch(context.onFatal);
     };
@@ -148,7 +148,9 @@ export class NodeBackups {
 
   /** Returns the backup duties of all members. */
   duties(): Promise<BackupDuties> {
-    return this.#ask(this.#duty && { isRunning: this.#duty.isRunning, trouble: this.#trouble });
+    return this.#queryMembers(
+      this.#duty && { isRunning: this.#duty.isRunning, trouble: this.#trouble },
+    );
   }
 
   get #trouble(): DutyAnswer['trouble'] {
@@ -181,13 +183,13 @@ export class NodeBackups {
   }
 
   /** Asks the other members. This node counts only if `own` is given. */
-  async #ask(own?: DutyAnswer): Promise<OtherNodes> {
+  async #queryMembers(own?: DutyAnswer): Promise<OtherNodes> {
     const { start, context, client, outside, frames, subjects } = this.#options;
     const nodes = client.memberNames.toSorted();
     const ask = async (node: NodeId): Promise<DutyAnswer | undefined> =>
       node === context.node
         ? own
-        : askControl<DutyAnswer>(outside, frames, this.#subjectOf(node), {}, ANSWER_MS);
+        : askControl<DutyAnswer>(outside, frames, this.#subjectOf(node), {}, REPLY_TIMEOUT_MS);
     // Also ask the service itself, because a version 0.1 node runs it without reporting that.
     const service = subjects.control(
       SenderRole.backup,
@@ -195,7 +197,7 @@ export class NodeBackups {
       ControlOperation.hello,
     );
     const [hello, answers] = await Promise.all([
-      requestHello(outside, frames, service, context.node, ANSWER_MS),
+      requestHello(outside, frames, service, context.node, REPLY_TIMEOUT_MS),
       Promise.all(nodes.map(ask)),
     ]);
     const node = nodes.find((_, at) => answers[at]?.isRunning === true);

@@ -29,12 +29,12 @@ export interface Replacement {
 }
 
 const AUTO = 'auto';
-const ASK_MS = 10_000;
+const REQUEST_TIMEOUT_MS = 10_000;
 const RETRY = { pauseMsMin: 250, pauseMsMax: 5_000 };
 /** About two minutes. */
 const ATTEMPTS_MAX = 28;
 /** About 8 s: members dial a member that is down at least every 5 s. */
-const CALL_ATTEMPTS_MAX = 5;
+const DIAL_WAIT_ATTEMPTS_MAX = 5;
 /** About 4 s: the leader needs a moment to notice that a member is gone. */
 const HEALTHY_ATTEMPTS_MAX = 4;
 
@@ -53,7 +53,7 @@ async function formerMembers({
 }: Replacement): Promise<readonly string[]> {
   for (let attempts = 0; ; attempts++) {
     const names = await calledHere();
-    if (names.length > 0 || attempts >= CALL_ATTEMPTS_MAX) return names;
+    if (names.length > 0 || attempts >= DIAL_WAIT_ATTEMPTS_MAX) return names;
     await wait(backoffMs(RETRY, attempts));
   }
 }
@@ -68,7 +68,7 @@ async function remove(lost: NodeId, options: Replacement): Promise<void> {
   let cause = '';
   for (let attempts = 0; attempts < ATTEMPTS_MAX; attempts++) {
     if (attempts > 0) await wait(backoffMs(RETRY, attempts - 1));
-    const list = await client.members({ kind: 'list' }, ASK_MS);
+    const list = await client.members({ kind: 'list' }, REQUEST_TIMEOUT_MS);
     if (isFailure(list)) {
       cause = list.detail;
       continue;
@@ -89,7 +89,7 @@ async function remove(lost: NodeId, options: Replacement): Promise<void> {
       if (attempts < HEALTHY_ATTEMPTS_MAX) continue;
       return refuse('it is still running and responding to the leader');
     }
-    const removed = await client.members({ kind: 'remove', node: lost }, ASK_MS);
+    const removed = await client.members({ kind: 'remove', node: lost }, REQUEST_TIMEOUT_MS);
     if (!isFailure(removed)) {
       return log.event('info', `${node} has replaced ${lost}, which is removed from the cluster`);
     }

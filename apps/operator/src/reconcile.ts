@@ -78,10 +78,10 @@ export async function reconcile(
     const step: Step = isPublished
       ? nextStep(seen)
       : { kind: 'record', roster, change: 'the pods have their node names' };
-    const veto = step.kind === 'evict-pod' ? await vetoOf(step.node, seen, store) : undefined;
+    const veto = step.kind === 'evict-pod' ? await checkCanStop(step.node, seen, store) : undefined;
     if (veto !== undefined) return { step: veto, seen };
     if (step.kind !== 'wait' && step.kind !== 'done')
-      await carryOut(step, resourceVersion, resources, store);
+      await execute(step, resourceVersion, resources, store);
     return { step, seen };
   } catch (error) {
     if (error instanceof ConflictError) return undefined;
@@ -93,7 +93,11 @@ export async function reconcile(
 /** Smaller clusters skip the can-stop check: they cannot spare any node, so they would never be upgraded. */
 const VOTERS_MIN = 3;
 
-async function vetoOf(node: string, seen: Observation, store: Store): Promise<Waiting | undefined> {
+async function checkCanStop(
+  node: string,
+  seen: Observation,
+  store: Store,
+): Promise<Waiting | undefined> {
   const members = seen.store.kind === 'members' ? seen.store.members : [];
   if (members.filter(({ isVoter }) => isVoter).length < VOTERS_MIN) return undefined;
   const reasons = await store.reasonsToKeep(node);
@@ -101,7 +105,7 @@ async function vetoOf(node: string, seen: Observation, store: Store): Promise<Wa
   return waiting('Progressing', `Waiting until ${node} may be stopped. ${reasons.join(' ')}`);
 }
 
-async function carryOut(
+async function execute(
   action: Action,
   rosterVersion: string,
   resources: Resources,

@@ -8,7 +8,7 @@ import { KEY_RULES } from '@kvstore/state-machine';
 
 const MIB = 1024 * 1024;
 /** Smaller buffers than a running storage has, because each entry is applied only once, in order. */
-const SMALL = {
+const SMALL_BUFFERS = {
   memtableBytes: 32 * MIB,
   numMemtables: 2,
   blockCacheBytes: 16 * MIB,
@@ -34,8 +34,8 @@ export async function withCopiedStore<Result>(
   { root, label, folder, keyring }: StoreCopy,
   use: (store: LsmStore) => Promise<Result>,
 ): Promise<Result> {
-  let broken: (error: Error) => void = () => undefined;
-  const failure = new Promise<never>((_, reject) => (broken = reject));
+  let fail: (error: Error) => void = () => undefined;
+  const failure = new Promise<never>((_, reject) => (fail = reject));
   failure.catch(() => undefined);
   const store = await openLsmStore({
     disk: new NodeDisk(root),
@@ -46,13 +46,13 @@ export async function withCopiedStore<Result>(
     clock: systemClock,
     keys: KEY_RULES,
     keyring,
-    config: SMALL,
+    config: SMALL_BUFFERS,
     setsAside: false,
-    onFatal: (error) => broken(error),
+    onFatal: (error) => fail(error),
   });
-  const flushMonitor = monitorFlushes(store, broken);
+  const flushMonitor = monitorFlushes(store, fail);
   try {
-    if (store.damage !== undefined) throw fenced(folder, store.damage);
+    if (store.damage !== undefined) throw fencedError(folder, store.damage);
     const work = async (): Promise<Result> => {
       const result = await use(store);
       await store.flush();
@@ -73,13 +73,13 @@ export async function withCopiedStore<Result>(
   }
 }
 
-function monitorFlushes(store: LsmStore, broken: (error: Error) => void): NodeJS.Timeout {
+function monitorFlushes(store: LsmStore, fail: (error: Error) => void): NodeJS.Timeout {
   let failingMs = 0;
   return setInterval(() => {
     const { flushError } = store.statistics;
     failingMs = flushError === undefined ? 0 : failingMs + POLL_MS;
     if (flushError === undefined || failingMs < FAILING_MS_MAX) return;
-    broken(
+    fail(
       new StartError(
         'DISK_FULL',
         `the new data directory cannot be written: ${flushError}`,
@@ -89,7 +89,7 @@ function monitorFlushes(store: LsmStore, broken: (error: Error) => void): NodeJS
   }, POLL_MS);
 }
 
-function fenced(folder: string, why: Error): StartError {
+function fencedError(folder: string, why: Error): StartError {
   return new StartError(
     'DATA_DIR_DAMAGED',
     `the storage in ${folder} was found to be wrong and must not be served: ${why.message}`,

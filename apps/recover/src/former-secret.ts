@@ -6,7 +6,7 @@
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { FORMER_SECRET_MARK } from '@kvstore/config';
-import { copyDurably, ownAs } from './private-copy.ts';
+import { copyDurably, copyOwnership } from './private-copy.ts';
 
 const SECRET = 'cluster-secret';
 
@@ -17,7 +17,7 @@ export function keepFormerSecret(dataDir: string, newClusterId: string): void {
   const copy = formerSecretPath(dataDir, newClusterId);
   rmSync(copy, { force: true });
   copyDurably(secret, copy);
-  ownAs(secret, copy, false);
+  copyOwnership(secret, copy, false);
 }
 
 export function formerSecretPath(dataDir: string, newClusterId: string): string {

@@ -43,19 +43,19 @@ export function copyLog(from: string, to: string): void {
   const names = namesIn(from).filter((name) => name !== SPARE);
   const newest = names.filter((name) => name.endsWith('.log')).at(-1);
   for (const name of names) {
-    const place = name.endsWith('.log') && name !== newest ? linkOrCopy : copyDurably;
-    place(join(from, name), join(to, name));
+    const copyFile = name.endsWith('.log') && name !== newest ? linkOrCopy : copyDurably;
+    copyFile(join(from, name), join(to, name));
   }
 }
 
 /**
- * Gives `folder` the same owner as `like`, recursively if `isDeep`. Why: this command often runs as
+ * Gives `folder` the same owner as `reference`, recursively if `isRecursive`. Why: this command often runs as
  * root, and the service does not.
  */
-export function ownAs(like: string, folder: string, isDeep = true): void {
+export function copyOwnership(reference: string, folder: string, isRecursive = true): void {
   if (process.getuid?.() !== 0) return;
-  const { uid, gid } = statSync(like);
-  const names = isDeep ? readdirSync(folder, { recursive: true, encoding: 'utf8' }) : [];
+  const { uid, gid } = statSync(reference);
+  const names = isRecursive ? readdirSync(folder, { recursive: true, encoding: 'utf8' }) : [];
   for (const name of ['', ...names]) chownSync(join(folder, name), uid, gid);
 }
 

@@ -15,8 +15,8 @@ import { NodeDisk } from '@kvstore/disk';
 import { errorCode, StartError } from '@kvstore/lifecycle';
 import { decodeText } from '@kvstore/std';
 import { keepFormerSecret } from './former-secret.ts';
-import { ownAs } from './private-copy.ts';
-import { formerNames } from './survivor.ts';
+import { copyOwnership } from './private-copy.ts';
+import { oldStoreFiles } from './survivor.ts';
 
 export const UNFINISHED = 'recovery.new';
 const NOTE = 'recovered.json';
@@ -40,9 +40,9 @@ export async function putInPlace(
   move: Move = renameSync,
 ): Promise<RecoveryNote> {
   const unfinished = join(dataDir, UNFINISHED);
-  const text = JSON.stringify({ ...note, aside: freeName(dataDir) } satisfies RecoveryNote);
+  const text = JSON.stringify({ ...note, aside: unusedAsideName(dataDir) } satisfies RecoveryNote);
   writeFileSync(join(unfinished, NOTE), `${text}\n`, { mode: 0o600, flush: true });
-  ownAs(unfinished, unfinished);
+  copyOwnership(unfinished, unfinished);
   await sync(unfinished);
   move(unfinished, join(dataDir, RECOVERED));
   await sync(dataDir);
@@ -57,8 +57,8 @@ export async function finish(dataDir: string, move: Move = renameSync): Promise<
   mkdirSync(aside, { recursive: true, mode: 0o700 });
   keepFormerSecret(dataDir, note.cluster_id);
   await sync(dataDir);
-  for (const name of formerNames(dataDir)) tryMove(move, join(dataDir, name), join(aside, name));
-  ownAs(ready, aside, false);
+  for (const name of oldStoreFiles(dataDir)) tryMove(move, join(dataDir, name), join(aside, name));
+  copyOwnership(ready, aside, false);
   await sync(aside);
   await sync(dataDir);
   tryMove(move, ready, join(dataDir, note.folder));
@@ -79,7 +79,7 @@ function tryMove(move: Move, from: string, to: string): void {
   }
 }
 
-function freeName(dataDir: string): string {
+function unusedAsideName(dataDir: string): string {
   const taken = new Set(readdirSync(dataDir));
   let name = BEFORE_RECOVERY;
   for (let number = 2; taken.has(name); number += 1) name = `${BEFORE_RECOVERY}-${number}`;

@@ -16,11 +16,11 @@ import { composeCommand, isComposeMember, needsMember } from './compose-advice.t
 import { withCopiedStore } from './copied-store.ts';
 import { explainError } from './failure.ts';
 import { foundCluster, splitIdentity } from './new-cluster.ts';
-import { copyLog, copyStorage, ownAs } from './private-copy.ts';
+import { copyLog, copyStorage, copyOwnership } from './private-copy.ts';
 import { finish, type Move, putInPlace, UNFINISHED } from './put-in-place.ts';
 import type { RecoverOptions } from './recover-options.ts';
-import { doneText, flagsOf, type Found, foundText, interruptedText } from './report.ts';
-import { applyRest, passOverLost } from './rest-of-log.ts';
+import { doneText, flagsOf, type Found, findingsText, interruptedText } from './report.ts';
+import { applyRemainingLog, passOverLost } from './rest-of-log.ts';
 import { findSurvivor, lockedFolders, type Survivor } from './survivor.ts';
 
 /**
@@ -44,13 +44,15 @@ export async function recover(options: RecoverOptions, move?: Move): Promise<str
     rmSync(root, { recursive: true, force: true });
     try {
       const found = await build(root, survivor, options);
-      if (!isConfirmed) return foundText(options, found);
+      if (!isConfirmed) return findingsText(options, found);
       const { cluster, node } = survivor;
       if (isMember) await splitIdentity(root);
-      ownAs(join(dataDir, survivor.folder), root);
+      copyOwnership(join(dataDir, survivor.folder), root);
       const folder = isMember ? node : STANDALONE;
       const note = { cluster, node, cluster_id: found.newClusterId, folder };
-      return foundText(options, found) + doneText(dataDir, await putInPlace(dataDir, note, move));
+      return (
+        findingsText(options, found) + doneText(dataDir, await putInPlace(dataDir, note, move))
+      );
     } finally {
       rmSync(root, { recursive: true, force: true });
     }
@@ -80,7 +82,7 @@ async function build(
     const found = await withCopiedStore({ root, label, folder: path, keyring }, async (store) => {
       const machine = new StateMachine(store, APPLY_FEATURES);
       const stored = { revision: machine.revision, logTime: machine.logTime };
-      const rest = log && (await applyRest(log, store, machine));
+      const rest = log && (await applyRemainingLog(log, store, machine));
       if (store.applied.index === 0) throw neverServed(path);
       const end = { revision: machine.revision, logTime: machine.logTime };
       const voters = log === undefined ? founders : votersOf(log, survivor);

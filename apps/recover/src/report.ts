@@ -35,7 +35,7 @@ export interface Found extends State {
   readonly newClusterId: string;
 }
 
-export function foundText(options: RecoverOptions, found: Found): string {
+export function findingsText(options: RecoverOptions, found: Found): string {
   const { dataDir, isConfirmed } = options;
   const { survivor, stored, rest } = found;
   const { cluster, node, clusterId, folder } = survivor;

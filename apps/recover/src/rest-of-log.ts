@@ -26,22 +26,22 @@ export interface Applied {
 }
 
 /** Rejects with `LogError`, `DivergedError` or `FeatureLevelError`. */
-export async function applyRest(
+export async function applyRemainingLog(
   log: LogStore,
   store: LsmStore,
   machine: StateMachine,
 ): Promise<Applied> {
   const { base, last } = log.recovered;
   const begin = store.applied.index;
-  const cutUpTo = base?.position.index ?? 0;
-  if (begin < cutUpTo) {
+  const compactedIndex = base?.position.index ?? 0;
+  if (begin < compactedIndex) {
     throw new LogError(
       'LOG_CORRUPT',
-      `storage ends at entry ${begin}, and the log begins after entry ${cutUpTo}: the entries in between are missing`,
+      `storage ends at entry ${begin}, and the log begins after entry ${compactedIndex}: the entries in between are missing`,
     );
   }
-  const here = await log.position(begin);
-  if (here !== undefined && begin > 0 && here.chain !== store.applied.chain) {
+  const logPosition = await log.position(begin);
+  if (logPosition !== undefined && begin > 0 && logPosition.chain !== store.applied.chain) {
     throw new LogError('LOG_CORRUPT', `log and storage differ at entry ${begin}`);
   }
   let epoch = base === undefined ? 0 : decodeBaseNote(base.note).epoch;
@@ -65,7 +65,7 @@ export async function applyRest(
 export function passOverLost(store: LsmStore, machine: StateMachine): void {
   const { term, chain } = store.applied;
   const first = revision(firstRevisionAfter(machine.revision));
-  machine.passOverLost(first, idBaseAfter(machine.lastId, randomInt));
+  machine.skipLostEntries(first, idBaseAfter(machine.lastId, randomInt));
   const index = machine.appliedIndex;
   store.endEntry({ index, term, chain: nextChain(chain, index, term, 0, NO_ENTRY) }, 0);
 }

@@ -6,7 +6,7 @@ import { keyringFor } from './keys.ts';
 import { recover } from './recover.ts';
 
 /** Why: the stores' timers do not keep the process alive. */
-const awake = setInterval(() => undefined, 60_000);
+const keepAlive = setInterval(() => undefined, 60_000);
 
 await runMain(async () => {
   try {
@@ -20,4 +20,4 @@ await runMain(async () => {
     process.exitCode = 2;
   }
 });
-clearInterval(awake);
+clearInterval(keepAlive);

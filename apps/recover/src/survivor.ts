@@ -15,7 +15,7 @@ const PARTS = ['consensus', 'storage'];
  * Matches the other cluster files that recovery moves aside. The secret is among them, so that
  * processes with the old secret cannot talk to the new cluster.
  */
-const OF_A_CLUSTER = /^((node|nats)-\d+|cluster|cluster\.json|cluster-secret(-also)?)$/;
+const CLUSTER_FILES = /^((node|nats)-\d+|cluster|cluster\.json|cluster-secret(-also)?)$/;
 /** Matches the folders that this command creates. */
 const RECOVERY = /^(recovery\.|before-recovery)/;
 
@@ -35,7 +35,7 @@ export interface Survivor {
 export async function findSurvivor(dataDir: string, from: string | undefined): Promise<Survivor> {
   const folders = foldersWithData(dataDir);
   const folder = from ?? folders[0];
-  if (folder === undefined) throw nothingIn(dataDir);
+  if (folder === undefined) throw noDataError(dataDir);
   if (!folders.includes(folder)) {
     const remedy = `Available folders: ${folders.join(', ') || 'none'}.`;
     throw new StartError('CONFIGURATION', `${dataDir} has no data in ${folder}`, remedy);
@@ -83,9 +83,9 @@ export function foldersWithData(dataDir: string): readonly string[] {
 }
 
 /** Returns all files and folders of the store that was served from this directory. */
-export function formerNames(dataDir: string): readonly string[] {
+export function oldStoreFiles(dataDir: string): readonly string[] {
   const withData = foldersWithData(dataDir);
-  return namesIn(dataDir).filter((name) => OF_A_CLUSTER.test(name) || withData.includes(name));
+  return namesIn(dataDir).filter((name) => CLUSTER_FILES.test(name) || withData.includes(name));
 }
 
 /** Folders that a process locks while it runs. */
@@ -118,7 +118,7 @@ function namesIn(dataDir: string): readonly string[] {
   }
 }
 
-function nothingIn(dataDir: string): StartError {
+function noDataError(dataDir: string): StartError {
   const remedy = hasData(dataDir)
     ? `This is the folder of one node: specify its parent, --data-dir ${dirname(dataDir)}.`
     : 'Specify the directory that contains a folder like node-1 or standalone: --data-dir DIR.';

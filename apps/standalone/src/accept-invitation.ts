@@ -35,16 +35,16 @@ const FIRST_ANSWER_MS = 60_000;
 const INVITATION_MS = 180_000;
 const PAUSE_MS = 500;
 /** The statuses that are retried: no answer, unavailable and timed out. */
-const RETRIED = new Set([0, 503, 504]);
+const RETRYABLE_STATUSES = new Set([0, 503, 504]);
 const UNAUTHENTICATED = 401;
-const QUIET_MS = 3_000;
-const NAME_A_NODE = 'Point --join at a running node, or at a gateway of its cluster.';
-const START_AGAIN =
+const WARN_AFTER_MS = 3_000;
+const JOIN_REMEDY = 'Point --join at a running node, or at a gateway of its cluster.';
+const RETRY_REMEDY =
   'Start this node again when `kvstore status` shows that the cluster is healthy.';
-const NAME_THE_TOKEN = 'Pass the token file of the cluster with --auth-token-file.';
+const TOKEN_REMEDY = 'Pass the token file of the cluster with --auth-token-file.';
 
 /** Why a gateway has not let this node in yet. */
-interface NotYet {
+interface JoinPending {
   readonly isSilent: boolean;
   readonly problem: string;
 }
@@ -61,20 +61,20 @@ export async function acceptInvitation(
   const logged = new Set<string>();
   for (;;) {
     for (const address of addresses) {
-      const notYet = await tryToJoin(start, address, () => ownEndpoint(config));
-      if (notYet === undefined) return;
+      const pending = await tryToJoin(start, address, () => ownEndpoint(config));
+      if (pending === undefined) return;
       const nowMs = performance.now();
-      if (!notYet.isSilent) answeredMs ??= nowMs;
-      if (notYet.isSilent && nowMs - beganMs > QUIET_MS && !logged.has(address)) {
+      if (!pending.isSilent) answeredMs ??= nowMs;
+      if (pending.isSilent && nowMs - beganMs > WARN_AFTER_MS && !logged.has(address)) {
         logged.add(address);
-        log.event('warn', `no answer from ${address} yet: ${notYet.problem}`, {
+        log.event('warn', `no answer from ${address} yet: ${pending.problem}`, {
           remedy: 'start that node, with --host and an address that this machine reaches',
         });
       }
       const untilMs =
         answeredMs === undefined ? beganMs + FIRST_ANSWER_MS : answeredMs + INVITATION_MS;
       if (nowMs > untilMs) {
-        throw refused(address, notYet.problem, notYet.isSilent ? NAME_A_NODE : START_AGAIN);
+        throw refused(address, pending.problem, pending.isSilent ? JOIN_REMEDY : RETRY_REMEDY);
       }
     }
     await pause(PAUSE_MS);
@@ -89,14 +89,14 @@ export async function tryToJoin(
   { config, keyring }: Joining,
   address: string,
   linkEndpoint: () => Promise<LinkEndpoint>,
-): Promise<NotYet | undefined> {
+): Promise<JoinPending | undefined> {
   const dataDir = resolve(config.dataDir);
   await refuseOtherKey(config, address, keyring);
   const receiver = secretReceiver();
   const { status, body, problem } = await askGateway(config, new URL(ROUTE, address), {
     public_key: receiver.publicKey,
   });
-  if (RETRIED.has(status)) return { isSilent: status === 0, problem };
+  if (RETRYABLE_STATUSES.has(status)) return { isSilent: status === 0, problem };
   if (status !== 200) throw refusedWith(status, address, problem);
   const invitation = JSON.parse(body) as Invitation;
   const { node, cluster, inviter, peers, sealed_secret: sealed } = invitation;
@@ -131,8 +131,8 @@ export function checkJoin(config: Config): void {
 }
 
 function refuseOtherData(dataDir: string): void {
-  const marks = [join(dataDir, STANDALONE, 'identity.json'), join(dataDir, 'cluster')];
-  if (!marks.some((path) => existsSync(path))) return;
+  const markerPaths = [join(dataDir, STANDALONE, 'identity.json'), join(dataDir, 'cluster')];
+  if (!markerPaths.some((path) => existsSync(path))) return;
   throw new StartError(
     'CONFIGURATION',
     `join is set, and ${dataDir} has data already`,
@@ -184,9 +184,9 @@ function processesIn(body: string): readonly { node: string; master_key?: string
 }
 
 export function refusedWith(status: number, address: string, problem: string): StartError {
-  return refused(address, problem, status === UNAUTHENTICATED ? NAME_THE_TOKEN : NAME_A_NODE);
+  return refused(address, problem, status === UNAUTHENTICATED ? TOKEN_REMEDY : JOIN_REMEDY);
 }
 
-function refused(address: string, cause: string, remedy = NAME_A_NODE): StartError {
+function refused(address: string, cause: string, remedy = JOIN_REMEDY): StartError {
   return new StartError('CONFIGURATION', `${address} does not let this node in: ${cause}`, remedy);
 }

@@ -14,7 +14,7 @@ import { ownEndpoint } from './own-endpoint.ts';
  * Returns why this node cannot become a cluster member in its current data directory, or undefined
  * if it can.
  */
-export function obstacleTo(config: Config): string | undefined {
+export function growthBlocker(config: Config): string | undefined {
   const dataDir = resolve(config.dataDir);
   const other = ['cluster', nodeIdOf(config)].find((name) => existsSync(join(dataDir, name)));
   return (
@@ -26,15 +26,15 @@ export function obstacleTo(config: Config): string | undefined {
 /** Idempotent. Only a system error can make it reject after files have changed. */
 export async function grow(config: Config): Promise<void> {
   const dataDir = resolve(config.dataDir);
-  const alone = join(dataDir, STANDALONE);
-  if (!existsSync(join(alone, 'identity.json'))) return;
+  const standaloneDir = join(dataDir, STANDALONE);
+  if (!existsSync(join(standaloneDir, 'identity.json'))) return;
   const node = nodeIdOf(config);
-  const lock = acquireDirectoryLock(alone);
+  const lock = acquireDirectoryLock(standaloneDir);
   try {
-    await prepareMember(alone);
+    await prepareMember(standaloneDir);
     const endpoints = new Map([[node as string, await ownEndpoint(config)]]);
-    await writePeers(new NodeDisk(alone), { cluster: config.cluster, endpoints });
-    await moveMember(alone, join(dataDir, node));
+    await writePeers(new NodeDisk(standaloneDir), { cluster: config.cluster, endpoints });
+    await moveMember(standaloneDir, join(dataDir, node));
   } finally {
     lock.release();
   }

@@ -7,17 +7,17 @@ import type { Config } from '@kvstore/config';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
 import { gatewayNameOf, type ServiceStart } from '@kvstore/process';
 import { assert, hostPort, parseHostPort, STARTED_VARIABLES } from '@kvstore/std';
-import { type Alone, findStore } from './founding/find-store.ts';
+import { type StandaloneStart, findStore } from './founding/find-store.ts';
 import { grow } from './grow.ts';
 import { type NodeData, nodeDataIn } from './node-data.ts';
-import { GROWS, replaceBy, restartAtExit, wordsOf } from './replace-process.ts';
+import { GROW_VARIABLE, execApp, restartAtExit, commandLineArgs } from './replace-process.ts';
 import { withOptions } from './with-options.ts';
 
 /** Returns only if this node is standalone. Throws `StartError`. */
-export async function runMember(start: ServiceStart): Promise<Alone> {
+export async function runMember(start: ServiceStart): Promise<StandaloneStart> {
   const { config, log } = start;
   const dataDir = resolve(config.dataDir);
-  if (process.env[GROWS] !== undefined) await tryToGrow(config, log);
+  if (process.env[GROW_VARIABLE] !== undefined) await tryToGrow(config, log);
   let data = await nodeDataIn(dataDir);
   if (data === undefined) {
     const alone = await findStore(start);
@@ -30,9 +30,13 @@ export async function runMember(start: ServiceStart): Promise<Alone> {
   }
   // Drop these flags, which may be left over from earlier starts: the values that the cluster has
   // assigned take precedence.
-  const decided = ['node-id', 'gateway-name', 'cluster', 'peers', 'initial-cluster'];
-  const none = Object.fromEntries(decided.map((name) => [name, undefined]));
-  return replaceBy('node', variablesOf(data, config), withOptions(wordsOf(process), none));
+  const assignedFlags = ['node-id', 'gateway-name', 'cluster', 'peers', 'initial-cluster'];
+  const removedFlags = Object.fromEntries(assignedFlags.map((name) => [name, undefined]));
+  return execApp(
+    'node',
+    variablesOf(data, config),
+    withOptions(commandLineArgs(process), removedFlags),
+  );
 }
 
 function warnOfPeers({ config, log }: ServiceStart): void {
@@ -72,7 +76,10 @@ export function growAtExit({ http, grpc, etcd, metrics }: Ports): void {
     ...(etcd && { 'etcd-port': etcd }),
   };
   const options = Object.entries(ports).map(([name, port]) => [name, String(port)]);
-  restartAtExit({ [GROWS]: '1' }, withOptions(wordsOf(process), Object.fromEntries(options)));
+  restartAtExit(
+    { [GROW_VARIABLE]: '1' },
+    withOptions(commandLineArgs(process), Object.fromEntries(options)),
+  );
 }
 
 function variablesOf(

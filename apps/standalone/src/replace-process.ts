@@ -6,28 +6,28 @@ import { StartError, stopSignals } from '@kvstore/lifecycle';
  * The environment variable that a standalone node sets when it restarts because another node asked
  * to join. It has no KVSTORE_ prefix, because that prefix is for options.
  */
-export const GROWS = 'KV_GROWS';
+export const GROW_VARIABLE = 'KV_GROWS';
 
 type Variables = Readonly<Record<string, string>>;
 
 /** Whether `restartAtExit` works on this system. */
 export const canRestart = process.execve !== undefined;
 
-export const wordsOf = ({ argv }: NodeJS.Process): readonly string[] => argv.slice(2);
+export const commandLineArgs = ({ argv }: NodeJS.Process): readonly string[] => argv.slice(2);
 
 /** On exit, runs `kvstore start` again. A stop signal in the meantime cancels that. */
-export function restartAtExit(variables: Variables, words = wordsOf(process)): void {
-  let isToEnd = false;
+export function restartAtExit(variables: Variables, args = commandLineArgs(process)): void {
+  let isStopRequested = false;
   for (const signal of stopSignals()) {
-    process.once(signal, () => (isToEnd = true));
+    process.once(signal, () => (isStopRequested = true));
   }
   process.once('exit', () => {
-    if (!isToEnd) replaceBy('standalone', variables, words);
+    if (!isStopRequested) execApp('standalone', variables, args);
   });
 }
 
 /** Throws `StartError` on a system without `process.execve`. */
-export function replaceBy(app: string, variables: Variables, options: readonly string[]): never {
+export function execApp(app: string, variables: Variables, options: readonly string[]): never {
   if (process.execve === undefined) {
     const remedy = `Set ${Object.entries(variables)
       .map((pair) => pair.join('='))
@@ -35,7 +35,7 @@ export function replaceBy(app: string, variables: Variables, options: readonly s
     throw new StartError('CANNOT_START', 'this system cannot replace a running process', remedy);
   }
   const program = fileURLToPath(new URL(`../../../dist/${app}/main.js`, import.meta.url));
-  const words = [process.execPath, ...process.execArgv, program, ...options];
-  const { [GROWS]: _, ...inherited } = process.env;
-  return process.execve(process.execPath, words, { ...inherited, ...variables });
+  const args = [process.execPath, ...process.execArgv, program, ...options];
+  const { [GROW_VARIABLE]: _, ...inherited } = process.env;
+  return process.execve(process.execPath, args, { ...inherited, ...variables });
 }

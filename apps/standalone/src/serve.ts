@@ -3,7 +3,12 @@
  * that the large imports use it.
  */
 import { flushCompileCache } from 'node:module';
-import { describeConfig, keptByNpm, refuseClusterFlags, unusedAlone } from '@kvstore/config';
+import {
+  describeConfig,
+  keptByNpm,
+  refuseClusterFlags,
+  standaloneFlagWarning,
+} from '@kvstore/config';
 import { FEATURE_OPTIONS } from '@kvstore/features/options';
 import { runService, startBanner } from '@kvstore/process';
 import { runMember } from './member.ts';
@@ -18,7 +23,7 @@ await runService(FEATURE_OPTIONS, 'start', ['gateway', 'consensus', 'storage'], 
   const start = await withStoredName(given);
   const alone = await runMember(start);
   refuseClusterFlags(process.argv);
-  const unused = unusedAlone(process.argv);
+  const unused = standaloneFlagWarning(process.argv);
   if (unused !== undefined) start.log.event('warn', unused);
   const addresses = await startStandalone(start, alone);
   process.stdout.write(startBanner(addresses, start.config));

@@ -51,9 +51,9 @@ import type { Replica } from '@kvstore/replica';
 import type { Sequencer } from '@kvstore/sequencer';
 import { assert, crash } from '@kvstore/std';
 import { observeStorage, REPLICA, stopReplica, StorageModule } from '@kvstore/storage';
-import type { Alone } from './founding/find-store.ts';
+import type { StandaloneStart } from './founding/find-store.ts';
 import { NewStoreGuard, type StoreUse } from './founding/new-store-guard.ts';
-import { obstacleTo } from './grow.ts';
+import { growthBlocker } from './grow.ts';
 import { growAtExit, type Ports } from './member.ts';
 import { canRestart } from './replace-process.ts';
 
@@ -71,7 +71,7 @@ const RETRY_AFTER_MS = 2_000;
  */
 export async function startStandalone(
   start: ServiceStart<FeatureConfig>,
-  alone: Alone,
+  alone: StandaloneStart,
 ): Promise<Addresses> {
   const { config, memory, log, shutdown } = start;
   if (start.set?.has('gatewayName') && config.gatewayName !== GATEWAY) {
@@ -90,7 +90,7 @@ export async function startStandalone(
     cluster: { ...context, gateway: GATEWAY, home: context.node, isAlone: true },
     identity: {
       nats: () => null,
-      ...(backups && { backups: () => dutiesOf(context.node, backups) }),
+      ...(backups && { backups: () => backupDutiesOf(context.node, backups) }),
       ...(canRestart && { invite: inviter(config, shutdown, () => ports) }),
     },
     metrics,
@@ -143,7 +143,7 @@ export async function startStandalone(
     etcd: gateway.etcdPort,
     metrics: metricsPort,
   };
-  await Promise.race([untilReady(client, threads), lateNotice(client, log)]);
+  await Promise.race([untilReady(client, threads), warnIfNotReady(client, log)]);
   // Raise the level only for new or encrypted data. Older data keeps its feature level until a
   // request needs the next one. Until then the earlier version can still open it. Encryption needs
   // the new level at once.
@@ -153,7 +153,7 @@ export async function startStandalone(
   return addressesOf(config, gateway, metricsPort, hasTls);
 }
 
-async function dutiesOf(node: string, backups: BackupThread) {
+async function backupDutiesOf(node: string, backups: BackupThread) {
   const trouble = await backups.trouble();
   const troubles = typeof trouble === 'object' ? [{ ...trouble, node }] : [];
   return { isRunning: true, node, standby: [], troubles };
@@ -194,13 +194,13 @@ function useOf(sequencer: Sequencer, replica: Replica): StoreUse {
 
 /** The first join request from a new node turns this node into the first member of a cluster. */
 function inviter(config: Config, shutdown: Shutdown, portsInUse: () => Ports | undefined) {
-  let isAsked = false;
+  let isRestartScheduled = false;
   return async (): Promise<Failure> => {
-    const obstacle = obstacleTo(config);
+    const obstacle = growthBlocker(config);
     if (obstacle !== undefined) return failure('CONDITION_FAILED', `${obstacle}.`);
     const ports = portsInUse();
-    if (!isAsked && ports !== undefined) {
-      isAsked = true;
+    if (!isRestartScheduled && ports !== undefined) {
+      isRestartScheduled = true;
       growAtExit(ports);
       // Delay the restart, so that the response is sent first.
       setTimeout(
@@ -289,7 +289,7 @@ async function untilReady(
  * If the node is not ready in time, for example on a full disk, reports why. The node then serves
  * as much as it can.
  */
-async function lateNotice(client: ClusterClient, log: KvLogger): Promise<void> {
+async function warnIfNotReady(client: ClusterClient, log: KvLogger): Promise<void> {
   await pause(READY_WAIT_MS);
   if (client.notReady === undefined) return;
   log.event('warn', 'serving, but not ready yet', { cause: client.notReady });

@@ -1,19 +1,19 @@
 /** Overrides options in a command line. */
 
 /**
- * `words` may have the form `--http-port 8080` or `--http-port=8080`. The values in `others`
+ * `args` may have the form `--http-port 8080` or `--http-port=8080`. The values in `overrides`
  * replace options of the same name, and undefined removes the option.
  */
 export function withOptions(
-  words: readonly string[],
-  others: Readonly<Record<string, string | undefined>>,
+  args: readonly string[],
+  overrides: Readonly<Record<string, string | undefined>>,
 ): readonly string[] {
-  const isOther = (word = ''): boolean => word.startsWith('--') && word.slice(2) in others;
-  const kept = words.filter((word, at) => {
-    const [flag] = word.split('=');
-    return !isOther(flag) && !isOther(words[at - 1]);
+  const isOverridden = (arg = ''): boolean => arg.startsWith('--') && arg.slice(2) in overrides;
+  const kept = args.filter((arg, at) => {
+    const [flag] = arg.split('=');
+    return !isOverridden(flag) && !isOverridden(args[at - 1]);
   });
-  const set = Object.entries(others).flatMap(([name, value]) =>
+  const set = Object.entries(overrides).flatMap(([name, value]) =>
     value === undefined ? [] : [`--${name}`, value],
   );
   return [...kept, ...set];

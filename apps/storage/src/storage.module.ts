@@ -37,7 +37,7 @@ import { DISK_FAULT, MEMORY_STATUS, REPLICA, STORAGE_SELF, WARNINGS } from './st
 import { UnfinishedEntries } from './unfinished-entries.ts';
 
 const OPENED = Symbol('OpenedReplica');
-const REMEDY_OF_NEWER =
+const NEWER_VERSION_REMEDY =
   'Run the newer version, or run this version on a copy of the data from before the upgrade.';
 
 export interface StorageOptions {
@@ -168,7 +168,7 @@ async function openReplica(
         },
         ...(archive && { archive }),
       });
-    replica = await openOnSoundStore(open, store, nodes.length > 1);
+    replica = await openOrSetAside(open, store, nodes.length > 1);
     refuseRelease(context, replica);
     const manifest = join(dataPath, 'storage', group, 'manifest.db');
     context.directoryCheck?.require(manifest, () => replica?.isReadable === true);
@@ -181,13 +181,13 @@ async function openReplica(
       throw new StartError(
         'DATA_DIR_OF_NEWER_VERSION',
         `${dataPath} holds data that only a newer version of kvstore can read`,
-        REMEDY_OF_NEWER,
+        NEWER_VERSION_REMEDY,
         error,
       );
     }
     if (!(error instanceof ManifestError || error instanceof SegmentError)) throw error;
     if (error.code === 'UNKNOWN_FORMAT') {
-      throw new StartError('DATA_DIR_OF_NEWER_VERSION', error.message, REMEDY_OF_NEWER, error);
+      throw new StartError('DATA_DIR_OF_NEWER_VERSION', error.message, NEWER_VERSION_REMEDY, error);
     }
     throw new StartError(
       'DATA_DIR_DAMAGED',
@@ -216,7 +216,7 @@ function requireCodec(name: keyof typeof Compression): void {
  * A replica reads its state when it is created. So damage to that state is found here, not when the
  * store opens.
  */
-async function openOnSoundStore(
+async function openOrSetAside(
   open: () => Replica,
   store: ReplicaStore,
   setsAside: boolean,

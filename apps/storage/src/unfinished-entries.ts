@@ -17,7 +17,7 @@ import { isCount, sizeText } from '@kvstore/std';
 const FILE = 'unfinished-entries.json';
 const FORMAT = 1;
 /** A single crash may be a coincidence, such as a power cut. */
-const DEATHS_MIN = 2;
+const CRASHES_MIN = 2;
 /**
  * Memory needed per byte of work. An entry is held in a memtable, in the file that is built from
  * it, and in garbage. Caches grow with the memory limit, too.
@@ -59,7 +59,7 @@ export class UnfinishedEntries implements EntryMonitor {
   /** Called at startup. Logs the last entry at which the storage has crashed repeatedly. */
   report(node: string, durableIndex: number): void {
     this.durable(durableIndex);
-    const entry = [...this.#entries.values()].findLast(({ attempts }) => attempts >= DEATHS_MIN);
+    const entry = [...this.#entries.values()].findLast(({ attempts }) => attempts >= CRASHES_MIN);
     if (entry === undefined) return;
     const { index, attempts } = entry;
     this.#log.event('error', `${node} has died ${attempts} times at log entry ${index}`, {
@@ -77,24 +77,24 @@ export class UnfinishedEntries implements EntryMonitor {
   }
 
   onHeavy(work: number): void {
-    this.#note(work, undefined);
+    this.#record(work, undefined);
   }
 
   failed(error: unknown): void {
-    this.#note(0, String(error));
+    this.#record(0, String(error));
   }
 
   durable(index: number): void {
     const finished = [...this.#entries.values()].filter((entry) => entry.index <= index);
     for (const entry of finished) {
       this.#entries.delete(entry.index);
-      if (entry.attempts <= DEATHS_MIN) continue;
+      if (entry.attempts <= CRASHES_MIN) continue;
       this.#log.event('info', `log entry ${entry.index} is applied and on disk now`);
     }
     if (finished.length > 0) this.#save();
   }
 
-  #note(work: number, error: string | undefined): void {
+  #record(work: number, error: string | undefined): void {
     const earlier = this.#entries.get(this.#index);
     this.#entries.set(this.#index, {
       index: this.#index,

@@ -114,7 +114,7 @@ async function run(argv: readonly string[], env: Environment): Promise<number> {
 const ROOT = fileURLToPath(
   new URL(import.meta.url.endsWith('.ts') ? '../../../dist/package' : '../../..', import.meta.url),
 );
-const TLS_ENDS = 'remove the folder tls in its data directory to turn TLS off';
+const HOW_TO_DISABLE_TLS = 'remove the folder tls in its data directory to turn TLS off';
 const RESTART_MS = 120_000;
 const NOT_READY = 2;
 const NO_CLUSTER = 3;
@@ -152,7 +152,7 @@ async function upgrade({ dataDir, timeoutMs }: UpgradeCommand): Promise<void> {
   const admin = new AdminClient(gateways);
   // A supervisor from the first release keeps no copy of the programs, and starts whatever is built
   // in its checkout.
-  let isOfRelease = false;
+  let isLegacySupervisor = false;
   await upgradeCluster({
     processes: services,
     timeoutMs,
@@ -163,8 +163,8 @@ async function upgrade({ dataDir, timeoutMs }: UpgradeCommand): Promise<void> {
       const request = { kind: 'take-build', node: process.execPath, root: ROOT } as const;
       const reply = await askSupervisor(join(dataDir, 'cluster'), request);
       if (reply?.kind === 'done') return reply.outdated as Outdated;
-      isOfRelease = reply?.reason === NOT_UNDERSTOOD.reason;
-      if (isOfRelease) return { older: services.map(({ name }) => name), last: [] };
+      isLegacySupervisor = reply?.reason === NOT_UNDERSTOOD.reason;
+      if (isLegacySupervisor) return { older: services.map(({ name }) => name), last: [] };
       throw new CommandError(reply?.reason ?? 'the cluster has stopped');
     },
     async untilReady(request) {
@@ -173,7 +173,7 @@ async function upgrade({ dataDir, timeoutMs }: UpgradeCommand): Promise<void> {
       return outcome.kind === 'late' ? outcome.missing : [];
     },
     async renew(names) {
-      if (!isOfRelease) return void (await ask(dataDir, { kind: 'renew', names }));
+      if (!isLegacySupervisor) return void (await ask(dataDir, { kind: 'renew', names }));
       for (const name of names) await ask(dataDir, { kind: 'stop', name });
       for (const name of names.toReversed()) await ask(dataDir, { kind: 'start', name });
     },
@@ -270,9 +270,9 @@ async function control(dataDir: string, request: ControlRequest): Promise<Done> 
     );
   }
   if (reply.kind === 'refused') {
-    const isEarlier = reply.reason === NOT_UNDERSTOOD.reason;
+    const isOlderSupervisor = reply.reason === NOT_UNDERSTOOD.reason;
     const remedy = 'the cluster runs an earlier version, which cannot do this: restart it';
-    throw new CommandError(isEarlier ? remedy : reply.reason);
+    throw new CommandError(isOlderSupervisor ? remedy : reply.reason);
   }
   return reply;
 }
@@ -317,7 +317,7 @@ async function runInForeground(command: RunCommand, env: Environment): Promise<n
   const file = await withConfigFile(options, env);
   if (file.notice !== undefined) notice(file.notice);
   if (file.options.isSecure && !options.isSecure) {
-    notice(`this cluster uses TLS because it was once started with --tls: ${TLS_ENDS}`);
+    notice(`this cluster uses TLS because it was once started with --tls: ${HOW_TO_DISABLE_TLS}`);
   }
   const terminal = { out: (text: string) => process.stdout.write(text), notice };
   shrinkAfterStart();

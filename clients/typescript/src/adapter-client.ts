@@ -22,20 +22,24 @@ export const ADAPTER_RULES: Rules = {
 
 /**
  * `chosen` is the adapter's `namespace` option. The client's namespace is not used, because
- * existing programs have their data in `byDefault`.
+ * existing programs have their data in `defaultNamespace`.
  */
 export function adapterClient(
   kv: KvClient,
   chosen: string | undefined,
-  byDefault: string,
+  defaultNamespace: string,
 ): KvClient {
   // A client of an older copy of this package does not expose its namespace.
-  const own = (kv as Partial<KvClient>).namespaceName ?? 'default';
-  if (chosen === undefined && own !== 'default' && own !== byDefault) {
+  const clientNamespace = (kv as Partial<KvClient>).namespaceName ?? 'default';
+  if (
+    chosen === undefined &&
+    clientNamespace !== 'default' &&
+    clientNamespace !== defaultNamespace
+  ) {
     warnOnce(
-      `the adapter for ${byDefault} ignores the namespace of its client: pass the option { namespace: ${shown(own)} } ` +
-        `to use that one, or { namespace: ${shown(byDefault)} } to keep the keys that it has stored`,
+      `the adapter for ${defaultNamespace} ignores the namespace of its client: pass the option { namespace: ${shown(clientNamespace)} } ` +
+        `to use that one, or { namespace: ${shown(defaultNamespace)} } to keep the keys that it has stored`,
     );
   }
-  return kv.namespace(chosen ?? byDefault);
+  return kv.namespace(chosen ?? defaultNamespace);
 }

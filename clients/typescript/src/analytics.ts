@@ -99,17 +99,17 @@ export async function aggregateOf(
 ): Promise<Aggregate> {
   checkText(prefix, 'the prefix');
   checkMembers(options, 'options', { ...SCAN_RULES, field: checkText, groupBy: checkText });
-  const { field = '', groupBy = '', revision: asked = 0, ...call } = options;
-  const request = { prefix, field, group_by: groupBy, revision: asked, paged: true };
+  const { field = '', groupBy = '', revision: requestedRevision = 0, ...call } = options;
+  const request = { prefix, field, group_by: groupBy, revision: requestedRevision, paged: true };
   const groups = new Map<string, Figures>();
   const skipped = new Map<string, Aggregate['skipped'][number]>();
   let all: Figures | undefined;
   let revision = 0;
   for await (const page of pagesOf(kv, 'Aggregate', request, call)) {
-    all = joined(all, page);
+    all = mergeFigures(all, page);
     revision = page.revision ?? 0;
     for (const { group = '', ...figures } of page.groups ?? []) {
-      groups.set(group, joined(groups.get(group), figures));
+      groups.set(group, mergeFigures(groups.get(group), figures));
     }
     for (const { reason = '', keys = 0, first_key = '' } of page.skipped ?? []) {
       const { keys: before = 0, firstKey = first_key } = skipped.get(reason) ?? {};
@@ -125,7 +125,7 @@ export async function aggregateOf(
   };
 }
 
-function joined(before: Figures = { count: 0 }, page: Partial<Figures>): Figures {
+function mergeFigures(before: Figures = { count: 0 }, page: Partial<Figures>): Figures {
   const count = before.count + (page.count ?? 0);
   if (page.sum === undefined) return { ...before, count };
   return {

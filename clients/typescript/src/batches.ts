@@ -70,48 +70,48 @@ export class Batches<Item extends BatchItem> {
       else items.push(each);
     }
     for (const items of scopes.values()) {
-      for (const part of this.#parts(items)) this.#sendPart(part).catch(rethrow);
+      for (const batch of this.#splitIntoBatches(items)) this.#sendBatch(batch).catch(rethrow);
     }
   }
 
-  *#parts(items: readonly Waiting<Item>[]): Iterable<readonly Waiting<Item>[]> {
+  *#splitIntoBatches(items: readonly Waiting<Item>[]): Iterable<readonly Waiting<Item>[]> {
     const { bytes: bytesOf, bytesMax } = this.#kind;
-    let part: Waiting<Item>[] = [];
+    let batch: Waiting<Item>[] = [];
     let bytes = 0;
     for (const each of items) {
       if (each.item.isAlone) {
         yield [each];
         continue;
       }
-      const more = bytesOf(each.item);
-      if (part.length > 0 && bytes + more > bytesMax) {
-        yield part;
-        part = [];
+      const itemBytes = bytesOf(each.item);
+      if (batch.length > 0 && bytes + itemBytes > bytesMax) {
+        yield batch;
+        batch = [];
         bytes = 0;
       }
-      part.push(each);
-      bytes += more;
+      batch.push(each);
+      bytes += itemBytes;
     }
-    if (part.length > 0) yield part;
+    if (batch.length > 0) yield batch;
   }
 
-  async #sendPart(all: readonly Waiting<Item>[]): Promise<void> {
-    const part = withoutAborted(all);
-    const [first] = part;
+  async #sendBatch(all: readonly Waiting<Item>[]): Promise<void> {
+    const batch = withoutAborted(all);
+    const [first] = batch;
     if (first === undefined) return;
     const { item } = first;
     try {
-      if (part.length === 1 && item.alone !== undefined) {
+      if (batch.length === 1 && item.alone !== undefined) {
         const { call, read } = item.alone;
         const send = () => this.#transport.run(call(), item.options, read);
         first.resolve(await (item.isLarge === true ? this.#slots.run(send) : send()));
         return;
       }
       const { signal: _, ...shared } = item.options;
-      const options = part.length === 1 ? item.options : shared;
-      const call = this.#kind.together(part.map((each) => each.item));
+      const options = batch.length === 1 ? item.options : shared;
+      const call = this.#kind.together(batch.map((each) => each.item));
       const results = await this.#transport.run(call, options, this.#kind.readAll);
-      part.forEach(({ resolve, reject }, i) => {
+      batch.forEach(({ resolve, reject }, i) => {
         if (results[i] instanceof KvError) reject(results[i]);
         else resolve(results[i]);
       });
@@ -121,12 +121,12 @@ export class Batches<Item extends BatchItem> {
         KvError.is(thrown) &&
         !thrown.retryable &&
         !KvError.is(thrown, 'COMMIT_UNKNOWN', 'UNAUTHENTICATED');
-      if (isRefused && part.length > 1) {
-        const half = part.length >> 1;
-        await this.#sendPart(part.slice(0, half));
-        await this.#sendPart(part.slice(half));
+      if (isRefused && batch.length > 1) {
+        const half = batch.length >> 1;
+        await this.#sendBatch(batch.slice(0, half));
+        await this.#sendBatch(batch.slice(half));
       } else {
-        for (const { reject } of part) reject(thrown);
+        for (const { reject } of batch) reject(thrown);
       }
     }
   }

@@ -41,17 +41,17 @@ export interface Position {
 const HOLD_MS = 1_000;
 
 /** Resolves when a call has finished, whether it succeeded or failed. */
-type End = Promise<void>;
+type Completion = Promise<void>;
 
 /** The last write of one key, and the reads since. */
 interface Queue {
-  write?: End | undefined;
-  reads?: Set<End> | undefined;
+  write?: Completion | undefined;
+  reads?: Set<Completion> | undefined;
 }
 
 interface Pending {
   readonly keys: Map<string, Queue>;
-  readonly ranges: Map<End, Interval>;
+  readonly ranges: Map<Completion, Interval>;
 }
 
 export class CallOrder {
@@ -59,7 +59,7 @@ export class CallOrder {
   /** The unfinished calls, by namespace. */
   readonly #pending = new Map<string, Pending>();
   /** Multi-step calls, which may continue after giving up their position. */
-  readonly #withSteps = new PendingCalls();
+  readonly #multiStepCalls = new PendingCalls();
 
   constructor(transport: Transport) {
     this.#transport = transport;
@@ -124,7 +124,7 @@ export class CallOrder {
         step: (job) => (isHeld ? job() : this.run(claim, options, job)),
       });
     });
-    return this.#withSteps.track(call);
+    return this.#multiStepCalls.track(call);
   }
 
   /**
@@ -132,7 +132,7 @@ export class CallOrder {
    * for only one timeout, because it may itself be waiting for this promise.
    */
   async settled(): Promise<void> {
-    const ends: End[] = [];
+    const ends: Completion[] = [];
     for (const { keys, ranges } of this.#pending.values()) {
       for (const end of ranges.keys()) ends.push(end);
       for (const { write, reads = [] } of keys.values()) {
@@ -141,21 +141,21 @@ export class CallOrder {
       }
     }
     await Promise.all(ends);
-    await this.#withSteps.settled(this.#transport.timeoutMs);
+    await this.#multiStepCalls.settled(this.#transport.timeoutMs);
   }
 
-  #enter({ namespace, keys, range, writes }: Claim): { earlier: End[]; leave: () => void } {
+  #enter({ namespace, keys, range, writes }: Claim): { earlier: Completion[]; leave: () => void } {
     const pending: Pending = this.#pending.get(namespace) ?? { keys: new Map(), ranges: new Map() };
     this.#pending.set(namespace, pending);
     const { promise: end, resolve } = deferred<void>();
-    const earlier: End[] = [];
-    const follow = ({ write, reads }: Queue): void => {
+    const earlier: Completion[] = [];
+    const waitBehind = ({ write, reads }: Queue): void => {
       if (write !== undefined && write !== end) earlier.push(write);
       if (writes) for (const read of reads ?? []) earlier.push(read);
     };
     for (const key of keys) {
       const queue = pending.keys.get(key) ?? {};
-      follow(queue);
+      waitBehind(queue);
       for (const [other, interval] of pending.ranges) {
         if (isWithin(key, interval)) earlier.push(other);
       }
@@ -164,7 +164,7 @@ export class CallOrder {
     }
     if (range !== undefined) {
       const own = intervalOf(range);
-      for (const [key, queue] of pending.keys) if (isWithin(key, own)) follow(queue);
+      for (const [key, queue] of pending.keys) if (isWithin(key, own)) waitBehind(queue);
       for (const [other, interval] of pending.ranges) {
         if (overlaps(own, interval)) earlier.push(other);
       }
@@ -177,7 +177,7 @@ export class CallOrder {
     return { earlier, leave };
   }
 
-  #remove(namespace: string, keys: readonly string[], end: End): void {
+  #remove(namespace: string, keys: readonly string[], end: Completion): void {
     const pending = this.#pending.get(namespace);
     if (pending === undefined) return;
     for (const key of keys) {

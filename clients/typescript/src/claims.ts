@@ -21,10 +21,17 @@ const WRITES: ReadonlySet<OperationName> = new Set([
 const LISTS = ['keys', 'entries', 'operations', 'compare', 'success', 'failure'];
 
 /** Returns undefined for operations that wait for no other call, such as listings, leases and locks. */
-export function claimOf(name: OperationName, request: object, own: string): Claim | undefined {
+export function claimOf(
+  name: OperationName,
+  request: object,
+  clientNamespace: string,
+): Claim | undefined {
   const fields = request as Fields;
   const text = (field: string): string => (typeof fields[field] === 'string' ? fields[field] : '');
-  const namespace = (fields['namespace'] ?? own) === own ? own : text('namespace') || 'default';
+  const namespace =
+    (fields['namespace'] ?? clientNamespace) === clientNamespace
+      ? clientNamespace
+      : text('namespace') || 'default';
   if (name === 'DeleteRange') {
     const range = { prefix: text('prefix'), start: text('start'), end: text('end') };
     return { namespace, keys: [], range, writes: true };

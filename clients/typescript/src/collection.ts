@@ -76,12 +76,12 @@ export class Collection<Schema extends StandardSchema> {
   }
 
   async put(key: string, value: InputOf<Schema>, options: PutOptions = {}): Promise<Written> {
-    const whole = this.#keyOf(key);
+    const fullKey = this.#keyOf(key);
     const given = writeOptions(options);
-    const checking = this.#schema.checkWrite(whole, value, given.contentType);
-    if (checking === undefined) return this.#kv.put(whole, value, given);
+    const checking = this.#schema.checkWrite(fullKey, value, given.contentType);
+    if (checking === undefined) return this.#kv.put(fullKey, value, given);
     const checked = checking.then(() => value);
-    return this.#putLater(whole, checked, given);
+    return this.#putLater(fullKey, checked, given);
   }
 
   /** Like `KvClient.patch`, but reads the key first, and refuses a result that does not fit the schema. */
@@ -91,10 +91,10 @@ export class Collection<Schema extends StandardSchema> {
     options: Omit<PatchOptions, 'idempotencyKey'> = {},
   ): Promise<Written> {
     checkObject(options, 'options');
-    const whole = this.#keyOf(key);
-    const check = (result: unknown) => this.#schema.checkWrite(whole, result);
+    const fullKey = this.#keyOf(key);
+    const check = (result: unknown) => this.#schema.checkWrite(fullKey, result);
     const checked = { ...options, [CHECK_RESULT]: check };
-    return this.#kv.patch(whole, patch, checked);
+    return this.#kv.patch(fullKey, patch, checked);
   }
 
   async delete(key: string, options?: DeleteOptions): Promise<boolean> {
@@ -108,13 +108,13 @@ export class Collection<Schema extends StandardSchema> {
     options: CallOptions = {},
   ): Promise<Written | undefined> {
     checkFunction(change, 'change');
-    const whole = this.#keyOf(key);
+    const fullKey = this.#keyOf(key);
     const checkedChange = async (_value: unknown, entry: Entry | undefined) => {
       const next = await (entry ? this.#schema.change(entry, change) : change(undefined));
-      if (next !== undefined) await this.#schema.checkWrite(whole, next);
+      if (next !== undefined) await this.#schema.checkWrite(fullKey, next);
       return next;
     };
-    return this.#kv.update(whole, checkedChange, writeOptions(options));
+    return this.#kv.update(fullKey, checkedChange, writeOptions(options));
   }
 
   async *list(options?: ListOptions): AsyncGenerator<Entry<OutputOf<Schema>>, void, undefined> {

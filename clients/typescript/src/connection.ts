@@ -26,7 +26,7 @@ import { type GetItem, gets, type WriteItem, writes } from './single-keys.ts';
 import { Slots } from './slots.ts';
 import { WatchSocket } from './watch/watch-socket.ts';
 
-const LARGE_AT_ONCE = 4;
+const LARGE_CONCURRENCY_MAX = 4;
 
 export interface ConnectionOptions {
   /**
@@ -110,7 +110,7 @@ export class Connection {
     this.order = new CallOrder(this.transport);
     this.#webSocket = options.WebSocket;
     // Large uploads queue here instead of in the store, which has limited room for them.
-    const slots = new Slots(LARGE_AT_ONCE);
+    const slots = new Slots(LARGE_CONCURRENCY_MAX);
     this.#writes = new Batches(this.transport, writes, slots);
     this.gets = new Batches(this.transport, gets, slots);
     this.large = new LargeValues(this.transport, slots);

@@ -8,7 +8,7 @@ import { decodeBytes, decodeValue, fromJsonBytes, storedAs } from './value.ts';
 export type JsonEntry = EntryMessage & { readonly key: string };
 
 /** The state of an entry beyond its JSON form. */
-interface More<Value> {
+interface EntryExtras<Value> {
   /** The value, if it need not be decoded. */
   readonly is?: Value;
   /** The bytes of a large value. */
@@ -47,7 +47,7 @@ export class Entry<Value = unknown> {
   /** Set in a history if the key was removed at this revision, and has no value. */
   readonly removed: 'delete' | 'expire' | undefined;
   readonly #json: JsonEntry;
-  readonly #more: More<Value>;
+  readonly #extras: EntryExtras<Value>;
   #value: { readonly is: Value } | undefined;
 
   /**
@@ -62,7 +62,7 @@ export class Entry<Value = unknown> {
     },
   };
 
-  constructor(json: JsonEntry, more: More<Value> = {}) {
+  constructor(json: JsonEntry, extras: EntryExtras<Value> = {}) {
     this.key = json.key;
     this.namespace = json.namespace ?? 'default';
     this.contentType = json.content_type ?? 'application/octet-stream';
@@ -75,15 +75,15 @@ export class Entry<Value = unknown> {
     this.lease = json.lease;
     this.removed = json.removed as 'delete' | 'expire' | undefined;
     this.#json = json;
-    this.#more = more;
-    if ('is' in more) this.#value = { is: more.is };
+    this.#extras = extras;
+    if ('is' in extras) this.#value = { is: extras.is };
     const value = this.hasValue ? Entry.#VALUE : { ...Entry.#VALUE, enumerable: false };
     Object.defineProperty(this, 'value', value);
   }
 
   /** The key in the store. In a collection, `key` lacks the prefix. */
   get fullKey(): string {
-    return this.#more.fullKey ?? this.key;
+    return this.#extras.fullKey ?? this.key;
   }
 
   text(): string {
@@ -95,7 +95,7 @@ export class Entry<Value = unknown> {
   bytes(): Uint8Array {
     const { omitted_bytes: omitted } = this.#json;
     if (omitted === undefined) return fromJsonBytes(this.#json);
-    const { bytes, why } = this.#more;
+    const { bytes, why } = this.#extras;
     if (bytes !== undefined) return bytes;
     const message = `the value of ${JSON.stringify(this.key)} has ${omitted} bytes, and was left out: stream() reads it`;
     throw why ?? new KvError('VALUE_TOO_LARGE', message);
@@ -103,8 +103,10 @@ export class Entry<Value = unknown> {
 
   /** Streams the value. Use this to read a large value that was omitted. */
   stream(): ReadableStream<Uint8Array> {
-    const { parts } = this.#more;
-    return streamOf(this.hasValue || parts === undefined ? only(() => this.bytes()) : parts());
+    const { parts } = this.#extras;
+    return streamOf(
+      this.hasValue || parts === undefined ? singleChunk(() => this.bytes()) : parts(),
+    );
   }
 
   /** The size of the value, in bytes. */
@@ -114,25 +116,28 @@ export class Entry<Value = unknown> {
 
   /** False if a large value was omitted because of `omitLarge`. */
   get hasValue(): boolean {
-    return this.#json.omitted_bytes === undefined || this.#more.bytes !== undefined;
+    return this.#json.omitted_bytes === undefined || this.#extras.bytes !== undefined;
   }
 
   /** Returns a copy with another key and a validated value. */
   as<Checked>(key: string, is: Checked): Entry<Checked> {
-    return new Entry<Checked>({ ...this.#json, key }, { ...this.#more, is, fullKey: this.fullKey });
+    return new Entry<Checked>(
+      { ...this.#json, key },
+      { ...this.#extras, is, fullKey: this.fullKey },
+    );
   }
 
   /** Returns a copy with another key, whose value throws when it is read. */
   unreadable<Checked>(key: string, why: unknown): Entry<Checked> {
-    const { is: _, ...more } = this.#more;
+    const { is: _, ...extras } = this.#extras;
     return new Entry<Checked>(
       { ...this.#json, key },
-      { ...more, valueError: why, fullKey: this.fullKey },
+      { ...extras, valueError: why, fullKey: this.fullKey },
     );
   }
 
   #decoded(): unknown {
-    if (this.#more.valueError !== undefined) throw this.#more.valueError;
+    if (this.#extras.valueError !== undefined) throw this.#extras.valueError;
     const large = this.#json.omitted_bytes === undefined ? undefined : this.bytes();
     const { contentType } = this;
     try {
@@ -169,14 +174,14 @@ export class Entry<Value = unknown> {
   }
 
   toJSON(): JsonEntry {
-    const { bytes } = this.#more;
+    const { bytes } = this.#extras;
     if (bytes === undefined) return this.#json;
     const { omitted_bytes: _, ...json } = this.#json;
     return { ...json, ...storedAs(bytes) };
   }
 }
 
-async function* only(bytes: () => Uint8Array): AsyncGenerator<Uint8Array, void> {
+async function* singleChunk(bytes: () => Uint8Array): AsyncGenerator<Uint8Array, void> {
   yield bytes();
 }
 

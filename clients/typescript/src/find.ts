@@ -112,20 +112,20 @@ export async function* foundPages(
   const fields = { name, ...fieldsOf(match), ...readFields(options), reverse };
   // An empty upper bound matches nothing, but the store would read it as no bound.
   if (fields.to === '') return;
-  let left = limit;
+  let remaining = limit;
   let cursor: string | undefined = options.cursor ?? '';
-  while (cursor !== undefined && left > 0) {
+  while (cursor !== undefined && remaining > 0) {
     const request = { ...fields, limit: Math.min(limit, PAGE_MAX), cursor };
-    const page: ReplyOf<'IndexQuery'> = await queryPart(
+    const page: ReplyOf<'IndexQuery'> = await queryWithPrefix(
       call,
       request,
       prefix,
       callOptionsOf(options),
     );
     const entries = (page.entries ?? []) as readonly JsonEntry[];
-    const wanted = entries.filter(({ key }) => key.startsWith(prefix)).slice(0, left);
+    const wanted = entries.filter(({ key }) => key.startsWith(prefix)).slice(0, remaining);
     yield { entries: wanted, nextCursor: page.next_cursor, revision: page.revision ?? 0 };
-    left -= wanted.length;
+    remaining -= wanted.length;
     cursor = page.next_cursor;
   }
 }
@@ -148,7 +148,7 @@ export async function countMatches(
  * A 0.2.0 gateway does not support `prefix`. It is asked for all keys instead, so the caller
  * filters the page.
  */
-async function queryPart(
+async function queryWithPrefix(
   call: Call,
   request: RequestOf<'IndexQuery'>,
   prefix: string,

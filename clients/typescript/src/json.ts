@@ -75,14 +75,14 @@ const ESCAPED_NAME = /\\.[^"\\]*"\s*:/;
  */
 export function fromJson(text: string): unknown {
   const value: unknown = JSON.parse(text);
-  return text.includes('\\') && ESCAPED_NAME.test(text) ? build(text) : value;
+  return text.includes('\\') && ESCAPED_NAME.test(text) ? parseManually(text) : value;
 }
 
 /**
  * Parses a text that is known to be valid. An unfinished object is held as a list of alternating
  * names and values.
  */
-function build(text: string): unknown {
+function parseManually(text: string): unknown {
   const tokens = /[[\]{}"]|[\w.+-]+/g;
   const outer: unknown[][] = [];
   let items: unknown[] = [];

@@ -256,7 +256,7 @@ export class KvClient implements AsyncDisposable {
         const entry = found && (await this.#complete(found, read.options));
         const value = await position.hold(change(entry?.value, entry));
         if (value === undefined) return undefined;
-        const item = putOf(place, value, replacing(entry, value, given));
+        const item = putOf(place, value, replacementOptions(entry, value, given));
         try {
           return (await position.step(() => this.#connection.write(item))) as Written;
         } catch (thrown) {
@@ -552,7 +552,11 @@ export class KvClient implements AsyncDisposable {
  * Returns the options for a put that replaces exactly this entry, and keeps the attributes that
  * `options` does not override.
  */
-function replacing(entry: Entry | undefined, value: unknown, options: PutOptions): PutOptions {
+function replacementOptions(
+  entry: Entry | undefined,
+  value: unknown,
+  options: PutOptions,
+): PutOptions {
   if (entry === undefined) return { ...options, ifRevision: 0 };
   const { contentType, contentEncoding, tags, expiresAt, lease } = entry;
   const encoding = options.contentEncoding ?? (isBytes(value) ? contentEncoding : undefined);

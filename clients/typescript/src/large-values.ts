@@ -59,9 +59,9 @@ export class LargeValues {
     readAt?: number,
   ): AsyncGenerator<Uint8Array, void> {
     const { key, omitted_bytes: bytes = 0 } = json;
-    let taken = 0;
+    let receivedBytes = 0;
     let tries = 0;
-    while (taken < bytes) {
+    while (receivedBytes < bytes) {
       const { reader } =
         (await this.#findAt(json, readAt, options)) ?? (await this.#find(json, options));
       let at = 0;
@@ -75,20 +75,20 @@ export class LargeValues {
               cause = thrown;
             });
           if (next?.value === undefined || next.done === true) break;
-          const fresh = next.value.subarray(Math.max(taken - at, 0));
+          const fresh = next.value.subarray(Math.max(receivedBytes - at, 0));
           at += next.value.length;
           if (fresh.length === 0) continue;
-          taken += fresh.length;
+          receivedBytes += fresh.length;
           tries = 0;
           yield fresh;
         }
       } finally {
         discard(reader);
       }
-      if (taken >= bytes) return;
+      if (receivedBytes >= bytes) return;
       tries++;
       if (options.retry === false || tries === TRIES_MAX) {
-        const message = `the value of ${JSON.stringify(key)} ended after ${taken} of ${bytes} bytes`;
+        const message = `the value of ${JSON.stringify(key)} ended after ${receivedBytes} of ${bytes} bytes`;
         throw new KvError('UNAVAILABLE', message, { retryable: true, cause });
       }
       await sleep(backoffMs(RETRY, tries - 1), options.signal);
@@ -152,8 +152,8 @@ export class LargeValues {
     if (coding !== '' || isDotSegment(key)) return this.#query(place, options);
     // Use a different URL from the entry's, or a browser may answer with the cached JSON, which has
     // the same ETag.
-    const asked = callOf('Get', { ...place, min_revision: mod_revision });
-    const call = { ...asked, headers: {}, isStreamed: true };
+    const request = callOf('Get', { ...place, min_revision: mod_revision });
+    const call = { ...request, headers: {}, isStreamed: true };
     return this.#transport.run(call, options, ({ headers, body }) => {
       if (!body)
         throw new KvError('UNIMPLEMENTED', 'large values need a fetch whose responses have a body');
@@ -180,12 +180,15 @@ export class LargeValues {
       if (errors?.[0] !== undefined) throw errorOf(errors[0].extensions);
       if (!data?.key) throw new KvError('KEY_NOT_FOUND', 'There is no such key in this namespace.');
       const { value, modRevision: revision } = data.key;
-      return { revision, reader: readerOf(only(fromJsonBytes({ value, encoding: 'base64' }))) };
+      return {
+        revision,
+        reader: readerOf(singleChunk(fromJsonBytes({ value, encoding: 'base64' }))),
+      };
     });
   }
 }
 
-async function* only(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
+async function* singleChunk(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
   yield bytes;
 }
 

@@ -63,9 +63,9 @@ export class Lease implements AsyncDisposable {
   readonly #call: Call;
   readonly #ttlMs: number;
   readonly #marginMs: number;
-  readonly #end = new AbortController();
-  #endsAt: number;
-  #limitTimer: ReturnType<typeof setTimeout> | undefined;
+  readonly #controller = new AbortController();
+  #expiresAt: number;
+  #expiryTimer: ReturnType<typeof setTimeout> | undefined;
 
   static async grant(
     call: Call,
@@ -102,10 +102,10 @@ export class Lease implements AsyncDisposable {
   ) {
     this.#call = call;
     this.id = id;
-    this.signal = this.#end.signal;
+    this.signal = this.#controller.signal;
     this.#ttlMs = ttlMs;
     this.#marginMs = marginMs;
-    this.#endsAt = startedAt + ttlMs - marginMs;
+    this.#expiresAt = startedAt + ttlMs - marginMs;
   }
 
   /** Revokes the lease immediately, which deletes its keys and releases its locks. */
@@ -126,15 +126,15 @@ export class Lease implements AsyncDisposable {
   async #keepAlive(): Promise<void> {
     const { signal } = this;
     const pauseMs = this.#ttlMs / RENEWALS;
-    this.#limit();
+    this.#scheduleExpiry();
     while (!signal.aborted) {
       try {
         await sleep(pauseMs, signal, unref);
         const startedAt = nowMs();
-        const leftMs = Math.max(this.#endsAt - startedAt, 1);
+        const leftMs = Math.max(this.#expiresAt - startedAt, 1);
         await this.#call('LeaseKeepAlive', { lease: this.id }, { timeout: leftMs / 1_000, signal });
-        this.#endsAt = startedAt + this.#ttlMs - this.#marginMs;
-        this.#limit();
+        this.#expiresAt = startedAt + this.#ttlMs - this.#marginMs;
+        this.#scheduleExpiry();
       } catch (thrown) {
         if (KvError.is(thrown, 'LEASE_NOT_FOUND'))
           this.#lose('the lease has expired or was revoked');
@@ -145,12 +145,13 @@ export class Lease implements AsyncDisposable {
   /** Hands renewal over to the gateway. Gives up the lease if the call is aborted or times out first. */
   async #handOver(client: LeaseClient, { signal, timeout }: CallOptions): Promise<void> {
     const timeoutMs = timeout === undefined ? client.timeoutMs : checkDuration(timeout, 'timeout');
-    const late = 'no WebSocket to the store has opened in time, so nothing keeps the lease alive';
+    const timeoutMessage =
+      'no WebSocket to the store has opened in time, so nothing keeps the lease alive';
     const timer = setTimeout(
-      () => this.#end.abort(new KvError('DEADLINE_EXCEEDED', late)),
+      () => this.#controller.abort(new KvError('DEADLINE_EXCEEDED', timeoutMessage)),
       timeoutMs,
     );
-    const abort = (): void => this.#end.abort(signal?.reason);
+    const abort = (): void => this.#controller.abort(signal?.reason);
     signal?.addEventListener('abort', abort);
     try {
       await this.#followConnection(client);
@@ -164,7 +165,7 @@ export class Lease implements AsyncDisposable {
   #followConnection({ socket, namespace }: LeaseClient): Promise<void> {
     const started = deferred<void>();
     let isRenewed = false;
-    this.#limit();
+    this.#scheduleExpiry();
     const id = socket.add({
       selector: { lease: this.id, lease_only: true },
       namespace,
@@ -174,21 +175,21 @@ export class Lease implements AsyncDisposable {
       hasBegun: false,
       subscribed: () => {
         isRenewed = true;
-        clearTimeout(this.#limitTimer);
+        clearTimeout(this.#expiryTimer);
         started.resolve();
       },
       interrupted: () => {
         if (!isRenewed) return;
         isRenewed = false;
-        this.#endsAt = nowMs() + this.#ttlMs;
-        this.#limit();
+        this.#expiresAt = nowMs() + this.#ttlMs;
+        this.#scheduleExpiry();
       },
       changed: () => undefined,
       progressed: () => undefined,
-      failed: (error) => this.#end.abort(error),
+      failed: (error) => this.#controller.abort(error),
     });
     this.signal.addEventListener('abort', () => {
-      clearTimeout(this.#limitTimer);
+      clearTimeout(this.#expiryTimer);
       socket.remove(id);
       started.reject(this.signal.reason);
     });
@@ -199,15 +200,15 @@ export class Lease implements AsyncDisposable {
    * Schedules the local expiry, measured on this machine's clock from before the last grant or
    * renewal was sent.
    */
-  #limit(): void {
-    clearTimeout(this.#limitTimer);
-    const leftMs = this.#endsAt - nowMs();
-    this.#limitTimer = setTimeout(() => this.#lose('the lease was not renewed in time'), leftMs);
-    unref(this.#limitTimer);
+  #scheduleExpiry(): void {
+    clearTimeout(this.#expiryTimer);
+    const leftMs = this.#expiresAt - nowMs();
+    this.#expiryTimer = setTimeout(() => this.#lose('the lease was not renewed in time'), leftMs);
+    unref(this.#expiryTimer);
   }
 
   #lose(reason: string): void {
-    clearTimeout(this.#limitTimer);
-    this.#end.abort(new KvError('LEASE_NOT_FOUND', reason));
+    clearTimeout(this.#expiryTimer);
+    this.#controller.abort(new KvError('LEASE_NOT_FOUND', reason));
   }
 }

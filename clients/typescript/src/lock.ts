@@ -41,7 +41,7 @@ const RULES: Rules = {
 
 /** The maximum duration of one waiting request. */
 const WAIT_MS = 30_000;
-const ASK_MS = 5_000;
+const TRY_ONCE_TIMEOUT_MS = 5_000;
 /** The holder reads its key at this interval. */
 const CHECK_MS = 500;
 
@@ -52,14 +52,14 @@ export class Lock implements AsyncDisposable {
   readonly lease: Lease;
   /** Aborts when the lock may be lost. The guarded work must then stop. */
   readonly signal: AbortSignal;
-  readonly #end = new AbortController();
+  readonly #controller = new AbortController();
 
   private constructor(kv: Leasing, name: string, revision: number, lease: Lease) {
     this.name = name;
     this.revision = revision;
     this.lease = lease;
-    this.signal = this.#end.signal;
-    const leaseEnded = (): void => this.#end.abort(lease.signal.reason);
+    this.signal = this.#controller.signal;
+    const leaseEnded = (): void => this.#controller.abort(lease.signal.reason);
     if (lease.signal.aborted) leaseEnded();
     else lease.signal.addEventListener('abort', leaseEnded, { once: true });
     this.#monitor(kv).catch(rethrow);
@@ -69,22 +69,22 @@ export class Lock implements AsyncDisposable {
     checkName(name, 'the name of a lock');
     checkOptions(options, RULES);
     const { ttl = '15s', wait = options.timeout, value = '', signal, margin } = options;
-    const waiting = new Waiting(kv, name, jsonBytesOf(encodeValue(value)), options);
-    const endsAt = nowMs() + (wait === undefined ? Infinity : checkDuration(wait, 'wait'));
+    const waiter = new LockWaiter(kv, name, jsonBytesOf(encodeValue(value)), options);
+    const deadline = nowMs() + (wait === undefined ? Infinity : checkDuration(wait, 'wait'));
     for (;;) {
       const lease = await kv.lease(ttl, {
         ...callOptionsOf(options),
         ...(margin !== undefined && { margin }),
       });
       try {
-        return new Lock(kv, name, await waiting.hold(lease, endsAt), lease);
+        return new Lock(kv, name, await waiter.hold(lease, deadline), lease);
       } catch (thrown) {
         // If the release fails, the lease expires anyway.
         void lease.release().catch(() => undefined);
         signal?.throwIfAborted();
         // The lease may have expired while this program was paused, or the store was unreachable.
-        const isEnded = KvError.is(thrown, 'LEASE_NOT_FOUND');
-        if (!isEnded || nowMs() >= endsAt) throw thrown;
+        const isLeaseExpired = KvError.is(thrown, 'LEASE_NOT_FOUND');
+        if (!isLeaseExpired || nowMs() >= deadline) throw thrown;
       }
     }
   }
@@ -107,7 +107,7 @@ export class Lock implements AsyncDisposable {
         // Align the timers, so that the reads of all locks of a client share one request.
         await sleep(CHECK_MS - (nowMs() % CHECK_MS), this.signal, unref);
         if (await this.#isHeld(kv)) continue;
-        this.#end.abort(new KvError('LEASE_NOT_FOUND', 'its key was deleted or replaced'));
+        this.#controller.abort(new KvError('LEASE_NOT_FOUND', 'its key was deleted or replaced'));
         await this.release();
       } catch {
         // While the store is unreachable, the lease decides whether the lock is lost.
@@ -135,7 +135,7 @@ export class Lock implements AsyncDisposable {
   }
 }
 
-class Waiting {
+class LockWaiter {
   readonly #kv: Leasing;
   readonly #name: string;
   readonly #value: JsonBytes;
@@ -149,25 +149,26 @@ class Waiting {
   }
 
   /** Acquires the lock, and returns its fencing revision. */
-  async hold(lease: Lease, endsAt: number): Promise<number> {
+  async hold(lease: Lease, deadline: number): Promise<number> {
     const options = callOptionsOf(this.#options);
     const signal = options.signal ? AbortSignal.any([options.signal, lease.signal]) : lease.signal;
     for (;;) {
-      const leftMs = endsAt - nowMs();
+      const leftMs = deadline - nowMs();
       const wait = leftMs > 0;
-      const ask = { name: this.#name, lease: lease.id, wait, ...this.#value };
+      const request = { name: this.#name, lease: lease.id, wait, ...this.#value };
       // Ask for more than the remaining time, because the store waits for only three quarters of
       // the timeout.
-      const timeout = (wait ? Math.min((leftMs * 4) / 3 + 100, WAIT_MS) : ASK_MS) / 1_000;
+      const timeout =
+        (wait ? Math.min((leftMs * 4) / 3 + 100, WAIT_MS) : TRY_ONCE_TIMEOUT_MS) / 1_000;
       try {
-        const { revision = 0 } = await this.#kv.call('LockAcquire', ask, {
+        const { revision = 0 } = await this.#kv.call('LockAcquire', request, {
           ...options,
           timeout,
           signal,
         });
         return revision;
       } catch (thrown) {
-        if (!(thrown instanceof KvError) || nowMs() >= endsAt) throw thrown;
+        if (!(thrown instanceof KvError) || nowMs() >= deadline) throw thrown;
         if (thrown.code === 'CONDITION_FAILED') continue;
         const mayRetry = thrown.retryable || thrown.code === 'COMMIT_UNKNOWN';
         if (!mayRetry || options.retry === false) throw thrown;

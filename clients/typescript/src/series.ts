@@ -63,8 +63,8 @@ export interface SeriesReadOptions extends TimeRange, CallOptions {
 }
 
 /** The separator that follows the series name in each of its keys. */
-const MARK = '/@samples/';
-const PAGE = 10_000;
+const SAMPLES_SEPARATOR = '/@samples/';
+const PAGE_SIZE = 10_000;
 
 const checkTime = rule(
   'a Date, or whole milliseconds since 1970',
@@ -152,7 +152,7 @@ export class Series {
     }
     const request = {
       name: this.name,
-      limit: Math.min(limit, PAGE),
+      limit: Math.min(limit, PAGE_SIZE),
       revision,
       from: from === undefined ? '' : String(Number(from)),
       to: to === undefined ? '' : String(Number(to)),
@@ -202,7 +202,7 @@ export class Series {
     }
     const { deleted = 0 } = await this.#kv.call(
       'DeleteRange',
-      { prefix: this.name + MARK },
+      { prefix: this.name + SAMPLES_SEPARATOR },
       options,
     );
     return deleted > 0;
@@ -228,8 +228,8 @@ export async function* seriesNames(
   options: CallOptions,
 ): AsyncGenerator<string, void> {
   checkText(prefix, 'the prefix');
-  const request = { prefix, delimiter: MARK, keys_only: true, limit: 1_000 };
+  const request = { prefix, delimiter: SAMPLES_SEPARATOR, keys_only: true, limit: 1_000 };
   for await (const { prefixes = [] } of pagesOf(kv, 'List', request, options)) {
-    for (const each of prefixes) yield each.slice(0, -MARK.length);
+    for (const each of prefixes) yield each.slice(0, -SAMPLES_SEPARATOR.length);
   }
 }

@@ -108,8 +108,8 @@ export const gets: BatchKind<GetItem> = {
     const { results } = JSON.parse(text) as { readonly results: readonly JsonResult[] };
     const read = results.map(entryOrError);
     // Retry the whole batch if any item is retryable, since reading again is harmless.
-    const open = read.find((each) => each instanceof KvError && each.retryable);
-    if (open !== undefined) throw open;
+    const retryableError = read.find((each) => each instanceof KvError && each.retryable);
+    if (retryableError !== undefined) throw retryableError;
     return read;
   },
 };
@@ -131,8 +131,8 @@ function entryOrError(result: JsonResult): Entry | KvError | undefined {
 }
 
 /** Binary values up to this size are batched, in base64. */
-const BYTES_TOGETHER_MAX = 8 * KIB;
-const TEXT_TOGETHER_MAX = 64 * KIB;
+const BATCHED_BYTES_MAX = 8 * KIB;
+const BATCHED_TEXT_MAX = 64 * KIB;
 /** The store receives larger values in parts, and accepts only a few of them concurrently. */
 const SMALL_MAX = 320 * KIB;
 
@@ -144,7 +144,7 @@ export function putOf(place: Place, value: unknown, options: PutOptions): WriteI
   const keeps = ttl === 'keep';
   const seconds = ttl === undefined || keeps ? undefined : millisecondsOf(ttl) / 1_000;
   const conditions = conditionsOf(options);
-  const once = onceIn(options);
+  const once = idempotencyField(options);
   const fields = {
     content_type: encoded.contentType,
     ...(contentEncoding !== undefined && { content_encoding: contentEncoding }),
@@ -154,13 +154,13 @@ export function putOf(place: Place, value: unknown, options: PutOptions): WriteI
   };
   const bytes = encoded.bytes?.length ?? 0;
   const units = encoded.text?.length ?? 0;
-  const isApart = bytes > BYTES_TOGETHER_MAX || units > TEXT_TOGETHER_MAX;
-  const isWhole = seconds === undefined || Number.isInteger(seconds);
-  const fitsBatch = () => isWhole && !keeps && bytesOf(encoded).length <= SMALL_MAX;
+  const isTooLargeToBatch = bytes > BATCHED_BYTES_MAX || units > BATCHED_TEXT_MAX;
+  const hasWholeSeconds = seconds === undefined || Number.isInteger(seconds);
+  const fitsBatch = () => hasWholeSeconds && !keeps && bytesOf(encoded).length <= SMALL_MAX;
   const mayBeJson = JSON_IF_REQUIRED in options && encoded.text === value;
   return {
     ...itemOf(place, options),
-    isAlone: needsRequest(options) || isApart || !isWhole || keeps,
+    isAlone: needsOwnRequest(options) || isTooLargeToBatch || !hasWholeSeconds || keeps,
     // A string can take up to three bytes for each UTF-16 code unit.
     isLarge: bytes > SMALL_MAX || units > SMALL_MAX / 3,
     once,
@@ -183,13 +183,13 @@ export function putOf(place: Place, value: unknown, options: PutOptions): WriteI
         ? undefined
         : {
             call: () => {
-              const asked = {
+              const request = {
                 ...place,
                 ...fields,
                 ...once,
                 ...(conditions && { conditions }),
               };
-              return { ...callOf('Put', asked, { keeps }), body: bytesOf(encoded) };
+              return { ...callOf('Put', request, { keeps }), body: bytesOf(encoded) };
             },
             read: ({ text }) => {
               const { version, revision } = JSON.parse(text) as Written;
@@ -202,11 +202,11 @@ export function putOf(place: Place, value: unknown, options: PutOptions): WriteI
 export function deleteOf(place: Place, options: DeleteOptions): WriteItem {
   checkName(place.key, 'the key');
   checkOptions(options, WRITE_RULES);
-  const once = onceIn(options);
+  const once = idempotencyField(options);
   const conditions = conditionsOf(options);
   return {
     ...itemOf(place, options),
-    isAlone: needsRequest(options),
+    isAlone: needsOwnRequest(options),
     once,
     operation: { type: 'delete', key: place.key, ...conditionsIn(conditions) },
     // A strict delete reports whether the key existed.
@@ -263,11 +263,11 @@ export function readOf(place: Place, options: ReadOptions): GetItem {
  * A write with a condition or an idempotency key needs its own request, so that these do not affect
  * other writes.
  */
-function needsRequest(options: WriteOptions): boolean {
+function needsOwnRequest(options: WriteOptions): boolean {
   return conditionsOf(options) !== undefined || options.idempotencyKey !== undefined;
 }
 
-function onceIn({ idempotencyKey }: WriteOptions) {
+function idempotencyField({ idempotencyKey }: WriteOptions) {
   return idempotencyKey === undefined ? {} : { idempotency_key: idempotencyKey };
 }
 

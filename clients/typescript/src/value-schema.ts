@@ -34,7 +34,7 @@ export type InputOf<Schema extends StandardSchema> = Types<Schema>['input'];
 export type OutputOf<Schema extends StandardSchema> = Types<Schema>['output'];
 
 /** A stored value as it was passed to the schema, and the validation result. */
-interface Reading {
+interface Validation {
   readonly input: unknown;
   readonly result: Validated<unknown>;
 }
@@ -60,7 +60,7 @@ export class ValueSchema {
 
   /** Returns the schema's output for a stored value. */
   async read(entry: Entry): Promise<unknown> {
-    const { result } = await this.#reading(entry.value, entry.contentType);
+    const { result } = await this.#validateStored(entry.value, entry.contentType);
     return outputOf(entry.key, result);
   }
 
@@ -71,15 +71,15 @@ export class ValueSchema {
       const encoded = encodeValue(value, contentType);
       const stored = decodeBytes(bytesOf(encoded), encoded.contentType);
       if (isSame(stored, value)) return undefined;
-      return andThen(this.#reading(stored, encoded.contentType), (reading) => {
-        outputOf(key, reading.result, UNREADABLE);
+      return andThen(this.#validateStored(stored, encoded.contentType), (validation) => {
+        outputOf(key, validation.result, UNREADABLE);
       });
     });
   }
 
   /** Applies `change` to the entry's value, and preserves the members that the schema does not know. */
   async change(entry: Entry, change: (value: unknown) => unknown): Promise<unknown> {
-    const { input, result } = await this.#reading(entry.value, entry.contentType);
+    const { input, result } = await this.#validateStored(entry.value, entry.contentType);
     const output = outputOf(entry.key, result);
     const stripped = findStripped(input, output);
     if (stripped === undefined) return change(output);
@@ -113,8 +113,8 @@ export class ValueSchema {
    * Validates a stored value. Text or bytes that fail are retried as JSON, which may have been
    * written without its content type.
    */
-  #reading(input: unknown, contentType: string): MaybePromise<Reading> {
-    return andThen(this.#validate(input), (result): MaybePromise<Reading> => {
+  #validateStored(input: unknown, contentType: string): MaybePromise<Validation> {
+    return andThen(this.#validate(input), (result): MaybePromise<Validation> => {
       const parsed = result.issues === undefined ? undefined : asJson(input, contentType);
       if (parsed === undefined) return { input, result };
       return andThen(this.#validate(parsed), (second) => ({ input: parsed, result: second }));

@@ -77,7 +77,7 @@ export class ArchiveGapError extends BackupError {
 }
 
 /** For `catch`: ignores a `BackupError`, and rethrows anything else. */
-export function ifBackupError(error: unknown): undefined {
+export function ignoreBackupError(error: unknown): undefined {
   if (error instanceof BackupError) return undefined;
   throw error;
 }

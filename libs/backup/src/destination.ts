@@ -113,8 +113,8 @@ function keysOf(config: DestinationOptions, isEncrypted: boolean): readonly Back
   if (backupEncryption === 'none') {
     throw configError('backup_encryption is none, but a key is set', 'Remove one of the two.');
   }
-  const also = backupKeyAlso ? [keyOf('backup_key_also', backupKeyAlso)] : [];
-  return [keyOf('backup_key', backupKey), ...also];
+  const additionalKeys = backupKeyAlso ? [keyOf('backup_key_also', backupKeyAlso)] : [];
+  return [keyOf('backup_key', backupKey), ...additionalKeys];
 }
 
 function keyOf(option: string, text: string): BackupKey {

@@ -19,7 +19,7 @@ export { unusableTarget } from './target/unusable-target.ts';
 export { compareWith } from './scratch/compare.ts';
 export type { Comparison, ComparisonOptions, Difference } from './scratch/compare.ts';
 export { LiveKeys } from './scratch/live-keys.ts';
-export type { KeptValue, KeyChoice, LeftOut, LiveKey } from './scratch/live-keys.ts';
+export type { KeptValue, KeySelection, LeftOut, LiveKey } from './scratch/live-keys.ts';
 export { replay } from './scratch/replay.ts';
 export type { Replayed } from './scratch/replay.ts';
 export type { RestorePoint } from './scratch/restore-point.ts';

@@ -5,10 +5,10 @@ import { replaceFile } from '@kvstore/files';
 import type { z } from 'zod';
 
 /** Returns undefined if the file is missing or damaged. */
-export async function readStateFile<Note>(
+export async function readStateFile<State>(
   path: string,
-  schema: z.ZodType<Note>,
-): Promise<Note | undefined> {
+  schema: z.ZodType<State>,
+): Promise<State | undefined> {
   try {
     return schema.parse(JSON.parse(await readFile(path, 'utf8')));
   } catch {
@@ -16,10 +16,10 @@ export async function readStateFile<Note>(
   }
 }
 
-export async function writeStateFile(path: string, note: object): Promise<void> {
+export async function writeStateFile(path: string, state: object): Promise<void> {
   try {
     await mkdir(dirname(path), { recursive: true });
-    await replaceFile(path, JSON.stringify(note));
+    await replaceFile(path, JSON.stringify(state));
   } catch {
     // Errors are ignored, because backups are needed most when the data disk is full or failing.
   }

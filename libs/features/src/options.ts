@@ -4,8 +4,8 @@ import { etcdOptions } from './etcd/options.ts';
 import { regionOptions } from './regions/options.ts';
 import { sinkOptions } from './sinks/options.ts';
 
-export { etcdFault } from './etcd/options.ts';
-export { regionFault } from './regions/options.ts';
+export { etcdOptionConflict } from './etcd/options.ts';
+export { regionOptionConflict } from './regions/options.ts';
 
 /** The features' part of the validated configuration. */
 export type FeatureConfig = OptionValues<

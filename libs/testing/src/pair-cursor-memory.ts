@@ -4,14 +4,14 @@
  * every other value is separated.
  */
 import { sharesPrefix } from '@kvstore/std';
-import type { KeyValue, PairCursor, PlacedPair } from '@kvstore/state-machine';
+import type { KeyValue, PairCursor, PairView } from '@kvstore/state-machine';
 
 const OTHER = 0xee;
 
 export function cursorOver(scan: Iterable<KeyValue>): PairCursor {
   const pairs = scan[Symbol.iterator]();
   let last: Uint8Array = new Uint8Array(0);
-  let placed: PlacedPair | undefined;
+  let placed: PairView | undefined;
   let count = 0;
   return {
     next(sharing) {
@@ -27,7 +27,7 @@ export function cursorOver(scan: Iterable<KeyValue>): PairCursor {
   };
 }
 
-function place({ key, value }: KeyValue, separates: boolean): PlacedPair {
+function place({ key, value }: KeyValue, separates: boolean): PairView {
   const isSeparated = separates && value.length > 0;
   const pair = {
     key: padded(key, 0),

@@ -32,7 +32,7 @@ export function certificates(words: readonly string[]): string {
   if (asksForHelp(words, OPTIONS)) return HELP;
   const given = readArguments(words, OPTIONS);
   const to = given.text('to') ?? 'tls';
-  const subjects = subjectsOf(given.words);
+  const subjects = parseSubjects(given.words);
   try {
     const authority = Authority.open(to, 'KVStore');
     const files = subjects.map((subject) => authority.keep(subject.name, subject).certFile);
@@ -45,29 +45,29 @@ export function certificates(words: readonly string[]): string {
   }
 }
 
-function subjectsOf(words: readonly string[]): readonly Subject[] {
+function parseSubjects(words: readonly string[]): readonly Subject[] {
   if (words.length === 0) {
     throw new UsageError('name a certificate, as in `kvstore certificates node-1=10.0.0.1`');
   }
-  const subjects = words.map(subjectOf);
+  const subjects = words.map(parseSubject);
   // Compare in lower case, because some file systems ignore case.
   const names = subjects.map(({ name }) => name.toLowerCase());
   if (names.includes('ca')) throw new UsageError('ca is the authority: choose another name');
-  const twice = names.find((name, place) => names.indexOf(name) !== place);
-  if (twice === undefined) return subjects;
-  throw new UsageError(`${twice} is named twice: list its hosts once, separated by commas`);
+  const duplicate = names.find((name, index) => names.indexOf(name) !== index);
+  if (duplicate === undefined) return subjects;
+  throw new UsageError(`${duplicate} is named twice: list its hosts once, separated by commas`);
 }
 
-function subjectOf(word: string): Subject {
+function parseSubject(word: string): Subject {
   const [name = '', ...rest] = word.split('=');
   if (!NAME.test(name)) {
     throw new UsageError(`"${name}" is not a valid name: use up to 64 letters, digits and . _ - @`);
   }
   const hosts = rest.length === 0 ? [] : rest.join('=').split(',');
-  const wrong = hosts.find((host) => !isHost(host));
-  if (wrong === undefined) return { name, hosts };
+  const invalidHost = hosts.find((host) => !isHost(host));
+  if (invalidHost === undefined) return { name, hosts };
   throw new UsageError(
-    `"${wrong}" is not a valid host: use a name or an IP address, without a port`,
+    `"${invalidHost}" is not a valid host: use a name or an IP address, without a port`,
   );
 }
 

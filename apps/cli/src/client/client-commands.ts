@@ -26,7 +26,7 @@ import { traverse } from './commands/traverse.ts';
 import { userCommands } from './commands/users.ts';
 import { watch } from './commands/watch.ts';
 
-const written: readonly ClientCommand[] = [
+const dedicatedCommands: readonly ClientCommand[] = [
   ...keyCommands,
   ...listingCommands,
   ...indexCommands,
@@ -54,20 +54,20 @@ const written: readonly ClientCommand[] = [
 ];
 
 /** Built lazily, because most invocations do not need the generated commands. */
-let declared: readonly ClientCommand[] | undefined;
+let generatedCommands: readonly ClientCommand[] | undefined;
 
 export function allClientCommands(): readonly ClientCommand[] {
-  const covered = new Set(written.flatMap(({ operations }) => operations));
-  declared ??= DECLARED.filter((name) => !covered.has(name)).map((name) =>
+  const covered = new Set(dedicatedCommands.flatMap(({ operations }) => operations));
+  generatedCommands ??= DECLARED.filter((name) => !covered.has(name)).map((name) =>
     declaredCommand(name as Parameters<typeof declaredCommand>[0]),
   );
-  return [...written, ...declared];
+  return [...dedicatedCommands, ...generatedCommands];
 }
 
 /** `words` starts with the command name, which is one or two words long. */
 export function clientCommandOf(words: readonly string[]): ClientCommand | undefined {
   const [name = '', second = ''] = words;
-  const single = written.find((each) => each.name === name);
+  const single = dedicatedCommands.find((each) => each.name === name);
   const isSingle = single !== undefined && (name !== 'lock' || words.includes('--'));
   if (isSingle) return single;
   const all = allClientCommands();

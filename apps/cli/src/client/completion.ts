@@ -77,19 +77,19 @@ async function wordsFor(
 ): Promise<readonly string[]> {
   const last = line.at(-1) ?? '';
   const before = line.slice(0, -1);
-  const fits = (words: readonly string[]): readonly string[] =>
+  const matching = (words: readonly string[]): readonly string[] =>
     [...new Set(words)].filter((word) => word.startsWith(last));
-  if (before.length === 0) return fits(names.map((name) => name.split(' ')[0] ?? ''));
+  if (before.length === 0) return matching(names.map((name) => name.split(' ')[0] ?? ''));
   const group = names.filter((name) => name.startsWith(`${before[0]} `));
   if (before.length === 1 && group.length > 0 && last !== '') {
-    const verbs = fits(group.map((name) => name.split(' ')[1] ?? ''));
+    const verbs = matching(group.map((name) => name.split(' ')[1] ?? ''));
     if (verbs.length > 0) return verbs;
   }
   const command = commandOf(before);
   if (command === undefined)
-    return before.length === 1 ? fits(group.map((name) => name.split(' ')[1] ?? '')) : [];
+    return before.length === 1 ? matching(group.map((name) => name.split(' ')[1] ?? '')) : [];
   const options: Options = { ...command.options, ...SESSION_OPTIONS };
-  if (last.startsWith('-')) return fits(Object.keys(options).map((name) => `--${name}`));
+  if (last.startsWith('-')) return matching(Object.keys(options).map((name) => `--${name}`));
   if (!/^\[?(KEY|PREFIX|NAME)/.test(command.usage) || before.includes('--')) return [];
   return keysFor(last, before);
 }
@@ -98,18 +98,18 @@ const TIMEOUT_MS = 500;
 const KEYS_MAX = 200;
 
 async function keysFor(prefix: string, line: readonly string[]): Promise<readonly string[]> {
-  const given = (option: string): string | undefined => {
+  const optionValue = (option: string): string | undefined => {
     const at = line.lastIndexOf(option);
     return at === -1 ? undefined : line[at + 1];
   };
-  const named = (option: string, variable: string): string | undefined =>
-    given(option) ?? (process.env[variable] || undefined);
-  const endpoints = named('--endpoints', 'KVSTORE_ENDPOINTS') ?? 'http://127.0.0.1:8080';
-  const namespace = named('--namespace', 'KVSTORE_NAMESPACE') ?? 'default';
-  const token = tokenSource({ text: (name) => given(`--${name}`) });
+  const optionOrEnv = (option: string, variable: string): string | undefined =>
+    optionValue(option) ?? (process.env[variable] || undefined);
+  const endpoints = optionOrEnv('--endpoints', 'KVSTORE_ENDPOINTS') ?? 'http://127.0.0.1:8080';
+  const namespace = optionOrEnv('--namespace', 'KVSTORE_NAMESPACE') ?? 'default';
+  const token = tokenSource({ text: (name) => optionValue(`--${name}`) });
   try {
     const kv = new KvClient(endpoints.split(','), {
-      fetch: httpFetch(await securityOf({ text: (name) => given(`--${name}`) })),
+      fetch: httpFetch(await securityOf({ text: (name) => optionValue(`--${name}`) })),
       ...(token && { token }),
       namespace,
       retry: false,

@@ -91,13 +91,13 @@ export class JsonScanner {
   /** Starts at the opening bracket, and yields before each element. */
   *#elements(close: string): Generator<void> {
     this.at++;
-    if (this.#takes(close)) return;
+    if (this.#accept(close)) return;
     do yield;
-    while (this.#takes(','));
-    if (!this.#takes(close)) throw new JsonError(this.at);
+    while (this.#accept(','));
+    if (!this.#accept(close)) throw new JsonError(this.at);
   }
 
-  #takes(char: string): boolean {
+  #accept(char: string): boolean {
     if (this.peek() !== char) return false;
     this.at++;
     return true;
@@ -106,7 +106,7 @@ export class JsonScanner {
   #name(): string {
     if (this.peek() !== '"') throw new JsonError(this.at);
     const name = JSON.parse(this.value()) as string;
-    if (!this.#takes(':')) throw new JsonError(this.at);
+    if (!this.#accept(':')) throw new JsonError(this.at);
     return name;
   }
 

@@ -24,8 +24,8 @@ export class Output {
 
   /** Prints a value. On a terminal, adds a trailing line break if the value has none. */
   async value(bytes: Uint8Array): Promise<void> {
-    const isOpen = process.stdout.isTTY && bytes.at(-1) !== 10;
-    await this.write(isOpen ? Buffer.concat([bytes, Buffer.from('\n')]) : bytes);
+    const needsNewline = process.stdout.isTTY && bytes.at(-1) !== 10;
+    await this.write(needsNewline ? Buffer.concat([bytes, Buffer.from('\n')]) : bytes);
   }
 
   /** Prints a large value, reading each part only after the previous one is written. */
@@ -76,7 +76,7 @@ export class Output {
   }
 
   async stream<Item>(items: AsyncIterable<Item>, rowOf: (item: Item) => Row): Promise<void> {
-    for await (const part of partsOf(items)) await this.rows(part.map(rowOf));
+    for await (const part of batchesOf(items)) await this.rows(part.map(rowOf));
   }
 
   /** Prints JSON lines, whatever the output format. */
@@ -85,7 +85,7 @@ export class Output {
     for await (const item of items) {
       text += `${JSON.stringify(of(item))}\n`;
       // Flush by size, not by line count, because one line can have 16 MiB.
-      if (text.length < TEXT_PART) continue;
+      if (text.length < BUFFER_CHARS) continue;
       await this.write(text);
       text = '';
     }
@@ -98,11 +98,11 @@ export class Output {
    */
   async keys(keys: AsyncIterable<string>, end: '\n' | '\0'): Promise<void> {
     const { isTTY } = process.stdout;
-    let isWarned = false;
-    for await (const part of partsOf(keys)) {
-      const split = isTTY || isWarned ? undefined : part.find((key) => key.includes(end));
+    let hasWarned = false;
+    for await (const part of batchesOf(keys)) {
+      const split = isTTY || hasWarned ? undefined : part.find((key) => key.includes(end));
       if (split !== undefined) {
-        isWarned = true;
+        hasWarned = true;
         const [what, remedy] = end === '\n' ? ['line break', '-0 or -o json'] : ['NUL', '-o json'];
         notice(
           `the key ${JSON.stringify(split)} contains a ${what} and reads as several keys: use ${remedy} in scripts`,
@@ -138,16 +138,16 @@ export class Output {
   }
 }
 
-const PART = 500;
+const BATCH_ITEMS = 500;
 /** The number of characters to buffer before writing. */
-const TEXT_PART = 65_536;
+const BUFFER_CHARS = 65_536;
 
 /** Batches items, so that many lines are written at once and the table columns fit all of them. */
-async function* partsOf<Item>(items: AsyncIterable<Item>): AsyncGenerator<readonly Item[]> {
+async function* batchesOf<Item>(items: AsyncIterable<Item>): AsyncGenerator<readonly Item[]> {
   let part: Item[] = [];
   for await (const item of items) {
     part.push(item);
-    if (part.length < PART) continue;
+    if (part.length < BATCH_ITEMS) continue;
     yield part;
     part = [];
   }

@@ -43,7 +43,7 @@ export const SESSION_OPTIONS: Options = {
   output: { value: 'json|table', short: 'o', text: 'json: one line for each result' },
 };
 
-const DEFAULT = 'http://127.0.0.1:8080';
+const DEFAULT_ENDPOINT = 'http://127.0.0.1:8080';
 
 export class Session {
   readonly kv: KvClient;
@@ -103,7 +103,7 @@ export class Session {
 }
 
 function endpointsOf(given: Arguments): readonly string[] {
-  const named = given.text('endpoints') ?? (process.env['KVSTORE_ENDPOINTS'] || DEFAULT);
+  const named = given.text('endpoints') ?? (process.env['KVSTORE_ENDPOINTS'] || DEFAULT_ENDPOINT);
   const endpoints = named.split(',').map((address) => address.trim());
   if (endpoints.includes('')) throw new UsageError(`"${named}" has an empty address`);
   return endpoints;
@@ -117,10 +117,10 @@ export function refuseUnusedCredentials(given: Arguments): void {
   if (given.has('password-file') && !given.has('user') && !process.env['KVSTORE_USER']) {
     throw new UsageError('--password-file needs a user: add --user, or set KVSTORE_USER');
   }
-  const ofTls = Object.keys(SECURITY_OPTIONS).find((name) => given.has(name));
-  if (ofTls !== undefined && !endpointsOf(given).some((address) => /^https:/i.test(address))) {
+  const tlsOption = Object.keys(SECURITY_OPTIONS).find((name) => given.has(name));
+  if (tlsOption !== undefined && !endpointsOf(given).some((address) => /^https:/i.test(address))) {
     throw new UsageError(
-      `--${ofTls} has no effect without TLS: name the gateways with https:// in --endpoints or KVSTORE_ENDPOINTS`,
+      `--${tlsOption} has no effect without TLS: name the gateways with https:// in --endpoints or KVSTORE_ENDPOINTS`,
     );
   }
 }

@@ -17,11 +17,11 @@ export class StoreClock {
 
   /** Negative for a time that has passed. */
   async msUntil(timeMs: number): Promise<number> {
-    const offsetMs = await (this.#offsetMs ??= this.#askOffset());
+    const offsetMs = await (this.#offsetMs ??= this.#fetchOffset());
     return timeMs - Math.ceil(performance.now() + offsetMs);
   }
 
-  async #askOffset(): Promise<number> {
+  async #fetchOffset(): Promise<number> {
     const reply = await this.#kv?.call('WhoAmI', {}).catch((error: unknown) => {
       if (KvError.is(error, 'ROUTE_NOT_FOUND')) return undefined;
       throw error;

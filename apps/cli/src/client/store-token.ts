@@ -23,10 +23,10 @@ export function tokenSource(given: Pick<Arguments, 'text'>): (() => Promise<stri
   const user = given.text('user') ?? (path === undefined ? variable('KVSTORE_USER') : undefined);
   if (user !== undefined) {
     const file = given.text('password-file') ?? variable('KVSTORE_PASSWORD_FILE');
-    return async () => basic(user, await passwordIn(file));
+    return async () => basic(user, await readPassword(file));
   }
-  const named = path ?? VARIABLES.map(variable).find(Boolean);
-  return named === undefined ? undefined : () => tokenIn(named);
+  const tokenPath = path ?? VARIABLES.map(variable).find(Boolean);
+  return tokenPath === undefined ? undefined : () => readToken(tokenPath);
 }
 
 function variable(name: string): string | undefined {
@@ -38,7 +38,7 @@ function basic(user: string, password: string): string {
   return `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`;
 }
 
-async function passwordIn(path: string | undefined): Promise<string> {
+async function readPassword(path: string | undefined): Promise<string> {
   if (path !== undefined) return readText(path, 'the password', decodeLine);
   const password = variable('KVSTORE_PASSWORD');
   if (password !== undefined) return password;
@@ -46,7 +46,7 @@ async function passwordIn(path: string | undefined): Promise<string> {
   throw new CommandError(`the password of the user is missing: ${remedy}`, ExitCode.usage);
 }
 
-function tokenIn(path: string): Promise<string> {
+function readToken(path: string): Promise<string> {
   return readText(path, 'the token', clientTokenIn);
 }
 

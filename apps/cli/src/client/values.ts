@@ -11,11 +11,11 @@ import { JsonError, JsonScanner, positionAfter, type ScanOptions } from './json-
 export const VALUE_HELP =
   'A value is text, - for standard input, @FILE for the bytes of a file, or @@TEXT for a text that begins with @.';
 
-const LARGER = `is larger than ${Limits.valueBytesMax} bytes`;
+const TOO_LARGE_SUFFIX = `is larger than ${Limits.valueBytesMax} bytes`;
 
 /** `what` names the value in the error if it is too large. */
 export async function readValue(word: string, what = 'the value'): Promise<string | Uint8Array> {
-  const tooLong = `${what} ${LARGER}`;
+  const tooLong = `${what} ${TOO_LARGE_SUFFIX}`;
   if (word === '-') return readWhole(process.stdin, tooLong);
   if (word.startsWith('@@') || !word.startsWith('@')) return word.replace(/^@@/, '@');
   const path = word.slice(1);
@@ -31,7 +31,7 @@ export async function readValue(word: string, what = 'the value'): Promise<strin
 /** Stops reading at the size limit, because a pipe may never end. */
 async function readWhole(
   stream: AsyncIterable<Buffer>,
-  tooLong = `the value ${LARGER}`,
+  tooLong = `the value ${TOO_LARGE_SUFFIX}`,
 ): Promise<Uint8Array> {
   const chunks: Buffer[] = [];
   let bytes = 0;
@@ -49,7 +49,7 @@ async function readWhole(
  * byte-order mark.
  */
 export async function readObject(word: string, what: string): Promise<object> {
-  const source = jsonIn(await readValue(word, what), what, { refusesLoss: true });
+  const source = validatedJson(await readValue(word, what), what, { refusesLoss: true });
   if (source.startsWith('{')) return parseExactJson(source, 'json') as object;
   throw new UsageError(`${what} must be a JSON object: {…}`);
 }
@@ -58,7 +58,7 @@ export async function readObject(word: string, what: string): Promise<object> {
  * Checks that `value` holds exactly one JSON value, and returns its text. Throws `UsageError` with
  * the position of the error.
  */
-export function jsonIn(
+export function validatedJson(
   value: string | Uint8Array,
   what: string,
   options: ScanOptions = {},

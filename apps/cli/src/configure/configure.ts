@@ -23,8 +23,8 @@ import { layoutNote } from './layout-note.ts';
 import { filesOf, filesOfOtherLayout } from './machine-files.ts';
 import { type Layout, LAYOUTS, type Machines, machinesOf, placed, without } from './machines.ts';
 import {
-  authorityIn,
-  certificatesOf,
+  openAuthority,
+  issueCertificates,
   contentOf,
   remove,
   replace,
@@ -90,40 +90,40 @@ export function configure(words: readonly string[]): string {
   if (asksForHelp(words, OPTIONS)) return HELP;
   const given = readArguments(words, OPTIONS);
   const to = given.text('to') ?? 'machines';
-  const before = readMachines(to);
-  if (before !== undefined && 'secure' in before) return configureSecure(given, to, before);
-  if (!given.has('secure')) return configureOnNats(given, to, before);
-  if (before === undefined) return configureSecure(given, to);
+  const previous = readMachines(to);
+  if (previous !== undefined && 'secure' in previous) return configureSecure(given, to, previous);
+  if (!given.has('secure')) return configureOnNats(given, to, previous);
+  if (previous === undefined) return configureSecure(given, to);
   throw new UsageError(`${to} has the files of a cluster on NATS: choose another folder with --to`);
 }
 
-function configureSecure(given: Arguments, to: string, before?: SecurePlan): string {
+function configureSecure(given: Arguments, to: string, previous?: SecurePlan): string {
   const unused = given.options.find((name) => name in NATS_OPTIONS);
   if (unused !== undefined) {
     throw new UsageError(
       `--${unused} is for a cluster on NATS, not for --secure: remove the option`,
     );
   }
-  const plan = planOf(given, clusterOf(given, to, before?.cluster), before);
-  return writeFolders(to, plan, before === undefined);
+  const plan = planOf(given, clusterOf(given, to, previous?.cluster), previous);
+  return writeFolders(to, plan, previous === undefined);
 }
 
-function configureOnNats(given: Arguments, to: string, before?: Machines): string {
+function configureOnNats(given: Arguments, to: string, previous?: Machines): string {
   const unused = STORAGE_OPTIONS.find((name) => given.has(name));
   if (unused !== undefined) throw new UsageError(`--${unused} needs --secure`);
-  if (before === undefined && given.words.length === 0) {
+  if (previous === undefined && given.words.length === 0) {
     throw new UsageError(
       'list the initial nodes of the cluster, as in `kvstore configure node-1=10.0.0.1 node-2=10.0.0.2 node-3=10.0.0.3`',
     );
   }
-  const { natsPort, routePort } = before ?? { natsPort: 4222, routePort: 6222 };
+  const { natsPort, routePort } = previous ?? { natsPort: 4222, routePort: 6222 };
   const [newLayout, backup] = [given.text('layout'), given.text('backup')];
   const empty = { founders: [], nodes: {}, gateways: {}, gone: [] };
   const machines = placed(
     without(
       {
-        ...(before ?? empty),
-        cluster: clusterOf(given, to, before?.cluster),
+        ...(previous ?? empty),
+        cluster: clusterOf(given, to, previous?.cluster),
         natsPort: portOf(given.text('nats-port'), natsPort),
         routePort: portOf(given.text('route-port'), routePort),
         ...(newLayout !== undefined && { layout: layoutOf(newLayout) }),
@@ -136,7 +136,7 @@ function configureOnNats(given: Arguments, to: string, before?: Machines): strin
     given.words,
   );
   const { layout = 'services' } = machines;
-  return write(to, machines) + layoutNote(before && (before.layout ?? 'services'), layout);
+  return write(to, machines) + layoutNote(previous && (previous.layout ?? 'services'), layout);
 }
 
 function clusterOf(given: Arguments, to: string, cluster: string | undefined): string {
@@ -160,8 +160,8 @@ function layoutOf(value: string): Layout {
   throw new UsageError(`there is no layout "${value}"; the layouts are ${LAYOUTS.join(' and ')}`);
 }
 
-function portOf(value: string | undefined, known: number): number {
-  if (value === undefined) return known;
+function portOf(value: string | undefined, fallback: number): number {
+  if (value === undefined) return fallback;
   const port = /^\d+$/.test(value) ? Number(value) : NaN;
   if (port > 0 && port < 65_536) return port;
   throw new UsageError(`"${value}" is not a port`);
@@ -187,7 +187,7 @@ function write(to: string, machines: Machines): string {
   const token = machines.token === true ? secret(join(secrets, 'auth-token')) : undefined;
   const all = machinesOf(machines);
   const authority =
-    machines.tls === true ? authorityIn(join(secrets, 'tls'), machines.cluster) : undefined;
+    machines.tls === true ? openAuthority(join(secrets, 'tls'), machines.cluster) : undefined;
   if (authority !== undefined) {
     const { cert, key } = authority.issue({ name: 'admin', hosts: [] });
     replace(join(secrets, 'tls/client.crt'), cert);
@@ -202,7 +202,7 @@ function write(to: string, machines: Machines): string {
       ...(token === undefined ? [] : [['auth-token', token] as const]),
       ...(authority === undefined
         ? []
-        : certificatesOf(machine.node ?? machine.gateway, machine.address, authority)),
+        : issueCertificates(machine.node ?? machine.gateway, machine.address, authority)),
     ];
     for (const [name, content] of files) replace(join(to, machine.address, name), content);
     for (const name of filesOfOtherLayout(own)) remove(join(to, machine.address, name));

@@ -11,7 +11,7 @@ import { hostPort } from '@kvstore/std';
 import { type Machine, type Machines, machinesOf } from './machines.ts';
 
 const GROUP = 'g0';
-const ROUTES = 'route';
+const ROUTE_USER = 'route';
 /** Twice the default `event_log_size`, which the processes use. */
 const FILE_STORE_BYTES = 1024 ** 3;
 const WRITTEN_BY = '`kvstore configure`, which overwrites it';
@@ -25,7 +25,7 @@ export interface Secrets {
  * Where the files are installed on a machine. nats-server needs this path, because it starts in
  * another folder.
  */
-const PLACE = '/etc/kvstore';
+const INSTALL_DIR = '/etc/kvstore';
 /** The TLS files of a machine. All its processes share one certificate. */
 export const TLS_FILES = { ca: 'ca.crt', cert: 'tls.crt', key: 'tls.key' } as const;
 
@@ -109,7 +109,7 @@ function optionsOf(process: Process, { address }: Machine, machines: Machines): 
   const options = {
     cluster,
     ...nameOption(process),
-    initial_cluster: hasConsensus ? asked(name, machines) : Object.keys(nodes),
+    initial_cluster: hasConsensus ? initialClusterOf(name, machines) : Object.keys(nodes),
     cluster_secret_file: 'cluster-secret',
     cluster_secret_also_file: 'cluster-secret-also',
     nats_url: servers.map((host) => `nats://${hostPort(host, natsPort)}`),
@@ -136,14 +136,14 @@ export function yamlOf(options: object): string {
  * Returns a node's `initial_cluster`. Founding nodes always get the list of founders. A node added
  * later gets all other nodes, but never itself.
  */
-function asked(node: string, { founders, nodes }: Machines): readonly string[] {
+function initialClusterOf(node: string, { founders, nodes }: Machines): readonly string[] {
   return founders.includes(node) ? founders : Object.keys(nodes).filter((each) => each !== node);
 }
 
 const NATS_TLS = {
-  certFile: `${PLACE}/${TLS_FILES.cert}`,
-  keyFile: `${PLACE}/${TLS_FILES.key}`,
-  caFile: `${PLACE}/${TLS_FILES.ca}`,
+  certFile: `${INSTALL_DIR}/${TLS_FILES.cert}`,
+  keyFile: `${INSTALL_DIR}/${TLS_FILES.key}`,
+  caFile: `${INSTALL_DIR}/${TLS_FILES.ca}`,
 };
 
 function natsConfigOf(node: string, machines: Machines, secrets: Secrets): string {
@@ -171,7 +171,7 @@ function natsConfigOf(node: string, machines: Machines, secrets: Secrets): strin
         password: quote(secrets.password(natsUserName(process))),
       })),
     fileStoreBytes: FILE_STORE_BYTES,
-    routePassword: secrets.password(ROUTES),
+    routePassword: secrets.password(ROUTE_USER),
   };
   const own = servers[Object.keys(nodes).indexOf(node)] as (typeof servers)[number];
   return natsConfig(own, all);

@@ -42,8 +42,8 @@ export interface Machine {
 
 /** The name by which gateways address the backup service. */
 const BACKUP = 'backup-1';
-const PROCESS = /^(node|gateway)-[a-z0-9][a-z0-9-]{0,23}$/;
-const FOUNDERS: readonly number[] = [1, 3, 5, 7];
+const PROCESS_NAME = /^(node|gateway)-[a-z0-9][a-z0-9-]{0,23}$/;
+const INITIAL_SIZES: readonly number[] = [1, 3, 5, 7];
 
 /**
  * Applies assignments such as `node-4=10.0.0.4`. Throws a one-line `UsageError` that says what to
@@ -54,7 +54,7 @@ export function placed(machines: Machines, words: readonly string[]): Machines {
   const gateways = { ...machines.gateways };
   for (const word of words) {
     const [name = '', address = '', ...more] = word.split('=');
-    const kind = PROCESS.exec(name)?.[1];
+    const kind = PROCESS_NAME.exec(name)?.[1];
     if (kind === undefined || isIP(address) === 0 || more.length > 0) {
       throw new UsageError(`"${word}" must have the form node-1=10.0.0.1, with an IP address`);
     }
@@ -70,10 +70,10 @@ export function placed(machines: Machines, words: readonly string[]): Machines {
   }
   const isNew = machines.founders.length === 0;
   const founders = isNew ? Object.keys(nodes) : machines.founders;
-  if (!FOUNDERS.includes(founders.length)) {
+  if (!INITIAL_SIZES.includes(founders.length)) {
     throw new UsageError(`a cluster begins with 1, 3, 5 or 7 nodes, not ${founders.length}`);
   }
-  return checked({ ...machines, founders, nodes, gateways });
+  return validated({ ...machines, founders, nodes, gateways });
 }
 
 /** Removes the named nodes and gateways. */
@@ -83,13 +83,13 @@ export function without(machines: Machines, names: readonly string[]): Machines 
   if (unknown !== undefined) {
     throw new UsageError(`there is no ${unknown}; the cluster has ${known.join(', ')}`);
   }
-  const left = (all: Readonly<Record<string, string>>) =>
+  const remaining = (all: Readonly<Record<string, string>>) =>
     Object.fromEntries(Object.entries(all).filter(([name]) => !names.includes(name)));
   const gone = names.filter((name) => name in machines.nodes);
   return {
     ...machines,
-    nodes: left(machines.nodes),
-    gateways: left(machines.gateways),
+    nodes: remaining(machines.nodes),
+    gateways: remaining(machines.gateways),
     gone: [...machines.gone, ...gone],
   };
 }
@@ -113,7 +113,7 @@ export function machinesOf({ nodes, gateways, backup }: Machines): readonly Mach
   }));
 }
 
-function checked(machines: Machines): Machines {
+function validated(machines: Machines): Machines {
   const all = machinesOf(machines);
   const { backup, natsPort, routePort } = machines;
   if (natsPort === routePort) {
@@ -122,15 +122,15 @@ function checked(machines: Machines): Machines {
   if (backup !== undefined && all.every((each) => each.backup === undefined)) {
     throw new UsageError(`there is no ${backup} to make backups: name another with --backup`);
   }
-  for (const [place, { address, node, gateway }] of all.entries()) {
-    const other = all.slice(0, place).find((each) => each.address === address);
+  for (const [index, { address, node, gateway }] of all.entries()) {
+    const other = all.slice(0, index).find((each) => each.address === address);
     const names = [other, { node, gateway }].map((each) => each?.node ?? each?.gateway);
     if (other !== undefined) {
       throw new UsageError(
         `${names.join(' and ')} are both on ${address}: each needs its own machine`,
       );
     }
-    if (all.slice(0, place).some((each) => each.gateway === gateway)) {
+    if (all.slice(0, index).some((each) => each.gateway === gateway)) {
       throw new UsageError(
         `${gateway} is already the name of a node's gateway: choose another name`,
       );

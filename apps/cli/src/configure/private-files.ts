@@ -12,17 +12,17 @@ import { TLS_FILES } from './machine-files.ts';
 const SECRET_BYTES = 32;
 
 /** Opens the authority, or creates it. */
-export function authorityIn(folder: string, cluster: string): Authority {
+export function openAuthority(folder: string, cluster: string): Authority {
   try {
     return Authority.open(folder, `KVStore cluster ${cluster}`);
   } catch (error) {
-    if (!(error instanceof StartError)) throw unusable(folder, error);
+    if (!(error instanceof StartError)) throw fileError(folder, error);
     throw new CommandError(`${error.message}. ${error.remedy}`);
   }
 }
 
 /** Certificates are reissued on every run, which makes them valid for another year. */
-export function certificatesOf(
+export function issueCertificates(
   name: string,
   address: string,
   authority: Authority,
@@ -38,11 +38,11 @@ export function certificatesOf(
 
 /** Reads the secret, or generates it. */
 export function secret(path: string, encoding: 'hex' | 'base64' = 'hex'): string {
-  const known = contentOf(path);
-  if (known !== undefined) return decodeLine(Buffer.from(known));
-  const made = randomBytes(SECRET_BYTES).toString(encoding);
-  replace(path, made);
-  return made;
+  const existing = contentOf(path);
+  if (existing !== undefined) return decodeLine(Buffer.from(existing));
+  const generated = randomBytes(SECRET_BYTES).toString(encoding);
+  replace(path, generated);
+  return generated;
 }
 
 export function contentOf(path: string): string | undefined {
@@ -50,7 +50,7 @@ export function contentOf(path: string): string | undefined {
     return readFileSync(path, 'utf8');
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
-    throw unusable(path, error);
+    throw fileError(path, error);
   }
 }
 
@@ -60,7 +60,7 @@ export function replace(path: string, content: string): void {
     mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
     replaceFileSync(path, content, { mode: 0o600 });
   } catch (error) {
-    throw unusable(path, error);
+    throw fileError(path, error);
   }
 }
 
@@ -68,11 +68,11 @@ export function remove(path: string): void {
   try {
     rmSync(path, { force: true });
   } catch (error) {
-    throw unusable(path, error);
+    throw fileError(path, error);
   }
 }
 
-function unusable(path: string, error: unknown): CommandError {
+function fileError(path: string, error: unknown): CommandError {
   return new CommandError(
     `cannot use ${path} (${(error as NodeJS.ErrnoException).code ?? String(error)})`,
   );

@@ -24,10 +24,10 @@ export function logClockNotice(log: EventLog, notice: ClockNotice): void {
       return;
     case 'clock-skew': {
       const { node, aheadMs } = notice;
-      const way = aheadMs > 0 ? 'ahead of' : 'behind';
+      const direction = aheadMs > 0 ? 'ahead of' : 'behind';
       log.event(
         'warn',
-        `the clock of ${node} is ${roughDuration(Math.abs(aheadMs))} ${way} the others`,
+        `the clock of ${node} is ${roughDuration(Math.abs(aheadMs))} ${direction} the others`,
         {
           consequence:
             'data and backups follow the clocks of a majority, but that node may misjudge the expiry of tokens and certificates',

@@ -22,7 +22,7 @@ export function logSequencerNotice(
       return;
     }
     case 'members-changed':
-      log.event('info', notice.changes.map(changeInWords).join('; '), {
+      log.event('info', notice.changes.map(describeChange).join('; '), {
         nodes: notice.voters.toSorted().join(', '),
       });
       return;
@@ -159,7 +159,7 @@ const OBSTACLES: Readonly<Record<HeldBack, string>> = {
   learner: 'it does not vote yet',
 };
 
-function changeInWords({ node, change }: MemberChange): string {
+function describeChange({ node, change }: MemberChange): string {
   switch (change) {
     case 'joins':
       return `${node} was added to the members: it votes when it has caught up`;

@@ -10,7 +10,7 @@ import { RestoreForm, RestoreProgress } from './restore.tsx';
 type Backups = NonNullable<ReplyOf<'BackupList'>['backups']>;
 type Health = NonNullable<Backups['health']>;
 
-const EVERY_MS = 2_000;
+const POLL_MS = 2_000;
 
 export function BackupsView({ session }: { session: Session }) {
   const { kv, standing } = session;
@@ -19,12 +19,16 @@ export function BackupsView({ session }: { session: Session }) {
   const list = useLoaded(
     () => kv.call('BackupList', {}, { retry: false }),
     [kv],
-    EVERY_MS,
+    POLL_MS,
     isNotSetUp,
   );
   const action = useAction(list.again);
   if (list.value?.backups === undefined) {
-    return isNotSetUp(list.error) ? <SetUp onCheck={list.again} /> : <Problem of={list.error} />;
+    return isNotSetUp(list.error) ? (
+      <SetupHint onCheck={list.again} />
+    ) : (
+      <Problem of={list.error} />
+    );
   }
   const {
     target,
@@ -39,7 +43,7 @@ export function BackupsView({ session }: { session: Session }) {
     restorable,
   } = list.value.backups;
   const mayChange = may(standing, 'backup:write');
-  const begin = (call: () => Promise<unknown>, notice: string): void =>
+  const startJob = (call: () => Promise<unknown>, notice: string): void =>
     action.run(() => call().then(() => notice));
   return (
     <>
@@ -78,7 +82,7 @@ export function BackupsView({ session }: { session: Session }) {
       {mayChange && (
         <button
           class="primary"
-          onClick={() => begin(() => kv.call('Backup', {}), 'Backup started.')}
+          onClick={() => startJob(() => kv.call('Backup', {}), 'Backup started.')}
         >
           Back up now
         </button>
@@ -109,7 +113,7 @@ export function BackupsView({ session }: { session: Session }) {
               <button
                 aria-label={`Verify ${id}`}
                 onClick={() =>
-                  begin(() => kv.call('BackupVerify', { id }), `${id} is being verified.`)
+                  startJob(() => kv.call('BackupVerify', { id }), `${id} is being verified.`)
                 }
               >
                 Verify
@@ -161,7 +165,7 @@ function isNotSetUp(error: unknown): boolean {
   return KvError.is(error, 'UNAVAILABLE') && error.message.includes('backup_folder');
 }
 
-function SetUp({ onCheck }: { onCheck: () => void }) {
+function SetupHint({ onCheck }: { onCheck: () => void }) {
   return (
     <section class="notice hint">
       <h2>No backup service is running</h2>

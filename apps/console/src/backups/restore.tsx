@@ -19,7 +19,13 @@ export function RestoreForm({ session: { kv }, backups = [], onStarted }: Restor
   const [point, setPoint] = useState('');
   const [request, setRequest] = useState<Request>();
   const action = useAction(onStarted);
-  const ask = ({ at, namespace, prefix, from, existing }: Readonly<Record<string, string>>) =>
+  const askToConfirm = ({
+    at,
+    namespace,
+    prefix,
+    from,
+    existing,
+  }: Readonly<Record<string, string>>) =>
     setRequest({
       ...(at ? { time: new Date(at).toISOString() } : point && { backup: point }),
       ...(namespace && { only_namespace: namespace }),
@@ -27,12 +33,12 @@ export function RestoreForm({ session: { kv }, backups = [], onStarted }: Restor
       ...(from && { from }),
       replace: existing === 'replace',
     });
-  const start = async (asked: Request): Promise<void> =>
-    void (await kv.call('Restore', asked, { timeout: '60s' }));
+  const start = async (confirmed: Request): Promise<void> =>
+    void (await kv.call('Restore', confirmed, { timeout: '60s' }));
   return (
     <section aria-label="Restore">
       <h2>Restore</h2>
-      <Form onSubmit={ask}>
+      <Form onSubmit={askToConfirm}>
         <Select
           label="Restore to"
           name="point"

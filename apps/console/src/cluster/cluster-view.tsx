@@ -13,18 +13,18 @@ import { LAST_HOUR, rangeOf, type Span, spanOf, type TimeRange } from '../plots/
 import type { Session } from '../session.ts';
 import { ActiveNamespaces } from './active-namespaces.tsx';
 import { Health } from './health.tsx';
-import { faultOf, needsOf } from './needs.ts';
+import { faultOf, alertsOf } from './needs.ts';
 
 type Status = ReplyOf<'Status'>;
 type Metrics = ReplyOf<'Metrics'>;
 type Encryption = ReplyOf<'EncryptionStatus'>['encryption'];
 type Capacity = NonNullable<Status['capacity']>[number];
 
-const EVERY_MS = 1_000;
+const POLL_MS = 1_000;
 const HISTORY_SECONDS = 3_600;
-const ENCRYPTION_EVERY_MS = 10_000;
+const ENCRYPTION_POLL_MS = 10_000;
 /** The timeout also limits the wait for an unresponsive member. */
-const CALL = { timeout: '2s', retry: false } as const;
+const CALL_OPTIONS = { timeout: '2s', retry: false } as const;
 const [BLUE, ORANGE, RED] = ['#2f81f7', '#db8b1f', '#e5484d'];
 const RATES = [
   { label: 'requests', colour: BLUE },
@@ -45,14 +45,14 @@ const WRITE_LATENCIES = [
 
 export function ClusterView({ session: { kv }, query }: { session: Session; query: string }) {
   const { value, error } = useLoaded(
-    () => Promise.all([kv.call('Status', {}, CALL), kv.call('Metrics', {}, CALL)]),
+    () => Promise.all([kv.call('Status', {}, CALL_OPTIONS), kv.call('Metrics', {}, CALL_OPTIONS)]),
     [kv],
-    EVERY_MS,
+    POLL_MS,
   );
   const { value: atRest } = useLoaded(
-    () => kv.call('EncryptionStatus', {}, CALL),
+    () => kv.call('EncryptionStatus', {}, CALL_OPTIONS),
     [kv],
-    ENCRYPTION_EVERY_MS,
+    ENCRYPTION_POLL_MS,
   );
   if (value === undefined) return <Problem of={error} />;
   const [status, metrics] = value;
@@ -61,7 +61,7 @@ export function ClusterView({ session: { kv }, query }: { session: Session; quer
       <Problem of={error} />
       <div class={error === undefined ? undefined : 'stale'}>
         <div role="status">
-          {needsOf(status).map(({ level, text }) => (
+          {alertsOf(status).map(({ level, text }) => (
             <p class={`notice ${level}`}>{text}</p>
           ))}
         </div>
@@ -233,7 +233,11 @@ function Requests({ metrics: { gateway, seconds = [], operations } }: { metrics:
 function Capacities({ rows }: { rows: readonly Capacity[] | undefined }) {
   const amount = ({ resource }: Capacity, of: number | undefined) =>
     resource === 'storage' ? bytes(of) : count(of)?.concat('/s');
-  const due = (row: Capacity, share: number | undefined, days: number | undefined) => {
+  const thresholdForecast = (
+    row: Capacity,
+    share: number | undefined,
+    days: number | undefined,
+  ) => {
     if (typeof days === 'number') return `${share} % ${days === 0 ? 'now' : `in ${days} days`}`;
     return row.growth ? `${share} % not within ${row.horizon_days} days` : `${share} %`;
   };
@@ -250,8 +254,8 @@ function Capacities({ rows }: { rows: readonly Capacity[] | undefined }) {
         ['Share', (row) => <Meter of={row} />],
         ['Growth', ({ growth }) => growth ?? 'not known yet'],
         ['#Projected', (row) => amount(row, row.projected)?.concat(` in ${row.horizon_days} days`)],
-        ['Warning', (row) => due(row, row.warning_percent, row.warning_in_days)],
-        ['Critical', (row) => due(row, row.critical_percent, row.critical_in_days)],
+        ['Warning', (row) => thresholdForecast(row, row.warning_percent, row.warning_in_days)],
+        ['Critical', (row) => thresholdForecast(row, row.critical_percent, row.critical_in_days)],
       ]}
     />
   );

@@ -28,7 +28,7 @@ export function faultOf({
   return storage.healthy ? undefined : 'storage is not serving requests';
 }
 
-export function needsOf({
+export function alertsOf({
   groups,
   capacity = [],
   upgrade_pending: pending = [],
@@ -41,53 +41,53 @@ export function needsOf({
   active = [],
 }: Status): readonly Need[] {
   const { leader, members = [] } = groups?.[0] ?? {};
-  const needs: Need[] = [];
+  const alerts: Need[] = [];
   if (!leader) {
-    needs.push({
+    alerts.push({
       level: 'critical',
       text: 'There is no leader, so writes are unavailable. A majority of the voters must be running.',
     });
   }
   if (open.length > 0) {
-    needs.push({
+    alerts.push({
       level: 'critical',
       text: `Anyone may use the store through ${open.join(', ')}. Give every gateway the same token file and TLS settings.`,
     });
   }
-  for (const text of warnings) needs.push({ level: 'warning', text });
+  for (const text of warnings) alerts.push({ level: 'warning', text });
   if (mirror?.detail) {
     const level = mirror.state === 'failing' || mirror.role === 'demoted' ? 'critical' : 'warning';
-    needs.push({ level, text: `Role ${mirror.role}: ${mirror.detail}` });
+    alerts.push({ level, text: `Role ${mirror.role}: ${mirror.detail}` });
   }
   if (failover && !failover.endsWith('peer: ok; witness: ok')) {
-    needs.push({ level: 'warning', text: `Failover: ${failover}` });
+    alerts.push({ level: 'warning', text: `Failover: ${failover}` });
   }
   for (const member of members) {
     const fault = faultOf(member);
     if (fault !== undefined)
-      needs.push({ level: 'warning', text: `${member.node}: ${fault}. Look at its log.` });
+      alerts.push({ level: 'warning', text: `${member.node}: ${fault}. Look at its log.` });
   }
-  needs.push(...capacity.flatMap((each) => needOf(each) ?? []));
+  alerts.push(...capacity.flatMap((each) => capacityAlert(each) ?? []));
   for (const { warning: text, used_percent: used = 0 } of quotas) {
-    if (text) needs.push({ level: used >= 100 ? 'critical' : 'warning', text });
+    if (text) alerts.push({ level: used >= 100 ? 'critical' : 'warning', text });
   }
   for (const { namespace, state, detail } of active) {
     const level = state === 'stopped' ? 'critical' : 'warning';
-    if (detail) needs.push({ level, text: `Active-active namespace ${namespace}: ${detail}` });
+    if (detail) alerts.push({ level, text: `Active-active namespace ${namespace}: ${detail}` });
   }
   for (const { node, message, remedy } of backups?.troubles ?? []) {
-    needs.push({ level: 'warning', text: `Backups on ${node}: ${message}. ${remedy}` });
+    alerts.push({ level: 'warning', text: `Backups on ${node}: ${message}. ${remedy}` });
   }
   if (pending.length > 0) {
-    needs.push({
+    alerts.push({
       level: 'warning',
       text: `Some features are unavailable until these processes run this version: ${pending.join(', ')}.`,
     });
   }
-  return needs.toSorted((a, b) => a.level.localeCompare(b.level));
+  return alerts.toSorted((a, b) => a.level.localeCompare(b.level));
 }
 
-function needOf({
+function capacityAlert({
   node,
   resource,
   level,

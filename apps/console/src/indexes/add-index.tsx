@@ -29,12 +29,12 @@ export function AddIndex({
   session: Session;
   onClose: () => void;
 }) {
-  const home = firstRange(standing);
-  const [numbers, setNumbers] = useState([1]);
+  const defaultRange = firstRange(standing);
+  const [fieldNumbers, setFieldNumbers] = useState([1]);
   const action = useAction();
   const add = async (form: Fields): Promise<void> => {
     const { namespace = '', name = '', prefix = '', unique } = form;
-    const fields = numbers.map((n) => fieldOf(form[`type${n}`], form[`field${n}`]));
+    const fields = fieldNumbers.map((n) => fieldOf(form[`type${n}`], form[`field${n}`]));
     await kv.call('IndexAdd', { namespace, name, prefix, fields, unique: unique !== undefined });
     onClose();
   };
@@ -43,10 +43,15 @@ export function AddIndex({
       <Form stacked onSubmit={(form) => action.run(() => add(form))}>
         <Field label="Name" name="name" required />
         <div class="row">
-          <Field label="Namespace" name="namespace" defaultValue={home.namespace} required />
-          <Field label="Key prefix" name="prefix" defaultValue={home.prefix} />
+          <Field
+            label="Namespace"
+            name="namespace"
+            defaultValue={defaultRange.namespace}
+            required
+          />
+          <Field label="Key prefix" name="prefix" defaultValue={defaultRange.prefix} />
         </div>
-        {numbers.map((n) => (
+        {fieldNumbers.map((n) => (
           <div class="row" key={n}>
             <Field label={`Field ${n}`} name={`field${n}`} required />
             <Select label={`Type of field ${n}`} name={`type${n}`} choices={TYPES} />
@@ -56,13 +61,16 @@ export function AddIndex({
           A field is a JSON pointer such as <code>/address/city</code>, or the name of a tag.
         </small>
         <div class="row">
-          {numbers.length < VALUE_NAMES.length && (
-            <button type="button" onClick={() => setNumbers([...numbers, numbers.length + 1])}>
+          {fieldNumbers.length < VALUE_NAMES.length && (
+            <button
+              type="button"
+              onClick={() => setFieldNumbers([...fieldNumbers, fieldNumbers.length + 1])}
+            >
               Add a field
             </button>
           )}
-          {numbers.length > 1 && (
-            <button type="button" onClick={() => setNumbers(numbers.slice(0, -1))}>
+          {fieldNumbers.length > 1 && (
+            <button type="button" onClick={() => setFieldNumbers(fieldNumbers.slice(0, -1))}>
               Drop the last field
             </button>
           )}

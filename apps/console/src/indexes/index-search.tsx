@@ -17,14 +17,14 @@ interface IndexSearchProps {
   readonly fields?: readonly string[] | undefined;
 }
 
-const PAGE = 50;
+const PAGE_SIZE = 50;
 
 export function IndexSearch({ session, search, fields }: IndexSearchProps) {
   const { namespace, name } = search;
-  const [round, setRound] = useState(0);
+  const [refreshCount, setRefreshCount] = useState(0);
   const find = (entered: Fields): void => {
     const link = viewLink('#indexes', { namespace, name, ...entered });
-    if (link === location.hash) setRound(round + 1);
+    if (link === location.hash) setRefreshCount(refreshCount + 1);
     location.hash = link;
   };
   return (
@@ -52,7 +52,7 @@ export function IndexSearch({ session, search, fields }: IndexSearchProps) {
         </div>
       </Form>
       <p class="faint">"At least" and "Below" apply to the first field that you leave empty.</p>
-      <Matches key={round} kv={session.kv} search={search} />
+      <Matches key={refreshCount} kv={session.kv} search={search} />
     </section>
   );
 }
@@ -63,7 +63,7 @@ function Matches({ kv, search }: { kv: KvClient; search: Search }) {
   const cursor = cursors.at(-1) ?? '';
   const reverse = search.reverse !== '';
   const page = useLoaded(
-    async () => kv.call('IndexQuery', { ...matchOf(search), reverse, cursor, limit: PAGE }),
+    async () => kv.call('IndexQuery', { ...matchOf(search), reverse, cursor, limit: PAGE_SIZE }),
     [cursor],
   );
   const counted = useLoaded(

@@ -14,18 +14,18 @@ import { AddIndex } from './add-index.tsx';
 import { IndexSearch } from './index-search.tsx';
 import { EMPTY_SEARCH, type Search } from './search.ts';
 
-const EVERY_MS = 1_000;
+const POLL_MS = 1_000;
 /** Any other state is critical. */
 const LEVELS: Readonly<Record<string, string>> = { ready: 'ok', building: 'warning' };
 
 export function IndexesView({ session, query }: { session: Session; query: string }) {
   const search = fieldsOf(query, { ...EMPTY_SEARCH, ...firstRange(session.standing) });
-  const Content = may(session.standing, 'cluster:read') ? Listed : Named;
+  const Content = may(session.standing, 'cluster:read') ? IndexListing : IndexByName;
   return <Content session={session} search={search} />;
 }
 
 /** Lets a user who may not list indexes search an index by entering its name. */
-function Named({ session, search }: { session: Session; search: Search }) {
+function IndexByName({ session, search }: { session: Session; search: Search }) {
   return (
     <section key={JSON.stringify(search)}>
       <p class="faint">Your roles do not allow listing the indexes. Enter an index name.</p>
@@ -39,9 +39,9 @@ function Named({ session, search }: { session: Session; search: Search }) {
   );
 }
 
-function Listed({ session, search }: { session: Session; search: Search }) {
+function IndexListing({ session, search }: { session: Session; search: Search }) {
   const { kv, standing } = session;
-  const list = useLoaded(() => kv.call('IndexList', {}, { timeout: '3s' }), [kv], EVERY_MS);
+  const list = useLoaded(() => kv.call('IndexList', {}, { timeout: '3s' }), [kv], POLL_MS);
   const action = useAction(list.again);
   const [isAdding, setAdding] = useState(false);
   const indexes = list.value?.indexes;

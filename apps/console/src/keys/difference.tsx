@@ -14,7 +14,7 @@ export function Difference({ from, to }: { from: string | undefined; to: string 
     () =>
       from === undefined || to === undefined
         ? undefined
-        : editor?.diffLines(...terminated(from, to), { timeout: DIFF_MS_MAX }),
+        : editor?.diffLines(...withFinalNewlines(from, to), { timeout: DIFF_MS_MAX }),
     [editor, from, to],
   );
   if (editor === undefined) return null;
@@ -32,7 +32,8 @@ export function Difference({ from, to }: { from: string | undefined; to: string 
           .slice(0, -1)
           .split('\n')
           .map((line) => `${sign} ${line}`);
-        const shown = added || removed ? lines : shortened(lines, at > 0, at < changes.length - 1);
+        const shown =
+          added || removed ? lines : collapseUnchanged(lines, at > 0, at < changes.length - 1);
         return <Lines>{shown.join('\n')}</Lines>;
       })}
     </pre>
@@ -40,12 +41,16 @@ export function Difference({ from, to }: { from: string | undefined; to: string 
 }
 
 /** Ends both texts with a newline, so that appending a line does not mark the previous line as changed. */
-function terminated(from: string, to: string): [string, string] {
-  const isDone = [from, to].every((text) => text === '' || text.endsWith('\n'));
-  return isDone ? [from, to] : [from && `${from}\n`, to && `${to}\n`];
+function withFinalNewlines(from: string, to: string): [string, string] {
+  const haveFinalNewlines = [from, to].every((text) => text === '' || text.endsWith('\n'));
+  return haveFinalNewlines ? [from, to] : [from && `${from}\n`, to && `${to}\n`];
 }
 
-function shortened(lines: string[], followsChange: boolean, precedesChange: boolean): string[] {
+function collapseUnchanged(
+  lines: string[],
+  followsChange: boolean,
+  precedesChange: boolean,
+): string[] {
   const [head, tail] = [followsChange ? CONTEXT : 0, precedesChange ? CONTEXT : 0];
   const hidden = lines.length - head - tail;
   return hidden < 2 ? lines : lines.toSpliced(head, hidden, `⋯ ${hidden} unchanged lines`);

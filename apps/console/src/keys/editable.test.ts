@@ -1,5 +1,5 @@
 import { Entry } from '@kvstore/client';
-import { bytesOf, editableOf, needsTtl, replacing, tagsOf } from './editable.ts';
+import { bytesOf, editableOf, needsTtl, replaceOptions, tagsOf } from './editable.ts';
 
 test.each(['', 'a\nb\n', 'a\r\nb\r\n', 'a\rb', '\ufeff{"é": "🙂"}\r\n', 'a\0b', '{"a": 1.0} \r\n'])(
   '%j comes back from the editor byte for byte',
@@ -49,10 +49,10 @@ const unchanged = (of?: typeof json & { readonly lease?: number }) => {
 };
 
 test('a write names the revision that was read, and keeps tags, lease and expiry', () => {
-  expect(replacing(unchanged(), '')).toEqual({ ifRevision: 0 });
-  expect(replacing(unchanged(json), '')).toEqual(kept);
-  expect(replacing(unchanged(ending), '')).toEqual({ ...kept, ttl: 'keep' });
-  expect(replacing(unchanged({ ...ending, lease: 3 }), '')).toEqual({ ...kept, lease: 3 });
+  expect(replaceOptions(unchanged(), '')).toEqual({ ifRevision: 0 });
+  expect(replaceOptions(unchanged(json), '')).toEqual(kept);
+  expect(replaceOptions(unchanged(ending), '')).toEqual({ ...kept, ttl: 'keep' });
+  expect(replaceOptions(unchanged({ ...ending, lease: 3 }), '')).toEqual({ ...kept, lease: 3 });
 });
 
 test.each([
@@ -60,12 +60,12 @@ test.each([
   ['30', { ttl: 30 }],
   ['30m', { ttl: '30m' }],
 ])('the time to live %s replaces the expiry', (ttl, options) => {
-  expect(replacing(unchanged(ending), ttl)).toEqual({ ...kept, ...options });
+  expect(replaceOptions(unchanged(ending), ttl)).toEqual({ ...kept, ...options });
 });
 
 test('the editor asks for a time to live if the expiry cannot be kept', () => {
   const gone = { opened: new Entry(ending), base: undefined };
-  expect(replacing(gone, '1h')).toEqual({ ...kept, ifRevision: 0, ttl: '1h' });
+  expect(replaceOptions(gone, '1h')).toEqual({ ...kept, ifRevision: 0, ttl: '1h' });
   expect(needsTtl(gone)).toBe(true);
   expect(needsTtl({ opened: new Entry({ ...json, lease: 3 }), base: undefined })).toBe(true);
   expect(needsTtl(unchanged({ ...ending, key: '..' }))).toBe(true);

@@ -91,8 +91,8 @@ export function blobOf(entry: Entry): Promise<Blob> {
 }
 
 export function tagsOf(tags: readonly Tag[]): Readonly<Record<string, string>> {
-  const twice = tags.find(([name], at) => tags.findIndex(([other]) => other === name) < at);
-  if (twice) throw new Error(`Two tags have the name ${twice[0]}. Remove or rename one.`);
+  const duplicate = tags.find(([name], at) => tags.findIndex(([other]) => other === name) < at);
+  if (duplicate) throw new Error(`Two tags have the name ${duplicate[0]}. Remove or rename one.`);
   return Object.fromEntries(tags);
 }
 
@@ -109,7 +109,7 @@ export interface Edit {
  * Returns the options for a write that replaces exactly `base`, and keeps its tags. An empty `ttl`
  * keeps its expiry, too.
  */
-export function replacing({ opened, base }: Edit, ttl: string): PutOptions {
+export function replaceOptions({ opened, base }: Edit, ttl: string): PutOptions {
   const tags = (base ?? opened)?.tags;
   const kept = { ifRevision: base?.revision ?? 0, ...(tags && { tags }) };
   if (ttl === 'none') return kept;
@@ -121,10 +121,10 @@ export function replacing({ opened, base }: Edit, ttl: string): PutOptions {
 /** Whether the user must enter a TTL, because the key has or had an expiry that a write cannot keep. */
 export function needsTtl({ opened, base }: Edit): boolean {
   if (base === undefined) return Boolean(opened?.expiresAt ?? opened?.lease);
-  return base.expiresAt !== undefined && !base.lease && !isInUrl(base.key);
+  return base.expiresAt !== undefined && !base.lease && !isUrlSafeKey(base.key);
 }
 
 /** A URL cannot have the path segments `.` and `..`, so some routes cannot name these keys. */
-export function isInUrl(key: string): boolean {
+export function isUrlSafeKey(key: string): boolean {
   return key !== '.' && key !== '..';
 }

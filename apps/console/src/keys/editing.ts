@@ -16,7 +16,7 @@ import {
   type Changes,
   editableOf,
   needsTtl,
-  replacing,
+  replaceOptions,
   tagsOf,
 } from './editable.ts';
 import { proposedType } from './formats.ts';
@@ -76,7 +76,7 @@ export function useEditing({ session, place, onChanged }: KeyProps, first: Seen)
     setSeen({ ...seen, round: round + 1 });
     setConflict(undefined);
   };
-  const change = (work: () => Promise<string>): void =>
+  const runWrite = (work: () => Promise<string>): void =>
     action.run(async () => {
       try {
         const notice = await work();
@@ -95,7 +95,7 @@ export function useEditing({ session, place, onChanged }: KeyProps, first: Seen)
     if (ttl === '' && needsTtl(versions)) {
       throw new Error('The time to live of this key cannot be kept. Enter one, or "none".');
     }
-    const all = { ...replacing(versions, ttl), ...options };
+    const all = { ...replaceOptions(versions, ttl), ...options };
     const { version, revision } = await kv.putStream(place.key, value, all);
     return `Saved as version ${version}, at revision ${revision}.`;
   };
@@ -128,10 +128,10 @@ export function useEditing({ session, place, onChanged }: KeyProps, first: Seen)
     edit,
     isChanged: draft !== undefined,
     reload: () => action.run(refresh),
-    save: () => change(save),
-    upload: (file: File) => change(() => write(file, {})),
-    restore: (revision: number) => change(() => restore(revision)),
-    remove: () => change(remove),
+    save: () => runWrite(save),
+    upload: (file: File) => runWrite(() => write(file, {})),
+    restore: (revision: number) => runWrite(() => restore(revision)),
+    remove: () => runWrite(remove),
   };
 }
 

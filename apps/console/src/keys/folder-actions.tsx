@@ -20,7 +20,7 @@ export function FolderActions({ session, address, onChanged }: FolderProps) {
   const action = useAction();
   const [isNaming, setNaming] = useState(false);
   /** The number of keys to delete, set while the confirmation dialog is open. */
-  const [doomed, setDoomed] = useState<number>();
+  const [deleteCount, setDeleteCount] = useState<number>();
   const mayWrite = may(session.standing, 'kvstore:write');
   const parent = folderOf(prefix, separator);
   // A user may be limited to a prefix that is not a whole folder.
@@ -62,7 +62,7 @@ export function FolderActions({ session, address, onChanged }: FolderProps) {
           <button
             class="destructive apart"
             onClick={() =>
-              action.run(async () => setDoomed(await kv.count(prefix, { timeout: '60s' })))
+              action.run(async () => setDeleteCount(await kv.count(prefix, { timeout: '60s' })))
             }
           >
             Delete folder
@@ -84,12 +84,12 @@ export function FolderActions({ session, address, onChanged }: FolderProps) {
           </Form>
         </Modal>
       )}
-      {doomed !== undefined && (
+      {deleteCount !== undefined && (
         <Question
-          text={`Delete everything in ${prefix}? It has ${plural(doomed, 'key')}.`}
+          text={`Delete everything in ${prefix}? It has ${plural(deleteCount, 'key')}.`}
           answer="delete"
           onConfirm={() => change(remove)}
-          onClose={() => setDoomed(undefined)}
+          onClose={() => setDeleteCount(undefined)}
         />
       )}
     </>

@@ -7,7 +7,7 @@ import { useAction, useLoaded } from '../parts/hooks.ts';
 import type { Session } from '../session.ts';
 import { Difference } from './difference.tsx';
 import { textOf } from './editable.ts';
-import { type Place, type Versions, versionsOf } from './versions.ts';
+import { type Place, type Versions, fetchVersions } from './versions.ts';
 
 interface HistoryProps {
   readonly session: Session;
@@ -17,7 +17,7 @@ interface HistoryProps {
 }
 
 export function History({ session, place, onRestore }: HistoryProps) {
-  const first = useLoaded(() => versionsOf(session, place), []);
+  const first = useLoaded(() => fetchVersions(session, place), []);
   const [more, setMore] = useState<Versions>();
   const [chosen, setChosen] = useState<{ from?: Entry; to?: Entry }>({});
   const action = useAction();
@@ -33,7 +33,7 @@ export function History({ session, place, onRestore }: HistoryProps) {
     />
   );
   const showOlder = async (): Promise<void> => {
-    const page = await versionsOf(session, place, cursor);
+    const page = await fetchVersions(session, place, cursor);
     setMore({ ...page, entries: [...(entries ?? []), ...page.entries] });
   };
   return (

@@ -48,14 +48,14 @@ export function KeyEditor(props: KeyProps) {
   );
 }
 
-type Asked = Omit<Parameters<typeof Question>[0], 'onClose'>;
+type Confirmation = Omit<Parameters<typeof Question>[0], 'onClose'>;
 
 function Editor({ first, module, ...props }: KeyProps & { first: Seen; module: EditorModule }) {
   const { session, place } = props;
   const editing = useEditing(props, first);
   const { entry, base, conflict, editable, fields, isChanged, action, edit } = editing;
   const { text, contentType, ttl, tags } = fields;
-  const [asked, ask] = useState<Asked>();
+  const [confirmation, setConfirmation] = useState<Confirmation>();
   const mayWrite = may(session.standing, 'kvstore:write', place.key);
   const stored = editable.kind === 'text' ? editable : undefined;
   const { hasSchema, violation } = useSchemaCheck(props, stored && mayWrite ? text : undefined);
@@ -64,27 +64,33 @@ function Editor({ first, module, ...props }: KeyProps & { first: Seen; module: E
     : (languageOf(contentType, place.key) ?? (stored?.isJson ? 'JSON' : undefined));
   const invalid = useMemo(() => stored && syntaxError(module, language, text), [language, text]);
   const isTtlNeeded = needsTtl({ opened: entry, base });
-  const isEndKept = (base?.expiresAt ?? base?.lease) && !isTtlNeeded;
-  const askTo = (answer: string, question: string, onConfirm: () => void): void =>
-    ask({
+  const keepsExpiry = (base?.expiresAt ?? base?.lease) && !isTtlNeeded;
+  const confirmThen = (answer: string, question: string, onConfirm: () => void): void =>
+    setConfirmation({
       answer,
       onConfirm,
       text: question + (isChanged ? ' Your unsaved changes will be lost.' : ''),
     });
   const save = (): void => {
     if (invalid === undefined || hasSchema) editing.save();
-    else ask({ answer: 'save', text: `${invalid}. Save it anyway?`, onConfirm: editing.save });
+    else
+      setConfirmation({
+        answer: 'save',
+        text: `${invalid}. Save it anyway?`,
+        onConfirm: editing.save,
+      });
   };
   const replace = ([file]: readonly File[]): void =>
-    file && askTo('replace', `Replace the value with ${file.name}?`, () => editing.upload(file));
+    file &&
+    confirmThen('replace', `Replace the value with ${file.name}?`, () => editing.upload(file));
   const restore = ({ revision }: Entry): void =>
-    askTo('restore', `Write revision ${revision} as a new version?`, () =>
+    confirmThen('restore', `Write revision ${revision} as a new version?`, () =>
       editing.restore(revision),
     );
   return (
     <>
       <p class="faint facts-line">
-        {entry ? factsOf(entry, mayWrite) : 'This key does not exist yet.'}
+        {entry ? metadataLine(entry, mayWrite) : 'This key does not exist yet.'}
       </p>
       {entry && <Image of={entry} />}
       <Form stacked onSubmit={save}>
@@ -115,7 +121,7 @@ function Editor({ first, module, ...props }: KeyProps & { first: Seen; module: E
               <Field
                 label="Time to live"
                 name="ttl"
-                placeholder={isEndKept ? 'unchanged' : 'none, or 30m'}
+                placeholder={keepsExpiry ? 'unchanged' : 'none, or 30m'}
                 required={isTtlNeeded}
                 value={ttl}
                 onText={(ttl) => edit({ ttl })}
@@ -147,14 +153,14 @@ function Editor({ first, module, ...props }: KeyProps & { first: Seen; module: E
             <button
               type="button"
               class="destructive apart"
-              onClick={() => askTo('delete', `Delete the key ${place.key}?`, editing.remove)}
+              onClick={() => confirmThen('delete', `Delete the key ${place.key}?`, editing.remove)}
             >
               Delete
             </button>
           )}
         </div>
       </Form>
-      {asked && <Question {...asked} onClose={() => ask(undefined)} />}
+      {confirmation && <Question {...confirmation} onClose={() => setConfirmation(undefined)} />}
       <Outcome of={action} />
       {entry && stored && !conflict && text !== stored.text && (
         <section aria-label="Unsaved changes">
@@ -191,7 +197,7 @@ function Conflict({ with: theirs, text }: { with: Entry | undefined; text: strin
  * Summarizes the entry's metadata. With `hasFields`, omits the content type and tags, because the
  * form shows them.
  */
-function factsOf(entry: Entry, hasFields: boolean): string {
+function metadataLine(entry: Entry, hasFields: boolean): string {
   const { version, revision, size, updatedAt, expiresAt, lease, contentType, tags } = entry;
   return [
     `version ${version}, revision ${revision}`,

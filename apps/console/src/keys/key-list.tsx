@@ -26,17 +26,17 @@ const ICONS = {
 export function KeyList({ session, address, parts, changes }: KeyListProps) {
   const { kv } = session;
   /** The first name of each page after the first. */
-  const [starts, setStarts] = useState<readonly string[]>([]);
+  const [pageStarts, setPageStarts] = useState<readonly string[]>([]);
   const listing = useLoaded(
     async () =>
       parts.length > 0
         ? { folders: parts, entries: [], hasDetails: false, next: undefined }
-        : pageOf(kv, address, starts.at(-1) ?? ''),
-    [kv, starts, changes, JSON.stringify(parts)],
+        : pageOf(kv, address, pageStarts.at(-1) ?? ''),
+    [kv, pageStarts, changes, JSON.stringify(parts)],
   );
   const counts = useCounts(kv.namespace(address.namespace), listing.value?.folders);
   const { selected, select, toggle } = useSelection(listing.value?.entries ?? []);
-  useEffect(() => select([]), [starts]);
+  useEffect(() => select([]), [pageStarts]);
   const list = useRef<HTMLDivElement>(null);
   useEffect(() => scrollToOpenKey(list.current), [address.key, listing.value === undefined]);
   if (listing.error !== undefined) return <Problem of={listing.error} />;
@@ -50,7 +50,7 @@ export function KeyList({ session, address, parts, changes }: KeyListProps) {
     select([]);
     listing.again();
   };
-  const name = (icon: keyof typeof ICONS, whole: string, to: Partial<Address>) => (
+  const name = (icon: keyof typeof ICONS, fullName: string, to: Partial<Address>) => (
     <td class="name">
       <a
         class="key"
@@ -60,7 +60,7 @@ export function KeyList({ session, address, parts, changes }: KeyListProps) {
         <svg class={icon} viewBox="0 0 16 16" aria-hidden="true">
           <path d={ICONS[icon]} />
         </svg>
-        {whole.slice(parent.length) || whole}
+        {fullName.slice(parent.length) || fullName}
       </a>
     </td>
   );
@@ -69,7 +69,7 @@ export function KeyList({ session, address, parts, changes }: KeyListProps) {
       {folders.length + entries.length === 0 ? (
         <p class="faint">No keys here.</p>
       ) : (
-        <div class="keys" ref={list} key={starts.at(-1)}>
+        <div class="keys" ref={list} key={pageStarts.at(-1)}>
           <table>
             <thead>
               <tr>
@@ -126,15 +126,19 @@ export function KeyList({ session, address, parts, changes }: KeyListProps) {
         onConflict={listing.again}
       />
       <p class="row">
-        {starts.length > 0 && (
-          <button onClick={() => setStarts(starts.slice(0, -1))}>Previous page</button>
+        {pageStarts.length > 0 && (
+          <button onClick={() => setPageStarts(pageStarts.slice(0, -1))}>Previous page</button>
         )}
         {next !== undefined && (
-          <button onClick={() => next !== starts.at(-1) && setStarts([...starts, next])}>
+          <button
+            onClick={() => next !== pageStarts.at(-1) && setPageStarts([...pageStarts, next])}
+          >
             Next page
           </button>
         )}
-        {(starts.length > 0 || next) && <span class="faint">Page {count(starts.length + 1)}</span>}
+        {(pageStarts.length > 0 || next) && (
+          <span class="faint">Page {count(pageStarts.length + 1)}</span>
+        )}
       </p>
     </>
   );
@@ -167,8 +171,8 @@ function Details({ of: { size, contentType, lease, expiresAt } }: { of: Entry })
 function useCounts(kv: KvClient, folders: readonly string[] | undefined) {
   const [counts, setCounts] = useState<ReadonlyMap<string, string>>(new Map());
   useEffect(() => {
-    const left = new AbortController();
-    const { signal } = left;
+    const controller = new AbortController();
+    const { signal } = controller;
     const countAll = async (): Promise<void> => {
       for (const folder of folders ?? []) {
         const keys = await kv.count(folder, { signal, timeout: '60s' }).then(
@@ -180,7 +184,7 @@ function useCounts(kv: KvClient, folders: readonly string[] | undefined) {
       }
     };
     countAll().catch(reportError);
-    return () => left.abort();
+    return () => controller.abort();
   }, [folders]);
   return counts;
 }

@@ -15,15 +15,18 @@ import { KeyList } from './key-list.tsx';
 export function KeysView({ session, query }: { session: Session; query: string }) {
   const { kv, standing } = session;
   const listable = listablePrefixes(standing);
-  const home = { ...firstRange(standing), ...(listable.length > 1 && { prefix: '' }) };
-  const asked = addressOf(query, home);
+  const defaultRange = { ...firstRange(standing), ...(listable.length > 1 && { prefix: '' }) };
+  const requested = addressOf(query, defaultRange);
   /**
    * If the user may list only some prefixes of a folder, show the prefix that contains the open
    * key, or else all of those prefixes.
    */
-  const partsOf = (whole: string) => listable.filter((it) => it !== whole && it.startsWith(whole));
-  const openPart = partsOf(asked.prefix).find((it) => asked.key?.startsWith(it));
-  const address = { ...asked, prefix: openPart ?? asked.prefix };
+  const listablePrefixesIn = (parent: string) =>
+    listable.filter((it) => it !== parent && it.startsWith(parent));
+  const openKeyPrefix = listablePrefixesIn(requested.prefix).find((it) =>
+    requested.key?.startsWith(it),
+  );
+  const address = { ...requested, prefix: openKeyPrefix ?? requested.prefix };
   const { namespace, prefix, separator, key } = address;
   const [changes, setChanges] = useState(0);
   const onChanged = (): void => setChanges((it) => it + 1);
@@ -56,7 +59,12 @@ export function KeysView({ session, query }: { session: Session; query: string }
         </Form>
         <FolderActions session={session} address={address} onChanged={onChanged} />
         {may(standing, 'kvstore:list') && (
-          <KeyList session={session} address={address} parts={partsOf(prefix)} changes={changes} />
+          <KeyList
+            session={session}
+            address={address}
+            parts={listablePrefixesIn(prefix)}
+            changes={changes}
+          />
         )}
       </section>
       {key !== undefined && (

@@ -23,7 +23,7 @@ export function useSchemaCheck(
   latest.current = text;
   useEffect(() => {
     if (text === undefined || check?.hasSchema === false) return undefined;
-    const ask = async (): Promise<void> => {
+    const validate = async (): Promise<void> => {
       // The first request only asks whether there is a schema, so the value of a key without one is
       // never sent.
       const request = {
@@ -41,7 +41,7 @@ export function useSchemaCheck(
       setCheck({ hasSchema: reply?.has_schema ?? true, violation });
     };
     const timer = setTimeout(
-      () => void ask().catch(reportError),
+      () => void validate().catch(reportError),
       check === undefined ? 0 : TYPING_PAUSE_MS,
     );
     return () => clearTimeout(timer);

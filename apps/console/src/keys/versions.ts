@@ -1,7 +1,7 @@
 /** The history of a key, a page at a time. */
 import { Entry, KvError, type KvErrorCode } from '@kvstore/client';
 import { authorizationOf, newRequestId, type Session, STORE } from '../session.ts';
-import { isInUrl } from './editable.ts';
+import { isUrlSafeKey } from './editable.ts';
 
 export interface Place {
   readonly namespace: string;
@@ -15,9 +15,9 @@ export interface Versions {
   readonly cursor: string | undefined;
 }
 
-const PAGE = 20;
+const PAGE_SIZE = 20;
 const QUERY = `query ($namespace: String, $key: String!, $cursor: String) {
-  history(namespace: $namespace, key: $key, first: ${PAGE}, after: $cursor) {
+  history(namespace: $namespace, key: $key, first: ${PAGE_SIZE}, after: $cursor) {
     nodes { key version mod_revision: modRevision updated_at: updatedAt removed text }
     pageInfo { hasNextPage endCursor }
   }
@@ -33,22 +33,22 @@ interface GraphqlAnswer {
   };
 }
 
-export async function versionsOf(
+export async function fetchVersions(
   session: Session,
   place: Place,
   cursor?: string,
 ): Promise<Versions> {
-  if (!isInUrl(place.key)) return byGraphql(session, place, cursor);
+  if (!isUrlSafeKey(place.key)) return fetchViaGraphql(session, place, cursor);
   const page = await session.kv.call('History', {
     ...place,
-    limit: PAGE,
+    limit: PAGE_SIZE,
     ...(cursor && { cursor }),
   });
   const entries = (page.entries ?? []).map((json) => new Entry({ ...json, key: place.key }));
   return { entries, cursor: page.next_cursor };
 }
 
-async function byGraphql(session: Session, place: Place, cursor?: string): Promise<Versions> {
+async function fetchViaGraphql(session: Session, place: Place, cursor?: string): Promise<Versions> {
   const answer = await fetch(`${STORE}graphql`, {
     method: 'POST',
     headers: { 'content-type': 'application/json', ...authorizationOf(session), ...newRequestId() },

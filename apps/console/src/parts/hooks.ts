@@ -20,12 +20,12 @@ export function useLoaded<Value>(
   isFinal?: (error: unknown) => boolean,
 ): Loaded<Value> {
   const [state, setState] = useState<{ value?: Value | undefined; error?: unknown }>({});
-  const [round, setRound] = useState(0);
+  const [reloadCount, setReloadCount] = useState(0);
   const hasAnswered = useRef(false);
   useEffect(() => {
     let isCurrent = true;
     let timer: number | undefined;
-    const ask = async (): Promise<void> => {
+    const poll = async (): Promise<void> => {
       const next = await load().then(
         (value) => ({ value, error: undefined }),
         (error: unknown) => ({ error }),
@@ -33,22 +33,22 @@ export function useLoaded<Value>(
       if (!isCurrent) return;
       setState((before) => ({ ...before, ...next }));
       hasAnswered.current ||= next.error === undefined;
-      if (hasAnswered.current || isFinal?.(next.error) !== true) askLater();
+      if (hasAnswered.current || isFinal?.(next.error) !== true) schedulePoll();
     };
-    const askLater = (): void => {
+    const schedulePoll = (): void => {
       if (everyMs === undefined) return;
       timer = setTimeout(
-        () => (document.hidden ? askLater() : void ask().catch(reportError)),
+        () => (document.hidden ? schedulePoll() : void poll().catch(reportError)),
         everyMs,
       );
     };
-    ask().catch(reportError);
+    poll().catch(reportError);
     return () => {
       isCurrent = false;
       clearTimeout(timer);
     };
-  }, [...inputs, round]);
-  return { value: state.value, error: state.error, again: () => setRound((it) => it + 1) };
+  }, [...inputs, reloadCount]);
+  return { value: state.value, error: state.error, again: () => setReloadCount((it) => it + 1) };
 }
 
 export interface Action {

@@ -44,7 +44,7 @@ const USER_AXES: UPlot.Axis[] = [
 ];
 
 export function Plot({ title, lines, data, isOfUser = false, span, onZoom }: PlotProps) {
-  const place = useRef<HTMLDivElement>(null);
+  const container = useRef<HTMLDivElement>(null);
   const plot = useRef<UPlot>(null);
   // The chart is created once, so its callbacks read the current props from this ref.
   const latest = useRef({ span, onZoom });
@@ -52,7 +52,7 @@ export function Plot({ title, lines, data, isOfUser = false, span, onZoom }: Plo
   const { value: Chart, error } = useLoaded(() => loadScript<typeof UPlot>('plot'), []);
   useEffect(() => {
     if (Chart === undefined) return undefined;
-    const element = place.current as HTMLDivElement;
+    const element = container.current as HTMLDivElement;
     const size = () => ({ width: element.clientWidth, height: isOfUser ? 2 * HEIGHT : HEIGHT });
     const zoom = (chart: UPlot): void => {
       const { left, width } = chart.select;
@@ -81,13 +81,15 @@ export function Plot({ title, lines, data, isOfUser = false, span, onZoom }: Plo
       cursor: { drag: { x: onZoom !== undefined, setScale: false }, y: false },
       hooks: { setSelect: [zoom] },
     };
-    const made = new Chart(options, data as UPlot.AlignedData, element);
-    plot.current = made;
-    const observer = new ResizeObserver(() => requestAnimationFrame(() => made.setSize(size())));
+    const instance = new Chart(options, data as UPlot.AlignedData, element);
+    plot.current = instance;
+    const observer = new ResizeObserver(() =>
+      requestAnimationFrame(() => instance.setSize(size())),
+    );
     observer.observe(element);
     return () => {
       observer.disconnect();
-      made.destroy();
+      instance.destroy();
     };
   }, [Chart]);
   useEffect(() => {
@@ -98,19 +100,19 @@ export function Plot({ title, lines, data, isOfUser = false, span, onZoom }: Plo
     <section>
       <h2>{title}</h2>
       <Problem of={error} />
-      <div ref={place} class="plot" role="img" aria-label={title} />
+      <div ref={container} class="plot" role="img" aria-label={title} />
     </section>
   );
 }
 
-function newestOf([times, first]: UPlot.AlignedData): number {
+function newestIndex([times, first]: UPlot.AlignedData): number {
   const at = Array.from(first ?? []).findLastIndex((value) => value !== null);
   return at < 0 ? times.length - 1 : at;
 }
 
 function legend(format: (value: number) => string): UPlot.Series.Value {
-  return ({ data }, pointed: number | null, line, at) => {
-    const value = typeof at === 'number' ? pointed : data[line]?.[newestOf(data)];
+  return ({ data }, hovered: number | null, line, at) => {
+    const value = typeof at === 'number' ? hovered : data[line]?.[newestIndex(data)];
     return typeof value === 'number' ? format(value) : '–';
   };
 }

@@ -24,11 +24,11 @@ export function RangePicker({ range, secondsMax = Infinity, onRange }: RangePick
    * shifted (0).
    */
   const move = (direction: -1 | 0 | 1): void => {
-    const present = spanOf(range);
-    if (present instanceof Error) return;
-    const [from, until] = present;
-    const by = direction * (until - from);
-    onRange(rangeOf([from + by, until + by]));
+    const currentSpan = spanOf(range);
+    if (currentSpan instanceof Error) return;
+    const [from, until] = currentSpan;
+    const shift = direction * (until - from);
+    onRange(rangeOf([from + shift, until + shift]));
   };
   const timeField = (label: string, name: 'from' | 'until') => (
     <Field

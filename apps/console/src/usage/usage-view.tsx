@@ -13,7 +13,7 @@ import type { Session } from '../session.ts';
 import { tilesOf } from './treemap.ts';
 
 const GROUPS = 20;
-const HOT_EVERY_MS = 2_000;
+const HOT_KEYS_POLL_MS = 2_000;
 
 const usageLink = (address: Parameters<typeof linkTo>[0]): string =>
   linkTo(address).replace('#keys', '#usage');
@@ -27,16 +27,16 @@ export function UsageView({
 }) {
   const address = addressOf(query, firstRange(standing));
   const { namespace, prefix, separator } = address;
-  const [round, setRound] = useState(0);
+  const [refreshCount, setRefreshCount] = useState(0);
   const namespaces = useLoaded(() => kv.call('Namespaces', {}), [kv]);
   const measure = (fields: Readonly<Record<string, string>>): void => {
     const link = usageLink({ ...fields, namespace: fields['namespace'] || 'default' });
-    if (link === usageLink(address)) setRound(round + 1);
+    if (link === usageLink(address)) setRefreshCount(refreshCount + 1);
     location.hash = link;
   };
   return (
     <>
-      <section key={`${round} ${usageLink(address)}`}>
+      <section key={`${refreshCount} ${usageLink(address)}`}>
         <Form onSubmit={measure}>
           <Field
             label="Namespace"
@@ -150,7 +150,7 @@ function Sizes({
 }
 
 /** Stepping by the golden angle gives neighbouring tiles distinct colours. */
-const hueOf = (place: number): string => String((212 + 137.5 * place) % 360);
+const hueOf = (index: number): string => String((212 + 137.5 * index) % 360);
 
 /** Sums the groups beyond the limit into one unnamed group. */
 function othersOf(usage: Usage): Usage['groups'] {
@@ -160,7 +160,7 @@ function othersOf(usage: Usage): Usage['groups'] {
 }
 
 function HotKeys({ kv }: { kv: KvClient }) {
-  const hot = useLoaded(() => kv.call('HotKeys', {}, { timeout: '3s' }), [kv], HOT_EVERY_MS);
+  const hot = useLoaded(() => kv.call('HotKeys', {}, { timeout: '3s' }), [kv], HOT_KEYS_POLL_MS);
   const { keys, gateway, seconds } = hot.value ?? {};
   const most = (keys?.[0]?.reads ?? 0) + (keys?.[0]?.writes ?? 0);
   const bar = (level: string, amount = 0) => (

@@ -29,8 +29,8 @@ export function useEvents(kv: KvClient, watched: Watched, isPaused: boolean): Ev
   const cursor = useRef(watched.after);
   useEffect(() => {
     if (isPaused) return undefined;
-    const left = new AbortController();
-    const { signal } = left;
+    const controller = new AbortController();
+    const { signal } = controller;
     const range = { only_namespace: watched.namespace, prefix: watched.prefix };
     let timer: number | undefined;
     const read = async (waitSeconds: number): Promise<void> => {
@@ -61,7 +61,7 @@ export function useEvents(kv: KvClient, watched: Watched, isPaused: boolean): Ev
     };
     read(0).catch(reportError);
     return () => {
-      left.abort();
+      controller.abort();
       clearTimeout(timer);
     };
   }, [kv, isPaused]);

@@ -21,7 +21,7 @@ export function WatchView({
   query: string;
 }) {
   const watched = fieldsOf(query, { ...firstRange(standing), after: '' });
-  const [round, setRound] = useState(0);
+  const [restartCount, setRestartCount] = useState(0);
   const action = useAction();
   const start = async ({ namespace: given, prefix = '', after }: Fields): Promise<void> => {
     const namespace = given || 'default';
@@ -32,7 +32,7 @@ export function WatchView({
       keys_only: true,
     });
     const link = viewLink('#watch', { namespace, prefix, after: after || String(revision) });
-    if (link === location.hash) setRound(round + 1);
+    if (link === location.hash) setRestartCount(restartCount + 1);
     location.hash = link;
   };
   return (
@@ -44,7 +44,7 @@ export function WatchView({
         <button class="primary">Watch</button>
       </Form>
       <Problem of={action.error} />
-      {watched.after !== '' && <Changes key={round} kv={kv} watched={watched} />}
+      {watched.after !== '' && <Changes key={restartCount} kv={kv} watched={watched} />}
     </section>
   );
 }

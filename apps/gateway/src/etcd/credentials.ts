@@ -4,7 +4,7 @@
  */
 import { type Failure, failure, FailureException } from '@kvstore/contract';
 import {
-  basicOf,
+  basicAuthorization,
   EtcdErrors,
   type EtcdTokens,
   layoutOf,
@@ -47,7 +47,7 @@ export function refusalOf(name: MethodName, { credentials }: Exchange, why: Fail
 function loginOf(exchange: Exchange): Credentials {
   try {
     const login = exchange.request(layoutOf(methods.Authenticate.request));
-    return credentialsFrom(exchange, basicOf(login as RequestOf<'Authenticate'>));
+    return credentialsFrom(exchange, basicAuthorization(login as RequestOf<'Authenticate'>));
   } catch (error) {
     // The pipeline rejects and records the malformed request.
     if (error instanceof FailureException) return undefined;

@@ -107,9 +107,9 @@ export class EtcdServer {
     );
     this.#http.maxConnections = grpcLimits.connectionsMax ?? CONNECTIONS_MAX;
     const remedy = 'let clients share connections, raise max_connections, or add a gateway';
-    const tell = (): void =>
+    const logDropped = (): void =>
       log.event('error', 'too many etcd connections: further ones are closed', { remedy });
-    this.#http.on('drop', rarely(tell));
+    this.#http.on('drop', rarely(logDropped));
     this.#dispatchConnections();
   }
 
@@ -132,7 +132,7 @@ export class EtcdServer {
   /** Ends the streams, stops accepting, and waits up to `graceMs` for calls in flight. */
   async close(graceMs: number, drained?: Promise<void>): Promise<void> {
     this.#streams.stop();
-    const cut = setTimeout(() => {
+    const forceCloseTimer = setTimeout(() => {
       for (const socket of this.#sockets) socket.destroy();
     }, graceMs);
     // Sweep repeatedly, because a connection becomes idle only when its last response is sent.
@@ -143,23 +143,23 @@ export class EtcdServer {
       drained,
     ]);
     clearInterval(sweep);
-    clearTimeout(cut);
+    clearTimeout(forceCloseTimer);
   }
 
   #dispatchConnections(): void {
     const { tls, proxies, client } = this.#options;
     const http = this.#http;
-    const ofHttp = http.listeners('connection');
-    const endMs = performance.now() + STARTING_MS_MAX;
+    const httpListeners = http.listeners('connection');
+    const startupDeadlineMs = performance.now() + STARTING_MS_MAX;
     let isStarting = true;
     const serve = (socket: Socket, protocol: Protocol): void => {
       proxies?.inspect(socket);
-      isStarting &&= client.notReady !== undefined && performance.now() < endMs;
+      isStarting &&= client.notReady !== undefined && performance.now() < startupDeadlineMs;
       // Refuse gRPC connections during startup: gRPC clients spread their calls over all open
       // connections, and do not retry writes.
       if (protocol === 'h2' && isStarting) socket.destroy();
       else if (protocol === 'h2') this.#grpc.accept(socket);
-      else for (const listener of ofHttp) Reflect.apply(listener, http, [socket]);
+      else for (const listener of httpListeners) Reflect.apply(listener, http, [socket]);
     };
     // h2 is last, because a client that offers both, such as curl, wants JSON.
     const secure = tls?.listener(['http/1.1', 'h2'], serve);
@@ -177,13 +177,13 @@ function detectProtocol(socket: Socket, serve: (socket: Socket, protocol: Protoc
   let head = Buffer.alloc(0);
   const drop = (): void => void socket.destroy();
   const timer = setTimeout(drop, FIRST_BYTES_MS_MAX).unref();
-  const look = (chunk: Buffer): void => {
+  const onData = (chunk: Buffer): void => {
     head = Buffer.concat([head, chunk]);
     if (head.length < PREFACE.length) return;
     clearTimeout(timer);
-    socket.off('data', look).off('end', drop).pause().unshift(head);
+    socket.off('data', onData).off('end', drop).pause().unshift(head);
     serve(socket, head.toString('latin1', 0, PREFACE.length) === PREFACE ? 'h2' : 'http/1.1');
     socket.resume();
   };
-  socket.on('data', look).on('end', drop).on('error', drop);
+  socket.on('data', onData).on('end', drop).on('error', drop);
 }

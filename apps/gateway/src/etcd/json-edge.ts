@@ -18,7 +18,7 @@ const STREAM_MESSAGE_BYTES_MAX = 64 * 1024;
 const API_PATH = /^\/v3(?:beta|alpha)?\/(.*)$/;
 const SLOW_BODY = failure('REQUEST_TIMEOUT', 'The body did not arrive within a minute.');
 /** Prevents cross-site request forgery from a browser that can reach the port. */
-const FROM_A_PAGE = failure(
+const BROWSER_REQUEST_DENIED = failure(
   'PERMISSION_DENIED',
   'The etcd port does not accept requests from web pages.',
 );
@@ -28,14 +28,14 @@ export class JsonEdge {
   readonly #log: EventLog;
   readonly #pages: PageSources;
   /** The memory budget for bodies that are arriving or not answered yet. */
-  readonly #room: BodyRoom;
+  readonly #bodyBudget: BodyRoom;
 
   constructor(routes: EtcdRoutes, pages: PageSources, bodiesBytesMax: number, log: EventLog) {
     this.#log = log;
     for (const [name, route] of routes.all)
       for (const path of methods[name].routes) this.#routes.set(path, route);
     this.#pages = pages;
-    this.#room = new BodyRoom({
+    this.#bodyBudget = new BodyRoom({
       bytesMax: bodiesBytesMax,
       largest: () => BODY_BYTES_MAX,
       waitMsMax: () => Limits.timeoutMsDefault,
@@ -61,10 +61,10 @@ export class JsonEdge {
       return answerError(response, replaced?.status ?? { code: GrpcStatus.unimplemented, message });
     }
     const exchange = new JsonExchange(request, response, callKindOf(method, route));
-    if (request.headers.origin !== undefined) return exchange.fail(FROM_A_PAGE);
+    if (request.headers.origin !== undefined) return exchange.fail(BROWSER_REQUEST_DENIED);
     if (route.kind === 'bidi-stream') return readMessages(request, route.serve(exchange));
     const body = await new Promise<string | Failure>((resolve) => {
-      this.#room.take(request, response, (hasRoom) => {
+      this.#bodyBudget.take(request, response, (hasRoom) => {
         if (hasRoom) this.#readBody(request, response, resolve);
         else resolve(EtcdErrors.tooManyRequests);
       });
@@ -74,31 +74,31 @@ export class JsonEdge {
     route.serve(exchange);
   }
 
-  /** `then` is called once, unless the client disconnects. */
+  /** `onBody` is called once, unless the client disconnects. */
   #readBody(
     request: IncomingMessage,
     response: ServerResponse,
-    then: (body: string | Failure) => void,
+    onBody: (body: string | Failure) => void,
   ): void {
     const chunks: Buffer[] = [];
     let bytes = 0;
     const finish = (refusal?: Failure): void => {
       clearTimeout(timer);
-      request.off('data', take).off('end', finish);
+      request.off('data', onData).off('end', finish);
       if (refusal === SLOW_BODY) response.setHeader('connection', 'close');
       const received = chunks.splice(0);
-      then(refusal ?? Buffer.concat(received).toString());
+      onBody(refusal ?? Buffer.concat(received).toString());
     };
-    const take = (chunk: Buffer): void => {
+    const onData = (chunk: Buffer): void => {
       bytes += chunk.length;
       chunks.push(chunk);
       if (bytes > BODY_BYTES_MAX) finish(EtcdErrors.tooLarge);
     };
     const timer = setTimeout(finish, BODY_MS_MAX, SLOW_BODY);
-    request.on('data', take).on('end', finish);
+    request.on('data', onData).on('end', finish);
     response.on('close', () => {
       clearTimeout(timer);
-      request.off('data', take).off('end', finish);
+      request.off('data', onData).off('end', finish);
     });
   }
 }

@@ -18,7 +18,7 @@ export class JsonSplitter {
     const texts: string[] = [];
     let start = 0;
     for (let at = 0; at < chunk.length; at++) {
-      if (!this.#endsWith(chunk[at])) continue;
+      if (!this.#closesObject(chunk[at])) continue;
       this.#parts.push(chunk.subarray(start, at + 1));
       texts.push(this.rest());
       start = at + 1;
@@ -36,7 +36,7 @@ export class JsonSplitter {
     return text;
   }
 
-  #endsWith(byte: number | undefined): boolean {
+  #closesObject(byte: number | undefined): boolean {
     if (this.#isEscaped) this.#isEscaped = false;
     else if (byte === QUOTE) this.#isInString = !this.#isInString;
     else if (this.#isInString) this.#isEscaped = byte === BACKSLASH;

@@ -17,7 +17,7 @@ import type { OperationContext, WatchConnection } from '@kvstore/service';
 import { assert } from '@kvstore/std';
 import type { Inbox, StreamExchange } from './exchange.ts';
 
-const WAITING_BYTES_MAX = 16 * 1024 * 1024;
+const QUEUED_BYTES_MAX = 16 * 1024 * 1024;
 /** The memory that a queued request uses in addition to its bytes. */
 const OVERHEAD_BYTES = 256;
 
@@ -28,7 +28,7 @@ export interface StreamParts {
   failureOf(error: unknown, requestId: string): Failure;
 }
 
-interface Waiting {
+interface QueuedRequest {
   /** Undefined if the client has half-closed the stream. */
   readonly request: Message | undefined;
   readonly bytes: number;
@@ -38,19 +38,19 @@ export class OpenStream implements EtcdStream<object>, Inbox {
   readonly exchange: StreamExchange;
   onDrain: (() => void) | undefined;
   readonly #parts: StreamParts;
-  readonly #over = new AbortController();
+  readonly #ended = new AbortController();
   readonly #failed = Promise.withResolvers<Failure>();
   #context: OperationContext | undefined;
   /** Undefined before `deliverTo`, and while the receiver is busy. */
   #receiver: StreamReceiver<object> | undefined;
-  readonly #waiting: Waiting[] = [];
-  #waitingBytes = 0;
+  readonly #queue: QueuedRequest[] = [];
+  #queuedBytes = 0;
 
   constructor(exchange: StreamExchange, parts: StreamParts) {
     this.exchange = exchange;
     this.#parts = parts;
     exchange.onDrain = () => this.onDrain?.();
-    exchange.onEnd = () => this.#over.abort();
+    exchange.onEnd = () => this.#ended.abort();
   }
 
   get context(): OperationContext {
@@ -63,7 +63,7 @@ export class OpenStream implements EtcdStream<object>, Inbox {
   }
 
   get signal(): AbortSignal {
-    return this.#over.signal;
+    return this.#ended.signal;
   }
 
   /** Resolves only if the server ends the stream with an error. */
@@ -88,7 +88,7 @@ export class OpenStream implements EtcdStream<object>, Inbox {
   answer(response: object): void {
     if (this.signal.aborted) return;
     this.exchange.answer(this.#parts.response, response);
-    this.#over.abort();
+    this.#ended.abort();
   }
 
   end(why?: Failure): void {
@@ -98,7 +98,7 @@ export class OpenStream implements EtcdStream<object>, Inbox {
       this.exchange.fail(why);
       this.#failed.resolve(why);
     }
-    this.#over.abort();
+    this.#ended.abort();
   }
 
   failureOf(error: unknown): Failure {
@@ -123,11 +123,11 @@ export class OpenStream implements EtcdStream<object>, Inbox {
     this.exchange.cut();
   }
 
-  #add(waiting: Waiting): void {
+  #add(waiting: QueuedRequest): void {
     if (this.signal.aborted) return;
-    this.#waitingBytes += waiting.bytes;
-    if (this.#waitingBytes > WAITING_BYTES_MAX) return this.end(EtcdErrors.tooManyRequests);
-    this.#waiting.push(waiting);
+    this.#queuedBytes += waiting.bytes;
+    if (this.#queuedBytes > QUEUED_BYTES_MAX) return this.end(EtcdErrors.tooManyRequests);
+    this.#queue.push(waiting);
     this.#deliver().catch((error: unknown) => this.#abandon(error));
   }
 
@@ -136,11 +136,11 @@ export class OpenStream implements EtcdStream<object>, Inbox {
     if (receiver === undefined) return;
     this.#receiver = undefined;
     try {
-      while (this.#waiting.length > 0) {
-        for (const { request, bytes } of this.#waiting.splice(0)) {
+      while (this.#queue.length > 0) {
+        for (const { request, bytes } of this.#queue.splice(0)) {
           if (this.signal.aborted) return;
           await (request === undefined ? receiver.halfClosed() : receiver.message(request));
-          this.#waitingBytes -= bytes;
+          this.#queuedBytes -= bytes;
         }
       }
       this.#receiver = receiver;

@@ -34,7 +34,9 @@ export class OpenStreams {
     this.#regionRefusal = regionRefusal;
     this.#authenticator = authenticator;
     this.#keyspace = keyspace;
-    authenticator.onRevoked(() => this.#end((stream) => stream.context.client.caller.revoked));
+    authenticator.onRevoked(() =>
+      this.#endStreams((stream) => stream.context.client.caller.revoked),
+    );
   }
 
   add(stream: OpenStream): void {
@@ -54,15 +56,17 @@ export class OpenStreams {
   /** Ends all streams. Clients resume at another gateway, or at this one after it restarts. */
   stop(): void {
     this.#isStopped = true;
-    this.#end(() => STOPPING);
+    this.#endStreams(() => STOPPING);
   }
 
   #tick(): void {
     const refusal = this.#regionRefusal();
-    if (refusal !== undefined) this.#end(() => refusal);
+    if (refusal !== undefined) this.#endStreams(() => refusal);
     this.#leaderlessTicks = this.#keyspace.hasLeader ? 0 : this.#leaderlessTicks + 1;
     if (this.#leaderlessTicks >= LEADERLESS_TICKS_MAX)
-      this.#end(({ exchange }) => (exchange.requiresLeader ? EtcdErrors.noLeader : undefined));
+      this.#endStreams(({ exchange }) =>
+        exchange.requiresLeader ? EtcdErrors.noLeader : undefined,
+      );
     if (++this.#ticks % VERIFY_TICKS === 0) this.#verifyAgain().catch(crash);
   }
 
@@ -75,9 +79,9 @@ export class OpenStreams {
     for (const credentials of all) await this.#authenticator.verify(credentials);
   }
 
-  #end(whyOf: (stream: OpenStream) => Failure | undefined): void {
+  #endStreams(failureFor: (stream: OpenStream) => Failure | undefined): void {
     for (const stream of this.#open) {
-      const why = whyOf(stream);
+      const why = failureFor(stream);
       if (why !== undefined) stream.end(why);
     }
   }

@@ -53,7 +53,7 @@ interface RouteParts extends Pick<
   readonly streams: OpenStreams;
 }
 
-const NOTHING = {};
+const EMPTY_MESSAGE = {};
 
 export class EtcdRoutes implements EtcdRegistry {
   readonly keyspace: EtcdKeyspace;
@@ -65,7 +65,7 @@ export class EtcdRoutes implements EtcdRegistry {
   readonly all = new Map<MethodName, Route>();
   readonly #calls: Calls;
   readonly #audit: Service['audit'];
-  readonly #first: FirstRevision;
+  readonly #firstRevision: FirstRevision;
   readonly #streams: OpenStreams;
   readonly #subjectOf = (request: object, response?: object) =>
     etcdSubjectOf(this.keyspace.namespace, request, response);
@@ -80,7 +80,7 @@ export class EtcdRoutes implements EtcdRegistry {
     this.authenticator = authenticator;
     this.tokens = tokens;
     this.alarm = alarm;
-    this.#first = first;
+    this.#firstRevision = first;
     this.#streams = streams;
     this.metrics = metrics;
     this.watches = watches;
@@ -142,7 +142,7 @@ export class EtcdRoutes implements EtcdRegistry {
       stream.failed
         .then((why) => audited?.interrupted(why))
         .catch((error: unknown) => stream.failureOf(error));
-      return NOTHING;
+      return EMPTY_MESSAGE;
     });
     this.all.set(name, { kind: 'server-stream', serve });
   }
@@ -153,7 +153,7 @@ export class EtcdRoutes implements EtcdRegistry {
   ): void {
     const serve = this.#streaming(name, false, async (_, stream) => {
       stream.deliverTo(open(stream));
-      return NOTHING;
+      return EMPTY_MESSAGE;
     });
     this.all.set(name, { kind: 'bidi-stream', serve });
   }
@@ -198,7 +198,7 @@ export class EtcdRoutes implements EtcdRegistry {
       const stream = opened.get(context.call) as OpenStream;
       stream.admit(context);
       this.#streams.add(stream);
-      return stream.signal.aborted ? NOTHING : open(request, stream);
+      return stream.signal.aborted ? EMPTY_MESSAGE : open(request, stream);
     };
     const run = this.#endpoint(name, handler, {
       decode: (exchange: Exchange) =>
@@ -235,8 +235,10 @@ export class EtcdRoutes implements EtcdRegistry {
   #requestOf(exchange: Exchange, layout: Layout | undefined): object | Promise<object> {
     if (!this.keyspace.hasLeader && exchange.requiresLeader)
       throw new FailureException(EtcdErrors.noLeader);
-    const request = layout === undefined ? NOTHING : exchange.request(layout);
-    return this.#first.isReached ? request : this.#first.reach().then(() => request);
+    const request = layout === undefined ? EMPTY_MESSAGE : exchange.request(layout);
+    return this.#firstRevision.isReached
+      ? request
+      : this.#firstRevision.reach().then(() => request);
   }
 }
 

@@ -17,7 +17,7 @@ interface DeferredValue {
 }
 
 /** Encloses the index of a deferred value. JSON text never has this character unescaped. */
-const MARK = '\0';
+const PLACEHOLDER_DELIMITER = '\0';
 /** Values are copied into the text up to this total. Short values are always copied. */
 const COPIED_BYTES_MAX = 16 * 1024;
 const SHORT_BYTES_MAX = 256;
@@ -65,7 +65,9 @@ export class AnswerText implements TextMeter {
     if (bytes.length <= SHORT_BYTES_MAX) return undefined;
     this.#copiedBytes += bytes.length;
     if (this.#copiedBytes <= COPIED_BYTES_MAX) return undefined;
-    return new RawJson(`${MARK}${this.#deferred.push({ bytes, encoding }) - 1}${MARK}`);
+    return new RawJson(
+      `${PLACEHOLDER_DELIMITER}${this.#deferred.push({ bytes, encoding }) - 1}${PLACEHOLDER_DELIMITER}`,
+    );
   }
 
   /**
@@ -92,9 +94,13 @@ export class AnswerText implements TextMeter {
 
   *#expand(json: string): Generator<string> {
     let at = 0;
-    for (let start = json.indexOf(MARK); start !== -1; start = json.indexOf(MARK, at)) {
+    for (
+      let start = json.indexOf(PLACEHOLDER_DELIMITER);
+      start !== -1;
+      start = json.indexOf(PLACEHOLDER_DELIMITER, at)
+    ) {
       yield* slicesOf(json.slice(at, start));
-      at = json.indexOf(MARK, start + 1) + 1;
+      at = json.indexOf(PLACEHOLDER_DELIMITER, start + 1) + 1;
       const { bytes, encoding } = this.#deferred[
         Number(json.slice(start + 1, at - 1))
       ] as DeferredValue;

@@ -26,7 +26,7 @@ import {
 import type { KeyExchange, NodeExchange } from '../http/keys/key-exchange.ts';
 import type { SocketHandlerFactory } from '../http/websocket/web-sockets.ts';
 import { decodeCall, decodeRequest, type GraphqlRequest } from './decode.ts';
-import { answeredErrors, refusalErrors, resultJson } from './errors.ts';
+import { responseErrors, refusalErrors, resultJson } from './errors.ts';
 import { DocumentCache } from './execution/document-cache.ts';
 import { Engine } from './execution/engine.ts';
 import { execute, type Prepared } from './execution/execute.ts';
@@ -179,7 +179,7 @@ export class GraphqlEdge {
     const warnings = isMutation ? this.#checkInputs(prepared) : [];
     context.text.isWrite ||= isMutation;
     const executed = await execute(prepared, context, undefined, context.text);
-    const errors = answeredErrors(executed.errors, this.#calls, exchange.requestId);
+    const errors = responseErrors(executed.errors, this.#calls, exchange.requestId);
     const code = errors[0]?.extensions.code ?? 'OK';
     return { status: 200, json: resultJson(errors, executed.data, warnings), code };
   }

@@ -46,22 +46,22 @@ export function refusalErrors(
   requestId: string,
 ): readonly AnsweredError[] {
   const errors: readonly unknown[] = thrown instanceof AggregateError ? thrown.errors : [thrown];
-  return answeredErrors(errors, calls, requestId);
+  return responseErrors(errors, calls, requestId);
 }
 
-export function answeredErrors(
+export function responseErrors(
   errors: readonly unknown[],
   calls: Calls,
   requestId: string,
 ): readonly AnsweredError[] {
-  const shown = errors.slice(0, ERRORS_MAX).map((error) => answeredError(error, calls, requestId));
-  const left = errors.length - shown.length;
-  if (left === 0) return shown;
-  const more = failure('INVALID_ARGUMENT', `There are ${left} more errors.`);
-  return [...shown, answeredError(new FailureException(more), calls, requestId)];
+  const shown = errors.slice(0, ERRORS_MAX).map((error) => responseError(error, calls, requestId));
+  const omitted = errors.length - shown.length;
+  if (omitted === 0) return shown;
+  const more = failure('INVALID_ARGUMENT', `There are ${omitted} more errors.`);
+  return [...shown, responseError(new FailureException(more), calls, requestId)];
 }
 
-function answeredError(error: unknown, calls: Calls, requestId: string): AnsweredError {
+function responseError(error: unknown, calls: Calls, requestId: string): AnsweredError {
   const found = graphqlFailureOf(error) ?? calls.failureOf(error, requestId);
   const { locations, path } = error instanceof GraphQLError ? error : {};
   return {

@@ -16,20 +16,20 @@ import { ValueRoom } from './value-room.ts';
 /** How many fields of a document may call the store concurrently. Each answer may have 4 MiB. */
 const RUNNING_MAX = 16;
 
-const LATE = 'The document timed out before this field ran.';
+const TIMED_OUT = 'The document timed out before this field ran.';
 
 /** The endpoint of each operation, made when it is first used. */
 export class Endpoints {
   readonly #calls: Calls;
-  readonly #made: { [Name in OperationName]?: MessageEndpoint<Name> } = {};
+  readonly #cache: { [Name in OperationName]?: MessageEndpoint<Name> } = {};
 
   constructor(calls: Calls) {
     this.#calls = calls;
   }
 
   of<Name extends OperationName>(name: Name): MessageEndpoint<Name> {
-    const made: { [Each in Name]?: MessageEndpoint<Each> } = this.#made;
-    return (made[name] ??= messageEndpoint(this.#calls, 'graphql', name));
+    const cache: { [Each in Name]?: MessageEndpoint<Each> } = this.#cache;
+    return (cache[name] ??= messageEndpoint(this.#calls, 'graphql', name));
   }
 }
 
@@ -38,7 +38,7 @@ export class GraphqlContext {
   readonly #endpoints: Endpoints;
   readonly #document: Call;
   readonly #deadlineMs: number;
-  readonly #room = new ValueRoom();
+  readonly #valueBudget = new ValueRoom();
   readonly #memory: AnswerMemory;
   readonly #running = new Semaphore(RUNNING_MAX);
 
@@ -75,7 +75,7 @@ export class GraphqlContext {
         memory: this.#memory,
         needsValue,
         request() {
-          if (timeoutMs < 1) throw new FailureException(failure('DEADLINE_EXCEEDED', LATE));
+          if (timeoutMs < 1) throw new FailureException(failure('DEADLINE_EXCEEDED', TIMED_OUT));
           return request;
         },
       });
@@ -85,10 +85,10 @@ export class GraphqlContext {
 
   /** The size of the values that the answer has so far. */
   get valueBytes(): number {
-    return this.#room.bytes;
+    return this.#valueBudget.bytes;
   }
 
   countValue(bytes: number): void {
-    this.#room.countValue(bytes);
+    this.#valueBudget.countValue(bytes);
   }
 }

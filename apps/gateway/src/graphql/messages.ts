@@ -62,15 +62,15 @@ function messageOf(schema: MessageSchema, args: Fields): Fields {
     if (value === undefined) continue;
     if (rule === 'map') message[name] = mapOf(value as readonly Tag[]);
     else if (rule === 'list')
-      message[name] = (value as unknown[]).map((each) => one(type, each, name));
-    else message[name] = one(type, value, name);
+      message[name] = (value as unknown[]).map((each) => convertValue(type, each, name));
+    else message[name] = convertValue(type, value, name);
   }
   return message;
 }
 
 type FieldType = MessageSchema['fields'][number]['type'];
 
-function one(type: FieldType, value: unknown, name: string): unknown {
+function convertValue(type: FieldType, value: unknown, name: string): unknown {
   if (typeof type === 'object') {
     return type.is === 'message' ? messageOf(type, value as Fields) : value;
   }

@@ -21,7 +21,7 @@ const shared = new ProtoWriter();
 export function encodePut({ namespace, key }: KeyName, done: PutOutcome): Buffer {
   const writer = shared.clear().text(1, namespace).bytes(2, key);
   writer.uint(3, done.version).uint(4, done.revision).uint(5, done.createRevision);
-  return times(writer, 6, done).finish();
+  return writeTimes(writer, 6, done).finish();
 }
 
 /** Encodes a `GetResponse`. */
@@ -30,7 +30,7 @@ export function encodeFound(name: KeyName, found: Found): Buffer {
 }
 
 /** Encodes a `GetResponse` without the bytes of its value, which must follow it. */
-export function encodeFoundBefore(name: KeyName, found: Found, valueBytes: number): Buffer {
+export function encodeFoundHead(name: KeyName, found: Found, valueBytes: number): Buffer {
   return writeFound(name, found).bytesToFollow(3, valueBytes).finish();
 }
 
@@ -41,7 +41,7 @@ function writeFound({ namespace, key }: KeyName, { entry, revision }: Found): Pr
     writer.message(5, (tag) => tag.entryText(1, name).entryText(2, value));
   }
   writer.uint(6, entry.version).uint(7, entry.createRevision).uint(8, entry.modRevision);
-  times(writer.uint(9, revision), 10, entry);
+  writeTimes(writer.uint(9, revision), 10, entry);
   if (entry.contentEncoding !== undefined) writer.text(13, entry.contentEncoding);
   if (entry.lease !== undefined) writer.uint(14, entry.lease);
   return writer.text(15, storedChecksumOf(entry));
@@ -53,15 +53,15 @@ export function encodeDeleted({ revision, existed }: DeletedOutcome): Buffer {
 }
 
 /** Writes created_at, updated_at and expires_at, which have consecutive field numbers. */
-function times(writer: ProtoWriter, field: number, of: Times): ProtoWriter {
-  timestamp(writer, field, of.createdAt);
-  timestamp(writer, field + 1, of.updatedAt);
-  if (of.expiresAt !== undefined) timestamp(writer, field + 2, of.expiresAt);
+function writeTimes(writer: ProtoWriter, field: number, of: Times): ProtoWriter {
+  writeTimestamp(writer, field, of.createdAt);
+  writeTimestamp(writer, field + 1, of.updatedAt);
+  if (of.expiresAt !== undefined) writeTimestamp(writer, field + 2, of.expiresAt);
   return writer;
 }
 
 /** Writes a `google.protobuf.Timestamp`. */
-function timestamp(writer: ProtoWriter, field: number, time: LogTimeMs): void {
+function writeTimestamp(writer: ProtoWriter, field: number, time: LogTimeMs): void {
   const millis = time % 1_000;
   writer.message(field, (inner) =>
     inner.uint(1, (time - millis) / 1_000).uint(2, millis * 1_000_000),

@@ -19,7 +19,7 @@ import { holdUntilSent } from './hold-until-sent.ts';
 import { rpcAttributes } from '../span-attributes.ts';
 
 /** The part of a caller's deadline that is reserved for sending the answer. */
-const ANSWER_MS_MAX = 50;
+const REPLY_MARGIN_MS_MAX = 50;
 
 export class GrpcCall implements TraceableCall {
   readonly arrivedMs: number;
@@ -91,9 +91,9 @@ export class GrpcCall implements TraceableCall {
   }
 
   /** Sends one message that ends with a large value. Propagates errors from reading the parts. */
-  async respondParts(before: Uint8Array, { bytes, parts }: OutgoingValue): Promise<void> {
+  async respondParts(head: Uint8Array, { bytes, parts }: OutgoingValue): Promise<void> {
     this.#stream = this.#call.stream();
-    await this.#stream.writeInParts(before.length + bytes, joined(before, parts));
+    await this.#stream.writeInParts(head.length + bytes, joined(head, parts));
   }
 
   /** Safe after a partial message, because clients discard the message if the status is an error. */
@@ -117,12 +117,12 @@ export function readMessage<Message>(bytes: Buffer, decode: (bytes: Buffer) => M
 }
 
 async function* joined(
-  before: Uint8Array,
+  head: Uint8Array,
   parts: AsyncIterable<Uint8Array>,
 ): AsyncGenerator<Uint8Array> {
   let isFirst = true;
   for await (const part of parts) {
-    yield isFirst ? Buffer.concat([before, part]) : part;
+    yield isFirst ? Buffer.concat([head, part]) : part;
     isFirst = false;
   }
 }
@@ -134,6 +134,9 @@ async function* joined(
  */
 export function timeoutOf({ timeoutMs, arrivedMs }: UnaryCall): number {
   if (timeoutMs === undefined) return Limits.timeoutMsDefault;
-  const leftMs = Math.floor(timeoutMs - (performance.now() - arrivedMs));
-  return Math.min(leftMs - Math.min(ANSWER_MS_MAX, Math.floor(leftMs / 10)), Limits.timeoutMsMax);
+  const remainingMs = Math.floor(timeoutMs - (performance.now() - arrivedMs));
+  return Math.min(
+    remainingMs - Math.min(REPLY_MARGIN_MS_MAX, Math.floor(remainingMs / 10)),
+    Limits.timeoutMsMax,
+  );
 }

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { hostileBytes } from '@kvstore/testing';
 import { readService } from './health.ts';
 import { readDelete, readGet, readPut } from './messages.ts';
-import { readQuestion } from './reflection.ts';
+import { readReflectionRequest } from './reflection.ts';
 import { loadProto } from '../../test-support/service-definition.ts';
 
 const corpus = join(import.meta.dirname, '../../testdata/hostile');
@@ -39,7 +39,11 @@ const messages = [
   // The service is in field 1. For reflection, a host is in field 1 and the name of a symbol in
   // field 4.
   ['health request', readService, Uint8Array.from(Buffer.from('\x0a\x03kvs'))],
-  ['reflection request', readQuestion, Uint8Array.from(Buffer.from('\x0a\x01h\x22\x03kvs'))],
+  [
+    'reflection request',
+    readReflectionRequest,
+    Uint8Array.from(Buffer.from('\x0a\x01h\x22\x03kvs')),
+  ],
 ] as const;
 
 // Any field may be missing, repeated or unknown.

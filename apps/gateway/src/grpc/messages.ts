@@ -60,7 +60,7 @@ export const ConsistencyNumber = {
 
 type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
-interface OpenConditions extends Mutable<Conditions> {
+interface MutableConditions extends Mutable<Conditions> {
   readonly mod_revision_in: number[];
   readonly mod_revision_not_in: number[];
 }
@@ -176,13 +176,13 @@ function readTag(reader: ProtoReader, into: Map<string, string> = new Map()): Ma
   return into;
 }
 
-function noConditions(): OpenConditions {
+function noConditions(): MutableConditions {
   return { exists: undefined, version: undefined, mod_revision_in: [], mod_revision_not_in: [] };
 }
 
 /** Merges the conditions into `earlier`, if given. */
 function readConditions(reader: ProtoReader, earlier: Conditions | undefined): Conditions {
-  const into = (earlier as OpenConditions | undefined) ?? noConditions();
+  const into = (earlier as MutableConditions | undefined) ?? noConditions();
   for (let field = reader.next(); field !== 0; field = reader.next()) {
     if (field === 1 && reader.is(VARINT)) into.exists = reader.bool();
     else if (field === 2 && reader.is(VARINT)) into.version = reader.uint64();

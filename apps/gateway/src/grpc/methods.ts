@@ -27,7 +27,7 @@ import {
   refuseField,
   valueInParts,
 } from '@kvstore/service';
-import { encodeDeleted, encodeFound, encodeFoundBefore, encodePut } from './encode.ts';
+import { encodeDeleted, encodeFound, encodeFoundHead, encodePut } from './encode.ts';
 import type { GrpcCall } from './grpc-call.ts';
 import { ConsistencyNumber, readDelete, readGet, readPut } from './messages.ts';
 
@@ -100,5 +100,5 @@ async function respondLarge(
   context: OperationContext,
 ): Promise<void> {
   const value = orThrow(await valueInParts(found, context));
-  await call.respondParts(encodeFoundBefore(read, found, value.bytes), value);
+  await call.respondParts(encodeFoundHead(read, found, value.bytes), value);
 }

@@ -6,7 +6,7 @@ import { GrpcStatus } from '@kvstore/contract';
 import type { Status } from '@kvstore/grpc';
 import { DecodeError } from '@kvstore/std';
 
-const NO_MESSAGE: Status = {
+const INVALID_MESSAGE: Status = {
   code: GrpcStatus.invalidArgument,
   message: 'The message is not a valid request for this method.',
 };
@@ -21,7 +21,7 @@ export function readRequest<Request>(
     return read(message);
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
-    refuse(NO_MESSAGE);
+    refuse(INVALID_MESSAGE);
     return undefined;
   }
 }

@@ -19,11 +19,11 @@ const FILES = [...fileDescriptors, ...standardDescriptors];
 const VERSIONS = ['v1', 'v1alpha'] as const;
 
 /** Fields of ServerReflectionRequest. */
-const Asked = { fileByName: 3, fileOfSymbol: 4, services: 7 } as const;
+const RequestField = { fileByName: 3, fileOfSymbol: 4, services: 7 } as const;
 /** Fields of ServerReflectionResponse. */
-const Told = { request: 2, files: 4, services: 6, error: 7 } as const;
+const ResponseField = { request: 2, files: 4, services: 6, error: 7 } as const;
 
-interface Question {
+interface ReflectionRequest {
   readonly request: Buffer;
   /** The number of the request field that is set. */
   readonly field: number;
@@ -34,33 +34,38 @@ export function serveReflection(server: RpcServer, services: readonly string[]):
   for (const version of VERSIONS) {
     const path = `/grpc.reflection.${version}.ServerReflection/ServerReflectionInfo`;
     server.bidiStream(path, (message, call) => {
-      const question = readRequest(message, readQuestion, (status) => call.end(status));
-      if (question !== undefined) call.write(answerTo(question, services));
+      const parsed = readRequest(message, readReflectionRequest, (status) => call.end(status));
+      if (parsed !== undefined) call.write(encodeResponse(parsed, services));
     });
   }
 }
 
-function answerTo({ request, field, name }: Question, services: readonly string[]): Buffer {
-  const writer = new ProtoWriter().bytes(Told.request, request);
-  if (field === Asked.services) {
+function encodeResponse(
+  { request, field, name }: ReflectionRequest,
+  services: readonly string[],
+): Buffer {
+  const writer = new ProtoWriter().bytes(ResponseField.request, request);
+  if (field === RequestField.services) {
     return writer
-      .message(Told.services, () => {
+      .message(ResponseField.services, () => {
         for (const service of services) writer.message(1, () => writer.text(1, service));
       })
       .finish();
   }
   const file = FILES.find(
     (each) =>
-      (field === Asked.fileByName && each.name === name) ||
-      (field === Asked.fileOfSymbol && each.symbols.includes(name)),
+      (field === RequestField.fileByName && each.name === name) ||
+      (field === RequestField.fileOfSymbol && each.symbols.includes(name)),
   );
   if (file === undefined) {
     return writer
-      .message(Told.error, () => writer.uint(1, GrpcStatus.notFound).text(2, `not found: ${name}`))
+      .message(ResponseField.error, () =>
+        writer.uint(1, GrpcStatus.notFound).text(2, `not found: ${name}`),
+      )
       .finish();
   }
   return writer
-    .message(Told.files, () => {
+    .message(ResponseField.files, () => {
       for (const each of withDependencies(file)) {
         writer.bytes(1, Buffer.from(each.base64, 'base64'));
       }
@@ -69,15 +74,19 @@ function answerTo({ request, field, name }: Question, services: readonly string[
 }
 
 /** The last field wins, as in every oneof. Throws `DecodeError`. */
-export function readQuestion(request: Buffer): Question {
+export function readReflectionRequest(request: Buffer): ReflectionRequest {
   const reader = new ProtoReader(request);
-  let question: Question = { request, field: 0, name: '' };
+  let parsed: ReflectionRequest = { request, field: 0, name: '' };
   for (let field = reader.next(); field !== 0; field = reader.next()) {
-    if (field === Asked.fileByName || field === Asked.fileOfSymbol || field === Asked.services) {
-      if (reader.is(WireType.bytes)) question = { request, field, name: reader.text() };
+    if (
+      field === RequestField.fileByName ||
+      field === RequestField.fileOfSymbol ||
+      field === RequestField.services
+    ) {
+      if (reader.is(WireType.bytes)) parsed = { request, field, name: reader.text() };
     } else reader.skip();
   }
-  return question;
+  return parsed;
 }
 
 function withDependencies(file: FileDescriptor): readonly FileDescriptor[] {

@@ -19,7 +19,7 @@ import type { Revision } from '@kvstore/std';
 import { originOfCall } from '../tls/client-certificate.ts';
 import { grpcFailure } from './grpc-failure.ts';
 
-const { request: asked, reply } = streamOf('Watch');
+const { request: requestSchema, reply } = streamOf('Watch');
 
 export function watchMethod({ calls, watches }: Service): StreamHandler {
   const begin = async (message: Buffer, call: StreamCall, output: StreamOutput): Promise<void> => {
@@ -28,7 +28,7 @@ export function watchMethod({ calls, watches }: Service): StreamHandler {
     if (call.isEnded) return;
     // Other refusals are reported and audited when the watch begins.
     if (isFailure(caller) && isOutage(caller)) return output.end(caller, undefined);
-    const watching = watches.watch('grpc', sender, decodeMessage(asked, message), output);
+    const watching = watches.watch('grpc', sender, decodeMessage(requestSchema, message), output);
     call.onDrain = () => watching.resume();
     call.onEnd = () => watching.close();
   };

@@ -19,9 +19,9 @@ const STALLED_MS = 30_000;
 export type ReadValue = Uint8Array | IncomingValue | Failure;
 
 export function readValue(request: IncomingMessage): Promise<ReadValue> | ReadValue {
-  const announced = request.headers['content-length'];
+  const contentLength = request.headers['content-length'];
   const isChunked = request.headers['transfer-encoding']?.toLowerCase() === 'chunked';
-  const bytes = announced === undefined ? undefined : Number(announced);
+  const bytes = contentLength === undefined ? undefined : Number(contentLength);
   if (bytes === undefined ? !isChunked : bytes <= Limits.inlineBytesMax) return readSmall(request);
   if (bytes !== undefined && bytes > Limits.valueBytesMax) return valueTooLarge(bytes);
   const parts = excludingBackpressure(request, partsOf(request));
@@ -32,15 +32,15 @@ export function readValue(request: IncomingMessage): Promise<ReadValue> | ReadVa
 export function readSmall(
   request: IncomingMessage,
 ): Promise<Uint8Array | Failure> | Uint8Array | Failure {
-  const announced = request.headers['content-length'];
+  const contentLength = request.headers['content-length'];
   const transfer = request.headers['transfer-encoding'];
   if (transfer !== undefined && transfer.toLowerCase() !== 'chunked') {
     return failure('INVALID_ARGUMENT', 'The only supported Transfer-Encoding is chunked.');
   }
-  if (announced === undefined && transfer === undefined) return EMPTY;
-  if (announced === '0') return EMPTY;
+  if (contentLength === undefined && transfer === undefined) return EMPTY;
+  if (contentLength === '0') return EMPTY;
   const { inlineBytesMax: max } = Limits;
-  if (Number(announced) > max) return valueTooLarge(Number(announced), max);
+  if (Number(contentLength) > max) return valueTooLarge(Number(contentLength), max);
   return new Promise((resolve) => new BodyReader(request, resolve));
 }
 
@@ -48,7 +48,11 @@ async function* partsOf(request: IncomingMessage): AsyncGenerator<Uint8Array> {
   // Do not destroy the request, because the client must still get the answer.
   const parts = request.iterator({ destroyOnReturn: false }) as AsyncIterator<Buffer>;
   try {
-    for (let next = await inTime(parts); next.done !== true; next = await inTime(parts)) {
+    for (
+      let next = await nextWithTimeout(parts);
+      next.done !== true;
+      next = await nextWithTimeout(parts)
+    ) {
       yield next.value;
     }
   } finally {
@@ -59,7 +63,7 @@ async function* partsOf(request: IncomingMessage): AsyncGenerator<Uint8Array> {
 }
 
 /** Returns the next part. Throws `FailureException` if the client has stalled or disconnected. */
-async function inTime(parts: AsyncIterator<Buffer>): Promise<IteratorResult<Buffer>> {
+async function nextWithTimeout(parts: AsyncIterator<Buffer>): Promise<IteratorResult<Buffer>> {
   let timer: NodeJS.Timeout | undefined;
   const stalled = new Promise<never>((_resolve, reject) => {
     const detail = 'No further part of the value arrived for 30 s.';
@@ -69,13 +73,13 @@ async function inTime(parts: AsyncIterator<Buffer>): Promise<IteratorResult<Buff
   try {
     return await Promise.race([parts.next(), stalled]);
   } catch (error) {
-    throw error instanceof FailureException ? error : new FailureException(CUT);
+    throw error instanceof FailureException ? error : new FailureException(BODY_TRUNCATED);
   } finally {
     clearTimeout(timer);
   }
 }
 
-const CUT = failure(
+const BODY_TRUNCATED = failure(
   'INVALID_ARGUMENT',
   'The connection closed before the whole body was received.',
 );
@@ -108,7 +112,7 @@ class BodyReader {
 
   /** The client has disconnected. The answer cannot be sent, but the handler must end. */
   readonly #onError = (): void => {
-    this.#stop(CUT);
+    this.#stop(BODY_TRUNCATED);
   };
 
   #stop(refusal: Failure): void {

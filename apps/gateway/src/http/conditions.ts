@@ -124,7 +124,7 @@ export function explainCondition(fields: KeyFields, failed: Failure): Failure {
 }
 
 /** The current entity tag of the key, for a retry. */
-export function presentTag({ extra }: Failure): string | undefined {
+export function currentEntityTag({ extra }: Failure): string | undefined {
   const modRevision = extra?.['mod_revision'];
   if (typeof modRevision !== 'number' || modRevision === 0) return undefined;
   return entityTag(revision(modRevision));

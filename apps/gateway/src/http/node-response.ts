@@ -11,7 +11,7 @@ export function isBackedUp({ socket }: ServerResponse): boolean {
  * Waits until the client has read what was written. Returns false if the client has disconnected,
  * or stalled and was cut off.
  */
-export function isDrained(response: ServerResponse, stallMsMax: number): Promise<boolean> {
+export function waitForDrain(response: ServerResponse, stallMsMax: number): Promise<boolean> {
   return new Promise((resolve) => {
     const settle = (result: boolean): void => {
       clearTimeout(stalled);
@@ -40,7 +40,7 @@ export async function writeParts(
   try {
     for await (const part of parts) {
       if (response.destroyed) return;
-      if (!response.write(part) && !(await isDrained(response, stallMsMax))) return;
+      if (!response.write(part) && !(await waitForDrain(response, stallMsMax))) return;
     }
   } catch (error) {
     response.destroy();

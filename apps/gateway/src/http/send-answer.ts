@@ -32,9 +32,9 @@ interface Resources {
 }
 
 /** The hot edge joins pipelined answers up to this size into one write. */
-const JOINED_BYTES_MAX = 8 * 1024;
+const COALESCED_BYTES_MAX = 8 * 1024;
 /** A document is encoded only once if it fits in this fraction of the limit for one answer. */
-const KEPT_SHARE = 1 / 32;
+const BUFFERED_FRACTION = 1 / 32;
 
 /** The caller has reserved the body's size in `memory`. */
 export function sendBytes(
@@ -43,7 +43,7 @@ export function sendBytes(
   body: Uint8Array,
   memory: AnswerMemory,
 ): Promise<void> | void {
-  if (!memory.isCounted || isTakenAtOnce(exchange, body))
+  if (!memory.isCounted || canWriteImmediately(exchange, body))
     return exchange.respond(status, fields, body);
   memory.settle();
   return exchange.respondParts(status, fields, {
@@ -101,7 +101,7 @@ async function measure(
   memory: AnswerMemory,
   kept: Buffer[],
 ): Promise<Measured> {
-  const keptBytesMax = memory.budget.answerBytesMax * KEPT_SHARE;
+  const keptBytesMax = memory.budget.answerBytesMax * BUFFERED_FRACTION;
   const bytesBefore = memory.bytes;
   let bytes = kept.reduce((sum, piece) => sum + piece.length, 0);
   let isKeeping = true;
@@ -130,12 +130,12 @@ async function sendInPieces(
 ): Promise<void> {
   const { bytes, kept } = await measuring;
   memory.settle();
-  const parts = kept === undefined ? inTurns(pieces()) : slicesOf(kept);
+  const parts = kept === undefined ? oneAtEachTurn(pieces()) : slicesOf(kept);
   await exchange.respondParts(status, fields, { kind: 'value', bytes, parts });
 }
 
-function isTakenAtOnce({ socket }: KeyExchange, body: Uint8Array): boolean {
-  return body.length <= JOINED_BYTES_MAX && socket.writableLength === 0;
+function canWriteImmediately({ socket }: KeyExchange, body: Uint8Array): boolean {
+  return body.length <= COALESCED_BYTES_MAX && socket.writableLength === 0;
 }
 
 /** Splits buffers into small parts, so that a slow client can read each one within the stall timeout. */
@@ -147,7 +147,7 @@ async function* slicesOf(buffers: readonly Uint8Array[]): AsyncGenerator<Uint8Ar
 }
 
 /** Lets other requests run after each piece, even if the client never makes the writer wait. */
-async function* inTurns(pieces: Iterable<Buffer>): AsyncGenerator<Buffer> {
+async function* oneAtEachTurn(pieces: Iterable<Buffer>): AsyncGenerator<Buffer> {
   for (const piece of pieces) {
     yield piece;
     await ownTurn();

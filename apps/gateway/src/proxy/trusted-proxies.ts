@@ -43,7 +43,8 @@ export class TrustedProxies implements Proxy {
    */
   inspect(connection: Duplex): void {
     const { remoteAddress } = connection as Partial<Socket>;
-    if (remoteAddress !== undefined && this.#has(remoteAddress)) registerProxy(connection, this);
+    if (remoteAddress !== undefined && this.#isTrusted(remoteAddress))
+      registerProxy(connection, this);
   }
 
   read(forwardedFor: string | undefined, clientCert: string | undefined): Forwarded {
@@ -63,12 +64,12 @@ export class TrustedProxies implements Proxy {
       const [, withPort, inBrackets, address = withPort ?? inBrackets] = HOP.exec(hop.trim()) ?? [];
       if (address === undefined || isIP(address) === 0) break;
       client = address;
-      if (!this.#has(address)) break;
+      if (!this.#isTrusted(address)) break;
     }
     return client;
   }
 
-  #has(address: string): boolean {
+  #isTrusted(address: string): boolean {
     return this.#networks.check(address, familyOf(address));
   }
 }

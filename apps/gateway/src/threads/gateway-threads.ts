@@ -9,7 +9,7 @@ import type { FeatureConfig } from '@kvstore/features/options';
 import type { GatewayThread } from '@kvstore/lifecycle';
 import type { MetricRegistry } from '@kvstore/metrics';
 import {
-  type HealthQuestion,
+  type HealthQuery,
   type HealthRegistry,
   type ServiceStart,
   ServiceThread,
@@ -61,7 +61,7 @@ export class GatewayThreads implements ServingThreads {
       etcd: this.#port('etcd', metrics),
     };
     linkClient(main.client, thread, this.#board);
-    thread.channel(Topic.health, (question: HealthQuestion) => health.answer(question));
+    thread.channel(Topic.health, (question: HealthQuery) => health.answer(question));
     const identityCalls = IDENTITY_CALLS.filter((name) => identity[name] !== undefined);
     for (const name of identityCalls) {
       thread.channel<number, unknown>(name, (timeoutMs) => identity[name]?.(timeoutMs));

@@ -17,7 +17,7 @@ import type { PortName } from './ports.ts';
 export const IDENTITY_CALLS = ['addresses', 'invite', 'backups', 'openGateways'] as const;
 
 export const Topic = {
-  /** To the main thread: a `HealthQuestion`. */
+  /** To the main thread: a `HealthQuery`. */
   health: 'health',
   /** To a gateway thread: start the client of the cluster. */
   connect: 'connect',

@@ -16,7 +16,7 @@ import type { EventLog } from '@kvstore/lifecycle/logs';
 import { MetricRegistry, observeThread } from '@kvstore/metrics';
 import {
   type CheckResult,
-  type HealthQuestion,
+  type HealthQuery,
   joinThreads,
   limitGarbage,
   statelessThreadStart,
@@ -58,7 +58,7 @@ await runMain(async () => {
     },
   );
   linkClient(client, thread, board);
-  const checks = thread.channel<HealthQuestion, readonly CheckResult[]>(Topic.health);
+  const checks = thread.channel<HealthQuery, readonly CheckResult[]>(Topic.health);
   health.delegate((question) => checks.ask(MAIN, question));
   const connections = new ThreadConnections(thread, await gateway.acceptors());
   shutdown.add('client', async () => client.stop());

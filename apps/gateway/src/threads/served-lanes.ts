@@ -27,10 +27,10 @@ export class ServedLanes {
   readonly #servers: PortServer[] = [];
 
   /**
-   * `onPulse` is called before forwarding a periodic status message: the leader's mark or a
+   * `onControlMessage` is called before forwarding a periodic status message: the leader's mark or a
    * storage's beacon. The calls never stop, because the node's own storage always sends beacons.
    */
-  constructor(options: ClusterClientOptions, board: ClusterBoard, onPulse: () => void) {
+  constructor(options: ClusterClientOptions, board: ClusterBoard, onControlMessage: () => void) {
     const { lanes, diskTag } = options;
     board.diskTag = diskTag?.();
     const frames = gatewayFrames(options);
@@ -39,7 +39,7 @@ export class ServedLanes {
     this.#control = new ThreadLane(lanes.control, () => {
       board.diskTag = diskTag?.();
       for (const server of this.#servers) server.publishStatus();
-      onPulse();
+      onControlMessage();
       return EVERY_THREAD;
     });
   }
@@ -47,9 +47,9 @@ export class ServedLanes {
   /** Returns the port ends for the thread with this index. */
   serve(index: number): Readonly<Record<keyof Lanes, PortEnd>> {
     const served = (bus: Bus): PortEnd => {
-      const [here, there] = openPort();
-      this.#servers.push(new PortServer(here, bus));
-      return there;
+      const [localEnd, threadEnd] = openPort();
+      this.#servers.push(new PortServer(localEnd, bus));
+      return threadEnd;
     };
     return {
       data: served(this.#data.busOf(index, this.#rounds?.requestOf(index))),

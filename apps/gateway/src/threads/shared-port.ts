@@ -30,7 +30,7 @@ export class SharedPort {
   readonly #connectionsMax: number;
   readonly #servers: Server[] = [];
   readonly #logFull: () => void;
-  readonly #logLost: (error: unknown) => void;
+  readonly #logTransferFailure: (error: unknown) => void;
 
   constructor(name: PortName, parts: SharedPortParts) {
     const { thread, log } = parts;
@@ -44,7 +44,7 @@ export class SharedPort {
       const remedy = 'let clients share connections, raise max_connections, or add a gateway';
       log.event('error', full, { remedy });
     });
-    this.#logLost = rarely((err: unknown) => {
+    this.#logTransferFailure = rarely((err: unknown) => {
       const remedy = 'raise the limit of open files';
       log.event('error', 'a connection could not be passed to a gateway thread', { err, remedy });
     });
@@ -70,13 +70,13 @@ export class SharedPort {
   }
 
   async #bind(host: string, port: number): Promise<AddressInfo> {
-    const server = createServer({ pauseOnConnect: true }, (socket) => this.#pass(socket));
+    const server = createServer({ pauseOnConnect: true }, (socket) => this.#dispatch(socket));
     await once(server.listen(port, host), 'listening');
     this.#servers.push(server);
     return server.address() as AddressInfo;
   }
 
-  #pass(socket: Socket): void {
+  #dispatch(socket: Socket): void {
     const index = this.#counts.assign(this.#connectionsMax);
     if (index === undefined) {
       socket.destroy();
@@ -87,7 +87,7 @@ export class SharedPort {
     } catch (error) {
       this.#counts.release(index);
       socket.destroy();
-      this.#logLost(error);
+      this.#logTransferFailure(error);
     }
   }
 }

@@ -3,7 +3,7 @@ import { PassThrough } from 'node:stream';
 import { readCredentials } from '@kvstore/service';
 import { Authority, withOpenssl } from '../../../../test/support/certificates.ts';
 import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
-import { credentialsOn, noteCertificate } from './client-certificate.ts';
+import { credentialsOn, recordCertificate } from './client-certificate.ts';
 
 const folder = temporaryDirectory();
 const authority = new Authority(folder.path, 'ca');
@@ -18,7 +18,7 @@ withOpenssl.each([
 ])('the subject /CN=%s names the user %j', (name, username) => {
   const { cert } = authority.issue('client', { name, use: 'clientAuth' });
   const connection = new PassThrough();
-  noteCertificate(connection, new X509Certificate(cert));
+  recordCertificate(connection, new X509Certificate(cert));
   const shown = readCredentials(credentialsOn(connection, undefined, undefined) ?? '');
   expect(shown).toEqual({ kind: 'certificate', username });
 });
@@ -33,7 +33,7 @@ withOpenssl.each([
 ])('the subject %s with the names %j names the user %j', (name, names, username) => {
   const { cert } = authority.issue('client', { name, names, use: 'clientAuth' });
   const connection = new PassThrough();
-  noteCertificate(connection, new X509Certificate(cert));
+  recordCertificate(connection, new X509Certificate(cert));
   const shown = readCredentials(credentialsOn(connection, undefined, undefined) ?? '');
   expect(shown).toEqual({ kind: 'certificate', username });
 });

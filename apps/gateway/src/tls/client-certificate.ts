@@ -13,13 +13,13 @@ import {
   clientAddressOf,
   type Credentials,
   type Sender,
-  sentFrom,
+  withSenderAddress,
 } from '@kvstore/service';
 import { type Forwarded, forwardedOfCall, forwardedOfRequest } from '../proxy/forwarded.ts';
 import { spiffeIdOf } from './spiffe-id.ts';
 
 /** The parts of a gRPC call that carry credentials. */
-interface ShowingCall {
+interface CallWithCredentials {
   readonly metadata: Metadata;
   readonly socket: Duplex;
 }
@@ -27,14 +27,14 @@ interface ShowingCall {
 /** Who has sent a request, and from where. */
 export type Origin = Required<Pick<Sender, 'credentials' | 'forwardedFor'>>;
 
-const ofConnections = new WeakMap<Duplex, string>();
+const certificateCredentials = new WeakMap<Duplex, string>();
 
-export function noteCertificate(
+export function recordCertificate(
   connection: Duplex,
   certificate: X509Certificate | undefined,
 ): void {
   if (certificate === undefined) return;
-  ofConnections.set(connection, certificateOf(usernameOf(certificate)));
+  certificateCredentials.set(connection, certificateOf(usernameOf(certificate)));
 }
 
 export function credentialsOn(
@@ -44,15 +44,15 @@ export function credentialsOn(
 ): Credentials {
   if (authorization !== undefined) {
     const address = forwarded?.address ?? (connection as Partial<Socket>).remoteAddress;
-    return sentFrom(address, authorization);
+    return withSenderAddress(address, authorization);
   }
-  if (forwarded?.replacesCertificate !== true) return ofConnections.get(connection);
+  if (forwarded?.replacesCertificate !== true) return certificateCredentials.get(connection);
   return forwarded.spiffeId === undefined ? undefined : certificateOf(forwarded.spiffeId);
 }
 
 /** Builds credentials from an `Authorization` that arrives in a WebSocket message. */
 export function credentialsFrom(sender: Sender, authorization: string): Credentials {
-  return sentFrom(clientAddressOf(sender), authorization);
+  return withSenderAddress(clientAddressOf(sender), authorization);
 }
 
 export function originOfRequest(
@@ -64,7 +64,7 @@ export function originOfRequest(
   return { credentials, forwardedFor: forwarded?.address };
 }
 
-export function originOfCall(call: ShowingCall): Origin {
+export function originOfCall(call: CallWithCredentials): Origin {
   const forwarded = forwardedOfCall(call);
   const credentials = credentialsOn(call.socket, call.metadata.get('authorization'), forwarded);
   return { credentials, forwardedFor: forwarded?.address };

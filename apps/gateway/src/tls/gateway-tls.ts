@@ -17,7 +17,7 @@ import {
   TlsListener,
   type TlsListenerOptions,
 } from '@kvstore/tls';
-import { noteCertificate } from './client-certificate.ts';
+import { recordCertificate } from './client-certificate.ts';
 import { observeTls } from './tls-metrics.ts';
 
 type TlsConfig = Pick<
@@ -56,9 +56,9 @@ export class GatewayTls {
     this.#config = config;
     this.#identity = identity;
     const count = observeTls(metrics, () => this.#identity.validToMs);
-    const tell = tellRefusals(log, count);
+    const logRefusal = tellRefusals(log, count);
     this.#onRefused = (refusal) => {
-      tell(refusal);
+      logRefusal(refusal);
       const { cause, address } = refusal;
       if (cause === 'certificate' || cause === 'no-certificate')
         audit?.refusedHandshake(address, cause);
@@ -74,8 +74,8 @@ export class GatewayTls {
   /** Returns undefined if the ports have no TLS. Throws `StartError`. */
   static async open(config: TlsConfig, parts: Parts): Promise<GatewayTls | undefined> {
     const { tlsCertFile: certFile, tlsKeyFile: keyFile, tlsCaFile: caFile } = config;
-    if (!isAskedFor(config)) {
-      const warning = switchedOff(config);
+    if (!isTlsEnabled(config)) {
+      const warning = ignoredSettingsWarning(config);
       if (warning !== undefined) parts.log.event('warn', warning, {});
       return undefined;
     }
@@ -143,7 +143,7 @@ export class GatewayTls {
       clientAuth: CLIENT_AUTH[this.#config.tlsClientAuth],
       cipherSuites: this.#config.tlsCipherSuites,
       onSecure(socket, protocol) {
-        noteCertificate(socket, socket.getPeerX509Certificate());
+        recordCertificate(socket, socket.getPeerX509Certificate());
         onSecure(socket, protocol);
       },
       protocols,
@@ -164,18 +164,22 @@ export class GatewayTls {
  * Any TLS setting enables TLS. A setting without a certificate is a mistake, and must not leave the
  * ports unencrypted.
  */
-function isAskedFor(config: TlsConfig): boolean {
+function isTlsEnabled(config: TlsConfig): boolean {
   const { tlsEnabled, tlsCertFile, tlsKeyFile, tlsCaFile, tlsClientAuth } = config;
   if (tlsEnabled !== undefined) return tlsEnabled === 'true';
-  const isNamed = [tlsCertFile, tlsKeyFile, tlsCaFile].some((path) => path !== undefined);
-  return isNamed || tlsClientAuth !== 'no_client_cert';
+  const hasFiles = [tlsCertFile, tlsKeyFile, tlsCaFile].some((path) => path !== undefined);
+  return hasFiles || tlsClientAuth !== 'no_client_cert';
 }
 
 /**
  * Describes the settings that `tls.enabled: false` overrides. `ca_file` is not among them, because
  * `join` also uses it.
  */
-function switchedOff({ tlsCertFile, tlsKeyFile, tlsClientAuth }: TlsConfig): string | undefined {
+function ignoredSettingsWarning({
+  tlsCertFile,
+  tlsKeyFile,
+  tlsClientAuth,
+}: TlsConfig): string | undefined {
   const cause = 'tls.enabled is false: the ports have no TLS';
   if (tlsClientAuth !== 'no_client_cert') {
     return `${cause}, and clients connect without a certificate although tls.client_auth is ${tlsClientAuth}`;
@@ -192,11 +196,11 @@ export function tellRefusals(
   log: EventLog,
   count: (cause: Refusal['cause']) => void,
 ): (refusal: Refusal) => void {
-  const tellers = new Map<Refusal['cause'], (line: string) => void>();
+  const loggers = new Map<Refusal['cause'], (line: string) => void>();
   return ({ cause, detail, address = 'an unknown address' }) => {
     count(cause);
-    const tell = tellers.get(cause) ?? rarely((line: string) => log.event('warn', line, {}));
-    tellers.set(cause, tell);
-    tell(`a connection from ${address} was refused: ${detail}`);
+    const logRefusal = loggers.get(cause) ?? rarely((line: string) => log.event('warn', line, {}));
+    loggers.set(cause, logRefusal);
+    logRefusal(`a connection from ${address} was refused: ${detail}`);
   };
 }

@@ -5,19 +5,19 @@ import { shellWord } from '@kvstore/std';
 /** `nodeFlags`: the options of the new node that the command was given. */
 export function resultText(restored: RestoredFiles, nodeFlags: readonly string[]): string {
   const { source, keys, expiredKeys, leasedKeys, settings, newRevision } = restored;
-  const named = (outcome: string): string =>
+  const settingsWith = (outcome: string): string =>
     Object.entries(settings)
       .flatMap(([name, each]) => (each === outcome ? [name] : []))
       .join(', ');
   const start = ['kvstore', 'start', ...nodeFlags].map(shellWord).join(' ');
   const lines = [
-    `Restored ${keysOf(keys)} as of ${source.time}, revision ${source.revision}.`,
+    `Restored ${formatKeyCount(keys)} as of ${source.time}, revision ${source.revision}.`,
     `They come from the cluster ${source.cluster} (${source.clusterId}), and its backup ${source.backup}.`,
-    expiredKeys > 0 && `Left out ${keysOf(expiredKeys)}: their time to live had passed.`,
+    expiredKeys > 0 && `Left out ${formatKeyCount(expiredKeys)}: their time to live had passed.`,
     leasedKeys > 0 &&
-      `Left out ${keysOf(leasedKeys)}: they were attached to leases of the old cluster.`,
-    named('restored') && `Restored from the backup: ${named('restored')}.`,
-    named('none') && `Not set in the backup: ${named('none')}.`,
+      `Left out ${formatKeyCount(leasedKeys)}: they were attached to leases of the old cluster.`,
+    settingsWith('restored') && `Restored from the backup: ${settingsWith('restored')}.`,
+    settingsWith('none') && `Not set in the backup: ${settingsWith('none')}.`,
     `The store is at revision ${newRevision}. Start it with these options: ${start}`,
     'A backup has no token, TLS or cluster options, so add those that the node should have.',
     'If a node is already waiting on this directory, restart that node instead.',
@@ -27,7 +27,7 @@ export function resultText(restored: RestoredFiles, nodeFlags: readonly string[]
 }
 
 /** Shows the phase and its percentage in one line of a terminal. `end` clears that line. */
-export function progressOn(
+export function progressReporter(
   output: NodeJS.WriteStream,
 ): RestoreFilesOptions['progress'] & { end(): void } {
   let [phase, total, shown] = ['', 0, ''];
@@ -42,6 +42,6 @@ export function progressOn(
   };
 }
 
-function keysOf(number: number): string {
+function formatKeyCount(number: number): string {
   return `${number.toLocaleString('en')} ${number === 1 ? 'key' : 'keys'}`;
 }

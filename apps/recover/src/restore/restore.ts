@@ -24,7 +24,7 @@ import { systemClock, systemTimers } from '@kvstore/lifecycle';
 import { acquireDirectoryLock } from '@kvstore/sqlite';
 import type { NodeId } from '@kvstore/std';
 import { foundCluster } from '../new-cluster.ts';
-import { ownAs } from '../private-copy.ts';
+import { copyOwnership } from '../private-copy.ts';
 import { foldersWithData } from '../survivor.ts';
 
 export interface RestoreOptions extends Omit<RestoreFilesOptions, 'store'> {
@@ -75,7 +75,7 @@ async function build(root: string, options: RestoreOptions): Promise<RestoredFil
   };
   const restored = await restoreFiles({ ...options, store });
   await foundCluster(root, { cluster, node }, { ...restored, epoch: 0 }, keyring);
-  ownAs(dataDir, root);
+  copyOwnership(dataDir, root);
   await sync(...['storage/g0', 'storage', 'consensus', ''].map((folder) => join(root, folder)));
   return restored;
 }

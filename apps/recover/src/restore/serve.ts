@@ -10,11 +10,11 @@ import { configureOutbound, nodeIdOf, openKeyring } from '@kvstore/process';
 import { assert } from '@kvstore/std';
 import { explainError } from '../failure.ts';
 import { HELP, parseOptions, type RestorePoint } from './arguments.ts';
-import { progressOn, resultText } from './report.ts';
+import { progressReporter, resultText } from './report.ts';
 import { restore } from './restore.ts';
 
 /** Why: the store's timers do not keep the process alive. */
-const awake = setInterval(() => undefined, 60_000);
+const keepAlive = setInterval(() => undefined, 60_000);
 
 await runMain(async () => {
   try {
@@ -36,7 +36,7 @@ await runMain(async () => {
     } else throw error;
   }
 });
-clearInterval(awake);
+clearInterval(keepAlive);
 
 async function run(
   config: Config & FeatureConfig,
@@ -60,7 +60,7 @@ async function run(
   const target = await openTarget(destination.target).catch((error: unknown) => {
     throw withCopyHint(error, config);
   });
-  const progress = progressOn(process.stderr);
+  const progress = progressReporter(process.stderr);
   try {
     const restored = await restore({
       dataDir,

@@ -22,9 +22,9 @@ export interface Call {
 }
 
 /** Members of version 0.2 pause for up to 5 s between two calls, later ones for up to 1 s. */
-const SILENCE_MS = 6_000;
+const CALL_WINDOW_MS = 6_000;
 /** On a single machine, members call four times a second. A node takes about that long to start anyway. */
-const LAPTOP_SILENCE_MS = 300;
+const LOOPBACK_CALL_WINDOW_MS = 300;
 const SECRET_BYTES = 32;
 const GROUP = 'g0';
 
@@ -66,16 +66,16 @@ export class ClusterCalls {
     }
   }
 
-  /** The last call, if it arrived within `SILENCE_MS`. */
+  /** The last call, if it arrived within `CALL_WINDOW_MS`. */
   get recent(): Call | undefined {
     if (this.#last === undefined) return undefined;
-    return performance.now() - this.#last.atMs < SILENCE_MS ? this.#last.call : undefined;
+    return performance.now() - this.#last.atMs < CALL_WINDOW_MS ? this.#last.call : undefined;
   }
 
   /** How much longer this node has to listen until every running member has called. */
   get listenMs(): number {
-    const silenceMs = this.isOnLaptop ? LAPTOP_SILENCE_MS : SILENCE_MS;
-    return Math.max(0, this.#openedAtMs + silenceMs - performance.now());
+    const windowMs = this.isOnLaptop ? LOOPBACK_CALL_WINDOW_MS : CALL_WINDOW_MS;
+    return Math.max(0, this.#openedAtMs + windowMs - performance.now());
   }
 
   async close(): Promise<void> {
@@ -97,12 +97,12 @@ export class ClusterCalls {
       },
       host: this.endpoint.host,
       port: this.endpoint.port,
-      onRefused: (refusal) => this.#hear(refusal),
+      onRefused: (refusal) => this.#recordCall(refusal),
     });
     this.#openedAtMs = performance.now();
   }
 
-  #hear({ call: names, address = 'an unknown address' }: LinkRefusal): void {
+  #recordCall({ call: names, address = 'an unknown address' }: LinkRefusal): void {
     // Validate the names, because they appear in the log and in answers.
     if (names === undefined || !isNodeId(names.from) || !isNodeId(names.to)) return;
     const call = { ...names, address };

@@ -1,6 +1,6 @@
 import { SeededRandom } from '@kvstore/std';
 import { decideInit } from './decide-init.ts';
-import type { Surveyed } from './survey.ts';
+import type { NodeSurvey } from './survey.ts';
 
 type State = 'down' | 'waiting' | 'founding' | 'store';
 
@@ -20,7 +20,7 @@ test('no node founds a cluster once data has appeared on it or on another node',
   expect(decideInit({ ...ALONE, nodes })).toMatchObject({ code: 'CONDITION_FAILED' });
 });
 
-function answerOf(state: State, address: string): Surveyed {
+function answerOf(state: State, address: string): NodeSurvey {
   if (state === 'store') return { address, kind: 'store' };
   if (state === 'down') return { address, kind: 'silent', problem: 'refused' };
   return { address, kind: 'waiting', node: { process: address, founding: state === 'founding' } };
@@ -36,7 +36,7 @@ function foundersOfRun(seed: number): number {
     address,
     state: 'waiting' as State,
     hasFounded: false,
-    answers: [] as Surveyed[],
+    answers: [] as NodeSurvey[],
   }));
   for (let step = 0; step < 200; step++) {
     const node = nodes[random.below(nodes.length)]!;

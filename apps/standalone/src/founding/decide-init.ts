@@ -7,12 +7,12 @@
  */
 import { failure, type Failure } from '@kvstore/contract';
 import type { Reason } from './late-data.ts';
-import { holdersOfData, type Surveyed } from './survey.ts';
+import { holdersOfData, type NodeSurvey } from './survey.ts';
 
 export interface InitFacts {
   /** See `WaitingNode.process`. */
   readonly process: string;
-  readonly nodes: readonly Surveyed[];
+  readonly nodes: readonly NodeSurvey[];
   /** Whether members of a cluster are dialing this address. */
   readonly isCalled: boolean;
   /** Whether the node has not yet listened long enough to rule out such calls. */
@@ -35,7 +35,7 @@ export function decideInit(facts: InitFacts): 'found' | 'exists' | Failure {
     each.kind === 'silent' ? `${each.address} (${each.problem})` : [],
   );
   if (silent.length > 0) {
-    return later(
+    return retryLater(
       `No store can be created while ${silent.join(', ')} may hold an existing store. Start every node listed in join, then retry.`,
     );
   }
@@ -43,16 +43,18 @@ export function decideInit(facts: InitFacts): 'found' | 'exists' | Failure {
     each.kind === 'waiting' && each.node.process !== process ? each.node : [],
   );
   if (others.some(({ founding }) => founding)) {
-    return later('Another node is running kvstore init. Try again.');
+    return retryLater('Another node is running kvstore init. Try again.');
   }
   if (isListening) {
-    return later('This node is still checking whether an existing cluster expects it. Try again.');
+    return retryLater(
+      'This node is still checking whether an existing cluster expects it. Try again.',
+    );
   }
   return 'found';
 }
 
 /** Explains which waiting nodes already hold data. Returns undefined if none does. */
-export function dataElsewhere(nodes: readonly Surveyed[]): Reason | undefined {
+export function dataElsewhere(nodes: readonly NodeSurvey[]): Reason | undefined {
   const holders = holdersOfData(nodes).join(', ');
   if (holders === '') return undefined;
   return {
@@ -61,6 +63,6 @@ export function dataElsewhere(nodes: readonly Surveyed[]): Reason | undefined {
   };
 }
 
-function later(detail: string): Failure {
+function retryLater(detail: string): Failure {
   return failure('UNAVAILABLE', detail, { retryAfterMs: 500 });
 }

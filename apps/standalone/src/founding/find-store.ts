@@ -19,14 +19,14 @@ import { survey } from './survey.ts';
 import { type OnFounded, waitForStore } from './wait-for-store.ts';
 
 /** The result for a node that runs standalone: it opens its own store, or creates one. */
-export interface Alone {
+export interface StandaloneStart {
   readonly calls: ClusterCalls | undefined;
   /** Set if `kvstore init` waits for its answer. */
   readonly onFounded?: OnFounded;
 }
 
 /** Resolves with undefined when the node has joined a cluster. Throws `StartError`. */
-export async function findStore(start: ServiceStart): Promise<Alone | undefined> {
+export async function findStore(start: ServiceStart): Promise<StandaloneStart | undefined> {
   const { config } = start;
   const dataDir = resolve(config.dataDir);
   const waitsForInit = config.waitForInit === 'true';

@@ -14,7 +14,7 @@ export interface Reason {
 }
 
 /** Any of these entries marks a folder as a node's data. */
-const OF_A_NODE = ['identity.json', 'peers.json', 'consensus', 'storage'];
+const NODE_FILES = ['identity.json', 'peers.json', 'consensus', 'storage'];
 
 export class LateData {
   readonly #dataDir: string;
@@ -52,7 +52,7 @@ function nodeFilesIn(dataDir: string): readonly string[] {
   try {
     return readdirSync(dataDir)
       .filter((folder) => folder !== RESTORING)
-      .flatMap((folder) => OF_A_NODE.map((name) => join(dataDir, folder, name)))
+      .flatMap((folder) => NODE_FILES.map((name) => join(dataDir, folder, name)))
       .filter((path) => existsSync(path));
   } catch {
     return [];

@@ -24,13 +24,13 @@ const POLL_MS = 5;
 /** A longer wait is explained in the log. */
 const NOTICEABLE_MS = 1_000;
 /** A loopback-only node frees the link port after this time: other programs may want it. */
-const LAPTOP_LISTEN_MS = 10_000;
+const LOOPBACK_LISTEN_MS = 10_000;
 
 export class NewStoreGuard {
   readonly #start: ServiceStart;
   readonly #calls: ClusterCalls;
   #use: () => StoreUse = () => 'replaying';
-  #isGivingWay = false;
+  #isYielding = false;
   #isUnusedAtStop = false;
 
   /**
@@ -44,7 +44,7 @@ export class NewStoreGuard {
       if (this.#isUnusedAtStop) await setStoreAside(resolve(start.config.dataDir));
     });
     if (calls.isOnLaptop)
-      setTimeout(() => void calls.close().catch(crash), LAPTOP_LISTEN_MS).unref();
+      setTimeout(() => void calls.close().catch(crash), LOOPBACK_LISTEN_MS).unref();
   }
 
   /** Must be called after the storage has started, and before the gateway listens. */
@@ -52,12 +52,12 @@ export class NewStoreGuard {
     this.#use = use;
     // Check again at shutdown, because writes can be acknowledged until the gateway is closed.
     this.#start.shutdown.add('use of the store', async () => {
-      this.#isUnusedAtStop = this.#isGivingWay && use() === 'unused';
+      this.#isUnusedAtStop = this.#isYielding && use() === 'unused';
     });
     this.#calls.onCall = (call) => {
       this.#calls.hasStore = use() === 'used';
       if (this.#calls.hasStore) alarm.raise(describeCall(call));
-      else if (use() === 'unused') this.#giveWay(call);
+      else if (use() === 'unused') this.#yieldToCluster(call);
     };
   }
 
@@ -77,14 +77,14 @@ export class NewStoreGuard {
       );
     }
     if (calls.recent === undefined) await pause(calls.listenMs);
-    if (calls.recent !== undefined && this.#use() === 'unused') this.#giveWay(calls.recent);
+    if (calls.recent !== undefined && this.#use() === 'unused') this.#yieldToCluster(calls.recent);
     if (this.#start.shutdown.hasBegun) await new Promise(() => undefined);
   }
 
-  #giveWay(call: Call): void {
+  #yieldToCluster(call: Call): void {
     const { shutdown } = this.#start;
     if (shutdown.hasBegun) return;
-    this.#isGivingWay = true;
+    this.#isYielding = true;
     if (canRestart) restartAtExit({});
     shutdown.run(describeCall(call), canRestart ? 0 : 1).catch(crash);
   }

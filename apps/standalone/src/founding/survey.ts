@@ -13,7 +13,7 @@ export type WaitingNode = {
   readonly has_data?: boolean;
 };
 
-export type Surveyed = { readonly address: string } &
+export type NodeSurvey = { readonly address: string } &
   /** `clusterId` is unknown while the node is joining. */
   (
     | { readonly kind: 'store'; readonly clusterId?: string | undefined }
@@ -25,11 +25,11 @@ const ROUTE = '/api/v1/admin/status';
 const SERVER_ERROR = 500;
 
 /** Throws `StartError` if a surveyed node rejects this node, for example because of its token. */
-export function survey(config: Config): Promise<readonly Surveyed[]> {
+export function survey(config: Config): Promise<readonly NodeSurvey[]> {
   return Promise.all((config.join ?? []).map((address) => ask(config, address)));
 }
 
-async function ask(config: Config, address: string): Promise<Surveyed> {
+async function ask(config: Config, address: string): Promise<NodeSurvey> {
   const { status, body, problem } = await askGateway(config, new URL(ROUTE, address));
   const { cluster_id: clusterId, waiting_node: node } = fieldsOf(body);
   if (status === 200) return { address, kind: 'store', clusterId: clusterId || undefined };
@@ -39,13 +39,13 @@ async function ask(config: Config, address: string): Promise<Surveyed> {
 }
 
 /** Whether the nodes belong to more than one store. A node must not guess which of them to join. */
-export function hasSeveralStores(nodes: readonly Surveyed[]): boolean {
+export function hasSeveralStores(nodes: readonly NodeSurvey[]): boolean {
   const ids = nodes.flatMap((each) => (each.kind === 'store' ? (each.clusterId ?? []) : []));
   return new Set(ids).size > 1;
 }
 
 /** The addresses of the waiting nodes that hold data, which they will serve after a restart. */
-export function holdersOfData(nodes: readonly Surveyed[]): readonly string[] {
+export function holdersOfData(nodes: readonly NodeSurvey[]): readonly string[] {
   return nodes.flatMap((each) =>
     each.kind === 'waiting' && each.node.has_data ? each.address : [],
   );

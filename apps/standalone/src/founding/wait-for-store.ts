@@ -19,7 +19,7 @@ import { ownEndpoint } from '../own-endpoint.ts';
 import { type ClusterCalls, describeCall } from './cluster-calls.ts';
 import { dataElsewhere, decideInit } from './decide-init.ts';
 import { LateData, type Reason } from './late-data.ts';
-import { hasSeveralStores, survey, type Surveyed, type WaitingNode } from './survey.ts';
+import { hasSeveralStores, survey, type NodeSurvey, type WaitingNode } from './survey.ts';
 
 /** Answers `kvstore init`, and frees the HTTP port. To be called once the new store is durable. */
 export type OnFounded = () => Promise<void>;
@@ -38,12 +38,12 @@ class StoreWait {
   readonly #start: ServiceStart;
   readonly #calls: ClusterCalls | undefined;
   readonly #lateData: LateData;
-  readonly #process = randomUUID();
-  readonly #mayFound = Promise.withResolvers<true>();
+  readonly #processId = randomUUID();
+  readonly #initApproved = Promise.withResolvers<true>();
   readonly #founded = Promise.withResolvers<InitResult>();
   /** The `kvstore init` in progress. It stays set once it has succeeded. */
   #init: Promise<InitResult> | undefined;
-  #nodes: readonly Surveyed[] = [];
+  #nodes: readonly NodeSurvey[] = [];
   #joinProblem: string | undefined;
   /**
    * The number of nodes that `kvstore init` found waiting, including this one. Undefined if there
@@ -60,7 +60,7 @@ class StoreWait {
   async run(): Promise<OnFounded | undefined> {
     const server = await WaitingServer.open(this.#start, {
       refusal: () => this.#refusal(),
-      init: () => (this.#init ??= this.#carryOutInit()),
+      init: () => (this.#init ??= this.#runInit()),
     });
     let logged: string | undefined;
     for (;;) {
@@ -68,7 +68,7 @@ class StoreWait {
         await Promise.all([server.close(), this.#calls?.close()]);
         return undefined;
       }
-      if (await Promise.race([this.#mayFound.promise, pause(PAUSE_MS, false)])) break;
+      if (await Promise.race([this.#initApproved.promise, pause(PAUSE_MS, false)])) break;
       const { cause, remedy } = this.#reason(this.#lateData.check());
       // Deduplicate by remedy, because the cause names whichever member dialed this node last.
       if (remedy !== logged) {
@@ -99,10 +99,10 @@ class StoreWait {
     return false;
   }
 
-  async #carryOutInit(): Promise<InitResult> {
+  async #runInit(): Promise<InitResult> {
     const decision = await this.#decideInit();
     if (decision === 'found') {
-      this.#mayFound.resolve(true);
+      this.#initApproved.resolve(true);
       return this.#founded.promise;
     }
     this.#init = undefined;
@@ -113,10 +113,10 @@ class StoreWait {
     try {
       const nodes = await survey(this.#start.config);
       const waiting = nodes.flatMap((each) => (each.kind === 'waiting' ? each.node.process : []));
-      const { size } = new Set([this.#process, ...waiting]);
+      const { size } = new Set([this.#processId, ...waiting]);
       this.#members = size > 1 ? size : undefined;
       return decideInit({
-        process: this.#process,
+        process: this.#processId,
         nodes,
         isCalled: this.#calls?.recent !== undefined,
         isListening: (this.#calls?.listenMs ?? 0) > 0,
@@ -134,7 +134,7 @@ class StoreWait {
     const lateData = founding ? undefined : this.#lateData.check();
     const { cause, remedy } = this.#reason(lateData);
     const node: WaitingNode = {
-      process: this.#process,
+      process: this.#processId,
       founding,
       has_data: lateData !== undefined,
     };

@@ -12,7 +12,7 @@ export function observeCapacity(metrics: MetricRegistry, read: () => readonly Ca
     metrics.observe('gauge', `kvstore_capacity_${name}`, help, () =>
       read().map((each) => ({ labels: { resource: each.resource }, value: value(each) })),
     );
-  const ofThresholds = (
+  const gaugePerThreshold = (
     name: string,
     help: string,
     value: (of: Capacity, level: Threshold) => number,
@@ -40,8 +40,8 @@ export function observeCapacity(metrics: MetricRegistry, read: () => readonly Ca
     'Which threshold is reached: 0 none, 1 warning, 2 critical.',
     ({ level }) => LEVELS[level],
   );
-  ofThresholds('threshold_ratio', 'The thresholds.', (of, level) => of[level]);
-  ofThresholds(
+  gaugePerThreshold('threshold_ratio', 'The thresholds.', (of, level) => of[level]);
+  gaugePerThreshold(
     'left_seconds',
     'Time until a threshold is reached; +Inf if that is not within the projection.',
     ({ projection }, level) => (projection?.[`${level}InDays`] ?? Infinity) * DAY_SECONDS,

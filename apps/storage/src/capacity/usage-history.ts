@@ -34,7 +34,7 @@ export class UsageHistory {
 
   static async open(path: string, log: EventLog): Promise<UsageHistory> {
     try {
-      return new UsageHistory(path, daysIn(await readFile(path, 'utf8')));
+      return new UsageHistory(path, parseDays(await readFile(path, 'utf8')));
     } catch (error) {
       if (errorCode(error) !== 'ENOENT') {
         log.event('warn', 'the usage history cannot be read: it starts over', {
@@ -75,7 +75,7 @@ export class UsageHistory {
   }
 }
 
-function daysIn(text: string): readonly Day[] {
+function parseDays(text: string): readonly Day[] {
   const { format, days } = JSON.parse(text) as Readonly<Record<string, unknown>>;
   if (format !== FORMAT || !Array.isArray(days)) throw new Error(`it is not in format ${FORMAT}`);
   let beforeMs = -DAY_MS;

@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import { callByKvstore } from '@kvstore/std';
+import { markCalledByKvstore } from '@kvstore/std';
 import { type Command, type Environment, parseCommand } from './arguments.ts';
 import { helpOf } from './help.ts';
 
@@ -197,7 +197,7 @@ test('`kvstore cluster` uses its own name in messages, and runs one process for 
       layout,
     ]);
   of('services', 'npm run cluster -- ');
-  callByKvstore(env);
+  markCalledByKvstore(env);
   of('nodes', 'kvstore cluster ');
   expect(helpOf(env)).not.toContain('npm');
   expect(options('--layout services --gateways 2', env)).toMatchObject({ gateways: 2 });

@@ -178,7 +178,7 @@ const TIMEOUT_S_MAX = 86_400;
 
 /** Throws `CommandError`. */
 export function parseCommand(argv: readonly string[], env: Environment): Command {
-  const given = readLine(argv, env);
+  const given = parseArguments(argv, env);
   if (given.has('help')) return { kind: 'help' };
   const { words } = given;
   const settings = new Settings(given, env);
@@ -253,7 +253,7 @@ function clusterOptions(settings: Settings, given: Arguments): ClusterOptions {
   };
 }
 
-function readLine(argv: readonly string[], env: Environment): Arguments {
+function parseArguments(argv: readonly string[], env: Environment): Arguments {
   try {
     return readArguments(argv, OPTIONS);
   } catch (error) {

@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import { programLine, shellWord } from '@kvstore/std';
 
 /** `dataDir` is absolute; it is left out when it is the default one. */
-export function clusterCommand(dataDir: string, ...words: readonly string[]): string {
-  const place = dataDir === resolve('data') ? [] : ['--data-dir', dataDir];
-  return programLine(process.env, 'cluster', ...[...words, ...place].map(shellWord));
+export function clusterCommand(dataDir: string, ...args: readonly string[]): string {
+  const dataDirFlag = dataDir === resolve('data') ? [] : ['--data-dir', dataDir];
+  return programLine(process.env, 'cluster', ...[...args, ...dataDirFlag].map(shellWord));
 }

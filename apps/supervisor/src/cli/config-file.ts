@@ -28,7 +28,7 @@ export interface FileOutcome {
 
 const TOKEN = 'KVSTORE_AUTH_TOKEN_FILE';
 const TLS = ['ENABLED', 'CERT_FILE', 'KEY_FILE', 'CA_FILE', 'CLIENT_AUTH'];
-const READ = [
+const VARIABLES_TO_READ = [
   'HOME',
   'USERPROFILE',
   'KVSTORE_CONFIG',
@@ -36,8 +36,8 @@ const READ = [
   TOKEN,
   ...TLS.map((name) => `KVSTORE_TLS_${name}`),
 ];
-const KEYS = /^KVSTORE_(ENCRYPTION_|OUTBOUND_|BACKUP_KEY(_FILE)?$)/;
-const BACKUPS = ['KVSTORE_BACKUP_TYPE', 'KVSTORE_BACKUP_FOLDER', 'KVSTORE_BACKUP_BUCKET'];
+const KEY_VARIABLES = /^KVSTORE_(ENCRYPTION_|OUTBOUND_|BACKUP_KEY(_FILE)?$)/;
+const BACKUP_VARIABLES = ['KVSTORE_BACKUP_TYPE', 'KVSTORE_BACKUP_FOLDER', 'KVSTORE_BACKUP_BUCKET'];
 
 /** Rejects with `CommandError` if the file would also be rejected by the processes. */
 export async function withConfigFile(
@@ -45,7 +45,10 @@ export async function withConfigFile(
   environment: Environment,
   sources: ConfigSources = processSources(),
 ): Promise<FileOutcome> {
-  const names = [...READ, ...Object.keys(environment).filter((name) => KEYS.test(name))];
+  const names = [
+    ...VARIABLES_TO_READ,
+    ...Object.keys(environment).filter((name) => KEY_VARIABLES.test(name)),
+  ];
   const env = Object.fromEntries(names.map((name) => [name, environment[name]]));
   env['KVSTORE_ENCRYPTION_KEY_FILE'] =
     options.encryptionKeyFile ?? env['KVSTORE_ENCRYPTION_KEY_FILE'];
@@ -57,7 +60,7 @@ export async function withConfigFile(
     const { etcdPort, etcdClientUrls } = outcome.config;
     const backups =
       [backupType, backupFolder, backupBucket].some((each) => each !== undefined) ||
-      BACKUPS.some((name) => environment[name]);
+      BACKUP_VARIABLES.some((name) => environment[name]);
     if (hasEncryption(outcome.config)) {
       const { checkEncryption } = await import('./check-encryption.ts');
       await checkEncryption({ ...outcome.config, dataDir: options.dataDir }, backups);
@@ -75,7 +78,7 @@ export async function withConfigFile(
         ...(authTokenFile !== undefined && { authTokenFile: resolve(authTokenFile) }),
         ...tlsOf(outcome.config, environment, isSecure),
       },
-      notice: elsewhere(resolve(dataDir), options.dataDir),
+      notice: dataDirNotice(resolve(dataDir), options.dataDir),
     };
   } catch (error) {
     if (!(error instanceof StartError)) throw error;
@@ -98,8 +101,8 @@ function tlsOf(
   const client =
     certFile && keyFile ? { certFile: resolve(certFile), keyFile: resolve(keyFile) } : undefined;
   const needsClientCertificate = tlsClientAuth === 'require_and_verify_client_cert';
-  const hasOwn = isSecure && tlsCaFile === undefined;
-  if (client === undefined && needsClientCertificate && !hasOwn) {
+  const hasGeneratedCertificate = isSecure && tlsCaFile === undefined;
+  if (client === undefined && needsClientCertificate && !hasGeneratedCertificate) {
     throw new CommandError(
       'the gateways ask for a certificate, and this command has to connect to them too: specify one that they accept with KVSTORE_CERT_FILE and KVSTORE_KEY_FILE',
     );
@@ -114,10 +117,10 @@ function tlsOf(
   };
 }
 
-function elsewhere(ofFile: string, dataDir: string): string | undefined {
-  if (ofFile === dataDir || dataDir !== resolve('data')) return undefined;
+function dataDirNotice(configuredDir: string, dataDir: string): string | undefined {
+  if (configuredDir === dataDir || dataDir !== resolve('data')) return undefined;
   return (
     `the cluster keeps its data in ${dataDir}; data_dir of the configuration file is where \`${programLine(process.env, 'start')}\` keeps its data. ` +
-    `To have both there: ${clusterCommand(ofFile)}`
+    `To have both there: ${clusterCommand(configuredDir)}`
   );
 }

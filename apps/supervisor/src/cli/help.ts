@@ -23,9 +23,12 @@ const COMMANDS = [
 ] as const;
 
 export function helpOf(env: Environment): string {
-  const lines = COMMANDS.map(([words, does]) => [programLine(env, 'cluster', words), does]);
+  const lines = COMMANDS.map(([words, description]) => [
+    programLine(env, 'cluster', words),
+    description,
+  ]);
   const width = Math.max(...lines.map(([line = '']) => line.length)) + 3;
-  return `${lines.map(([line = '', does]) => line.padEnd(width) + does).join('\n')}
+  return `${lines.map(([line = '', description]) => line.padEnd(width) + description).join('\n')}
 
   --layout L        services: gateway, consensus and storage run as separate processes; nodes: one process
                     per node, with lower latency for a single client. Both use the same data (${defaultLayout(env)})

@@ -14,7 +14,7 @@ import type { ClusterState } from '../files/cluster-file.ts';
 import { CommandError } from '../command-error.ts';
 import type { Build } from '../kept-build/copy-build.ts';
 
-const NAMED = [
+const KINDS_WITH_NAME = [
   'start',
   'stop',
   'remove-node',
@@ -22,10 +22,10 @@ const NAMED = [
   'remove-gateway',
   'gateway-added',
 ] as const;
-type Named = (typeof NAMED)[number];
+type KindWithName = (typeof KINDS_WITH_NAME)[number];
 
 export type ControlRequest =
-  | { readonly kind: Named; readonly name: string }
+  | { readonly kind: KindWithName; readonly name: string }
   /** Without a name, resumes adding the pending gateway, or else uses the next free name. */
   | { readonly kind: 'add-gateway'; readonly name: string | undefined }
   /**
@@ -82,7 +82,7 @@ export class ControlServer {
   ): Promise<ControlServer> {
     rmSync(join(directory, NAME), { force: true });
     const server = createServer((socket) => void serve(socket, handle).catch(crash));
-    within(directory, () => server.listen(NAME));
+    withCwd(directory, () => server.listen(NAME));
     await once(server, 'listening');
     // Ignore accept errors, such as running out of file descriptors. A later connection may
     // succeed.
@@ -93,7 +93,7 @@ export class ControlServer {
   /** Works even if its directory was removed. */
   close(): void {
     try {
-      within(this.#directory, () => this.#server.close());
+      withCwd(this.#directory, () => this.#server.close());
       rmSync(join(this.#directory, NAME), { force: true });
     } catch {
       this.#server.close();
@@ -108,7 +108,7 @@ export async function askSupervisor(
 ): Promise<ControlReply | undefined> {
   let socket: Socket;
   try {
-    socket = within(directory, () => connect(NAME));
+    socket = withCwd(directory, () => connect(NAME));
     await once(socket, 'connect');
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
@@ -159,7 +159,7 @@ function parseRequest(line: string): ControlRequest | undefined {
       return isTextOrNone(name) && isTextOrNone(replaces) ? { kind, name, replaces } : undefined;
     }
     if (kind === 'add-gateway') return isTextOrNone(name) ? { kind, name } : undefined;
-    const named = NAMED.find((each) => each === kind);
+    const named = KINDS_WITH_NAME.find((each) => each === kind);
     return named !== undefined && typeof name === 'string' ? { kind: named, name } : undefined;
   } catch {
     return undefined;
@@ -186,7 +186,7 @@ async function readLine(socket: Socket): Promise<string | undefined> {
   }
 }
 
-function within<T>(directory: string, action: () => T): T {
+function withCwd<T>(directory: string, action: () => T): T {
   const before = process.cwd();
   process.chdir(directory);
   try {

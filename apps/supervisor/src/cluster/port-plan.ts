@@ -56,7 +56,7 @@ type Bases = Pick<
   readonly portsOf?: Readonly<Record<number, number>> | undefined;
 };
 
-interface Use {
+interface PortAssignment {
   readonly port: number;
   readonly process: string;
   readonly flag: string;
@@ -66,7 +66,7 @@ interface Use {
 type Random = (low: number, high: number) => number;
 
 /** The ports `base + offset` for each offset. A base of 0 means any free ports. */
-interface Run {
+interface PortSeries {
   readonly base: number;
   readonly offsets: readonly number[];
 }
@@ -119,11 +119,11 @@ export async function planPorts(bases: Bases, random = randomInt as Random): Pro
     ...named('backup', Number(backups)),
   ];
   await refuseUnusable([
-    ...uses(http, gatewayNames, '--http-port', bases.host),
-    ...uses(grpc, gatewayNames, '--grpc-port', bases.host),
-    ...uses(etcd, gatewayNames, '--etcd-port', bases.host),
-    ...uses(metrics, names, '--metrics-port', bases.host),
-    ...uses(
+    ...assignments(http, gatewayNames, '--http-port', bases.host),
+    ...assignments(grpc, gatewayNames, '--grpc-port', bases.host),
+    ...assignments(etcd, gatewayNames, '--etcd-port', bases.host),
+    ...assignments(metrics, names, '--metrics-port', bases.host),
+    ...assignments(
       [...client, ...route],
       [...named('nats', nats), ...named('nats', nats)],
       '--nats-port',
@@ -211,7 +211,7 @@ export async function laterGatewayPorts(
   ] as const) {
     if (port === undefined) continue;
     const isTaken = taken.has(port) || port > PORT_MAX;
-    if (!isTaken && (await fault({ port, process, flag, host })) === undefined) continue;
+    if (!isTaken && (await bindError({ port, process, flag, host })) === undefined) continue;
     throw new CommandError(
       `${process} would get port ${port}, which is not free: stop the process that uses it, or add it under another name`,
     );
@@ -226,15 +226,17 @@ export async function laterGatewayPorts(
  * its own link port, which the other nodes already know.
  */
 export function withoutNode(plan: PortPlan, number: number, successor?: number): PortPlan {
-  const heir = plan.gateways.find((each) => each.number === successor);
+  const successorPorts = plan.gateways.find((each) => each.number === successor);
   const gateways = plan.gateways.flatMap((each) => {
-    if (each.number !== number) return each === heir ? [] : each;
-    return heir === undefined ? [] : { ...each, number: heir.number, ...linkOf(heir.link) };
+    if (each.number !== number) return each === successorPorts ? [] : each;
+    return successorPorts === undefined
+      ? []
+      : { ...each, number: successorPorts.number, ...linkOf(successorPorts.link) };
   });
   return { ...plan, gateways };
 }
 
-function etcdRun({ etcdPort }: Pick<Bases, 'etcdPort'>, gateways: readonly number[]): Run {
+function etcdRun({ etcdPort }: Pick<Bases, 'etcdPort'>, gateways: readonly number[]): PortSeries {
   if (etcdPort === undefined) return { base: 0, offsets: [] };
   return { base: etcdPort, offsets: gateways.map((number) => number - 1) };
 }
@@ -264,7 +266,7 @@ export function allPorts(plan: PortPlan): readonly number[] {
 }
 
 /** Returns the ports of a run. For a base of 0, takes them out of `free`. */
-function numbersOf({ base, offsets }: Run, free: number[]): readonly number[] {
+function numbersOf({ base, offsets }: PortSeries, free: number[]): readonly number[] {
   return base === 0 ? free.splice(0, offsets.length) : offsets.map((offset) => base + offset);
 }
 
@@ -277,17 +279,17 @@ function named(app: string, count: number): readonly string[] {
   return Array.from({ length: count }, (_, i) => `${app}-${i + 1}`);
 }
 
-function uses(
+function assignments(
   ports: readonly number[],
   processes: readonly string[],
   flag: string,
   host: string,
-): readonly Use[] {
+): readonly PortAssignment[] {
   return ports.map((port, i) => ({ port, process: processes[i] as string, flag, host }));
 }
 
-async function refuseUnusable(all: readonly Use[]): Promise<void> {
-  const byPort = new Map<number, Use>();
+async function refuseUnusable(all: readonly PortAssignment[]): Promise<void> {
+  const byPort = new Map<number, PortAssignment>();
   for (const use of all) {
     const other = byPort.get(use.port);
     if (other !== undefined) {
@@ -302,13 +304,18 @@ async function refuseUnusable(all: readonly Use[]): Promise<void> {
     }
     byPort.set(use.port, use);
   }
-  const faults = await Promise.all(all.map(fault));
+  const faults = await Promise.all(all.map(bindError));
   const first = faults.find((each) => each !== undefined);
   if (first !== undefined) throw new CommandError(first);
 }
 
 /** Returns why the port cannot be bound, or undefined if it can. */
-async function fault({ port, process, flag, host }: Use): Promise<string | undefined> {
+async function bindError({
+  port,
+  process,
+  flag,
+  host,
+}: PortAssignment): Promise<string | undefined> {
   const outcome = await tryListen(host, port);
   if (typeof outcome !== 'string') {
     await close(outcome);
@@ -321,11 +328,11 @@ async function fault({ port, process, flag, host }: Use): Promise<string | undef
 }
 
 /** Finds a free port for each offset of the runs with base 0, avoiding the ports of the other runs. */
-async function freePorts(runs: readonly Run[], random: Random): Promise<number[]> {
+async function freePorts(runs: readonly PortSeries[], random: Random): Promise<number[]> {
   const low = FREE_PORT_MIN;
-  const high = firstOutgoingPort();
+  const high = firstEphemeralPort();
   const count = runs.reduce((sum, run) => sum + (run.base === 0 ? run.offsets.length : 0), 0);
-  const asked = (port: number): boolean =>
+  const isRequested = (port: number): boolean =>
     runs.some(({ base, offsets }) => base !== 0 && offsets.includes(port - base));
   const found: number[] = [];
   // Give up after a few thousand tries, in case the machine has no free ports.
@@ -333,7 +340,7 @@ async function freePorts(runs: readonly Run[], random: Random): Promise<number[]
     const port = random(low, high);
     // Claim the port before probing it, or the probe could collide with another supervisor's
     // starting process.
-    if (asked(port) || !(await claim(port))) continue;
+    if (isRequested(port) || !(await claim(port))) continue;
     const server = await tryListen(LOOPBACK, port);
     if (typeof server === 'string') continue;
     await close(server);
@@ -359,12 +366,12 @@ async function claim(port: number): Promise<boolean> {
   }
 }
 
-const FIRST_OUTGOING_DEFAULT = 32_768;
+const FIRST_EPHEMERAL_DEFAULT = 32_768;
 
-function firstOutgoingPort(): number {
+function firstEphemeralPort(): number {
   const range = readProc('sys/net/ipv4/ip_local_port_range')?.toString();
   const first = Number(range?.split(/\s+/)[0]);
-  return first > 20_000 ? first : FIRST_OUTGOING_DEFAULT;
+  return first > 20_000 ? first : FIRST_EPHEMERAL_DEFAULT;
 }
 
 /** The listening server, or the code of the error. */

@@ -4,10 +4,10 @@
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { GatewayEntry } from '../files/cluster-file.ts';
-import { askGateway, type AskedGateway } from '../commands/gateway-request.ts';
+import { askGateway, type GatewayTarget } from '../commands/gateway-request.ts';
 
 const POLL_MS = 100;
-const ANSWER_MS_MAX = 2_000;
+const REQUEST_TIMEOUT_MS = 2_000;
 
 export class Readiness {
   /** The reason for each gateway that is not ready. Empty when all are ready. */
@@ -21,20 +21,20 @@ export class Readiness {
   /** Resolves when all gateways have been ready, or no longer exist; rejects when aborted. */
   async untilReady(
     gateways: readonly GatewayEntry[],
-    isThere: (name: string) => boolean,
+    exists: (name: string) => boolean,
     signal: AbortSignal,
   ): Promise<void> {
     for (const { name } of gateways) this.#missing.set(name, 'does not answer');
-    await Promise.all(gateways.map((gateway) => this.#watch(gateway, isThere, signal)));
+    await Promise.all(gateways.map((gateway) => this.#poll(gateway, exists, signal)));
   }
 
-  async #watch(
+  async #poll(
     gateway: GatewayEntry,
-    isThere: (name: string) => boolean,
+    exists: (name: string) => boolean,
     signal: AbortSignal,
   ): Promise<void> {
     const { name } = gateway;
-    while (isThere(name)) {
+    while (exists(name)) {
       const why = await notReady(gateway);
       signal.throwIfAborted();
       if (why === undefined) break;
@@ -46,11 +46,11 @@ export class Readiness {
 }
 
 /** Returns why the gateway is not ready, or undefined if it answers 200. */
-export async function notReady(gateway: AskedGateway): Promise<string | undefined> {
+export async function notReady(gateway: GatewayTarget): Promise<string | undefined> {
   const answer = await askGateway(gateway, {
     method: 'GET',
     path: '/readyz',
-    timeoutMs: ANSWER_MS_MAX,
+    timeoutMs: REQUEST_TIMEOUT_MS,
   });
   if (answer === undefined) return 'does not answer';
   const { status, body } = answer;

@@ -52,22 +52,23 @@ export async function runCluster(
   const beganAt = performance.now();
   const directory = new ClusterDirectory(options.dataDir);
   const lock = await lockCluster(directory);
-  const left = await killLeftovers(options.dataDir);
-  if (left.length > 0)
-    terminal.notice(`killed processes left over from an earlier start: ${left.join(', ')}`);
-  const odd = oddFolderNotice(relative(process.cwd(), options.dataDir));
-  const beside = dataBeside(options.dataDir, '');
-  for (const each of [odd, beside]) if (each !== undefined) terminal.notice(each);
+  const leftovers = await killLeftovers(options.dataDir);
+  if (leftovers.length > 0)
+    terminal.notice(`killed processes left over from an earlier start: ${leftovers.join(', ')}`);
+  const folderWarning = oddFolderNotice(relative(process.cwd(), options.dataDir));
+  const otherDataWarning = dataBeside(options.dataDir, '');
+  for (const each of [folderWarning, otherDataWarning])
+    if (each !== undefined) terminal.notice(each);
   const members = memberList(options, directory);
   // Do this before choosing ports: it takes a moment, during which another process could take a
   // chosen port.
   const programs = await findPrograms(directory);
-  const isOfNodes = options.layout === 'nodes';
-  const gateways = isOfNodes
+  const isNodesLayout = options.layout === 'nodes';
+  const gateways = isNodesLayout
     ? members.numbers
     : (members.gateways?.numbers ?? firstGateways(options.gateways ?? 1));
-  const nodes = isOfNodes ? 0 : members.numbers.length;
-  const portsOf = isOfNodes ? members.portsOf : undefined;
+  const nodes = isNodesLayout ? 0 : members.numbers.length;
+  const portsOf = isNodesLayout ? members.portsOf : undefined;
   const ports = await planPorts({ ...options, gateways, nodes, portsOf });
   const natsBytes = await fileStoreBytes(environment);
   const input = { options, members, ports, directory, environment, fileStoreBytes: natsBytes };
@@ -77,10 +78,10 @@ export async function runCluster(
   const supervisor = new Supervisor({ plan, programs, restart, notice: terminal.notice });
   const cluster = new RunningCluster(input, supervisor);
   const control = await ControlServer.listen(directory.path, (request) =>
-    answer(cluster, request, terminal.notice, (newer) => findPrograms(directory, newer)),
+    handleRequest(cluster, request, terminal.notice, (newer) => findPrograms(directory, newer)),
   );
   let killed = false;
-  const stopAsked = new Promise<void>((begin) =>
+  const stopRequested = new Promise<void>((begin) =>
     onStopSignals(begin, () => {
       killed = true;
       supervisor.killAll();
@@ -91,7 +92,7 @@ export async function runCluster(
   announce({ plan, options, supervisor, terminal, beganAt, signal: stopWaiting.signal }).catch(
     crash,
   );
-  await stopAsked;
+  await stopRequested;
   terminal.notice('stopping; a second Ctrl-C kills the processes');
   stopWaiting.abort();
   await supervisor.stopAll();
@@ -121,7 +122,7 @@ function memberNodes({ nodes, dataDir }: ClusterOptions, directory: ClusterDirec
 }
 
 /** A failed command never stops the processes. The error is shown in both terminals. */
-async function answer(
+async function handleRequest(
   cluster: RunningCluster,
   request: ControlRequest,
   notice: Terminal['notice'],
@@ -201,7 +202,7 @@ async function announce({
 }: Announcement): Promise<void> {
   const readiness = new Readiness();
   let reported = '';
-  const late = setInterval(() => {
+  const progressTimer = setInterval(() => {
     const dead = supervisor.state.processes.filter(({ state }) => state === 'exited');
     const missing = [...dead.map(({ name }) => `${name} is not running`), ...readiness.missing];
     const line = `not ready yet: ${missing.join('; ')}`;
@@ -209,15 +210,15 @@ async function announce({
     reported = line;
   }, MISSING_NOTICE_MS);
   try {
-    const isThere = (name: string): boolean =>
+    const exists = (name: string): boolean =>
       supervisor.state.gateways.some((each) => each.name === name);
-    await readiness.untilReady(plan.gateways, isThere, signal);
-    const gateways = plan.gateways.filter(({ name }) => isThere(name));
+    await readiness.untilReady(plan.gateways, exists, signal);
+    const gateways = plan.gateways.filter(({ name }) => exists(name));
     terminal.out(banner({ ...plan, gateways }, options, (performance.now() - beganAt) / 1000));
   } catch (error) {
     if (!signal.aborted)
       terminal.notice(`cannot determine whether the cluster is ready: ${String(error)}`);
   } finally {
-    clearInterval(late);
+    clearInterval(progressTimer);
   }
 }

@@ -23,15 +23,15 @@ import {
 } from '../files/gateway-list.ts';
 import { writtenSince } from '../processes/log-tail.ts';
 import {
-  begunFor,
+  pendingNodeFor,
   type MemberList,
   nodeName,
   nodeNumber,
   withAdded,
-  withBegun,
+  withPendingNode,
   withMember,
   withoutMember,
-  withPortsPassed,
+  withPortsTransferred,
   writeMemberList,
 } from '../files/member-list.ts';
 import { laterGatewayPorts, laterMetricsPorts, type PortPlan, withoutNode } from './port-plan.ts';
@@ -63,12 +63,14 @@ export class RunningCluster {
    * Resolves with the name once they are spawned. Rejects with `CommandError`.
    */
   addNode(name: string | undefined, replaces: string | undefined): Promise<string> {
-    return this.#inTurn(() => this.#addNode(name, replaces));
+    return this.#serialize(() => this.#addNode(name, replaces));
   }
 
   /** Records that the node has become a voter, so that the next `add` without a name creates a new node. */
   nodeAdded(name: string): Promise<void> {
-    return this.#inTurn(async () => this.#keep(withAdded(this.#input.members, numberOf(name))));
+    return this.#serialize(async () =>
+      this.#saveMembers(withAdded(this.#input.members, numberOf(name))),
+    );
   }
 
   /**
@@ -76,7 +78,7 @@ export class RunningCluster {
    * description of where it is now. Rejects with `CommandError`.
    */
   removeNode(name: string): Promise<string> {
-    return this.#inTurn(() => this.#removeNode(name));
+    return this.#serialize(() => this.#removeNode(name));
   }
 
   /**
@@ -84,46 +86,46 @@ export class RunningCluster {
    * takes the next number. Resolves with its name. Rejects with `CommandError`.
    */
   addGateway(name: string | undefined): Promise<string> {
-    return this.#inTurn(() => this.#addGateway(name));
+    return this.#serialize(() => this.#addGateway(name));
   }
 
   /** Records that the gateway is ready, so that the next `add` without a name creates a new gateway. */
   gatewayAdded(name: string): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#serialize(async () => {
       const { numbers, begun } = this.#gateways;
-      if (begun === gatewayNumber(name)) this.#keep(this.#withGateways({ numbers }));
+      if (begun === gatewayNumber(name)) this.#saveMembers(this.#withGateways({ numbers }));
     });
   }
 
   /** Stops a gateway, then removes its NATS user. Rejects with `CommandError`. */
   removeGateway(name: string): Promise<void> {
-    return this.#inTurn(() => this.#removeGateway(name));
+    return this.#serialize(() => this.#removeGateway(name));
   }
 
   async #addGateway(name: string | undefined): Promise<string> {
     const { ports, options } = this.#input;
-    this.#refuseOfNodes('`add` adds a node with its gateway');
+    this.#rejectInNodesLayout('`add` adds a node with its gateway');
     const { numbers, begun } = this.#gateways;
     const number = name === undefined ? (begun ?? nextGateway(numbers)) : gatewayNumber(name);
     if (!numbers.includes(number)) {
       const own = await laterGatewayPorts(number, ports, options);
       const gateways = [...ports.gateways, own].sort((a, b) => a.number - b.number);
       const list = withGateway({ numbers, begun: name === undefined ? number : begun }, number);
-      this.#plan(this.#withGateways(list), { ...ports, gateways });
+      this.#applyPlan(this.#withGateways(list), { ...ports, gateways });
       this.#removedGateways.delete(number);
     }
     await this.#reloadNats();
-    this.supervisor.startIdle(gatewayName(number));
+    this.supervisor.ensureStarted(gatewayName(number));
     return gatewayName(number);
   }
 
-  #refuseOfNodes(instead: string): void {
+  #rejectInNodesLayout(instead: string): void {
     if (this.#input.options.layout !== 'nodes') return;
     throw new CommandError(`every node of this cluster is a gateway: ${instead}`);
   }
 
   async #removeGateway(name: string): Promise<void> {
-    this.#refuseOfNodes('`remove NODE` removes both');
+    this.#rejectInNodesLayout('`remove NODE` removes both');
     const number = gatewayNumber(name);
     const { numbers } = this.#gateways;
     if (numbers.includes(number)) {
@@ -136,7 +138,7 @@ export class RunningCluster {
       const { ports } = this.#input;
       const gateways = ports.gateways.filter((each) => each.number !== number);
       const list = withoutGateway(this.#gateways, number);
-      this.#plan(this.#withGateways(list), { ...ports, gateways });
+      this.#applyPlan(this.#withGateways(list), { ...ports, gateways });
       this.#removedGateways.add(number);
     } else if (!this.#removedGateways.has(number)) {
       throw new CommandError(
@@ -158,14 +160,14 @@ export class RunningCluster {
 
   async #addNode(name: string | undefined, replaces: string | undefined): Promise<string> {
     const { members } = this.#input;
-    const replaced = replaces === undefined ? undefined : this.#listed(replaces);
-    const number = name === undefined ? begunFor(members, replaced) : numberOf(name);
-    if (number === undefined) await this.#grow(withBegun(members, replaced));
+    const replaced = replaces === undefined ? undefined : this.#requireMember(replaces);
+    const number = name === undefined ? pendingNodeFor(members, replaced) : numberOf(name);
+    if (number === undefined) await this.#grow(withPendingNode(members, replaced));
     else if (!members.numbers.includes(number)) await this.#grow(this.#withNew(number));
     const node = nodeName(number ?? members.highest + 1);
     // Reload even if nothing new was added, because an earlier reload may have failed.
     await this.#reloadNats();
-    this.supervisor.startAnyOf(node);
+    this.supervisor.ensureNodeStarted(node);
     return node;
   }
 
@@ -188,11 +190,11 @@ export class RunningCluster {
     }
     if (options.layout === 'nodes') {
       const own = await laterGatewayPorts(members.highest, ports, options);
-      this.#plan(members, { ...ports, gateways: [...ports.gateways, own] });
+      this.#applyPlan(members, { ...ports, gateways: [...ports.gateways, own] });
       return;
     }
     const [consensus, storage] = await laterMetricsPorts(2, ports, options);
-    this.#plan(members, {
+    this.#applyPlan(members, {
       ...ports,
       consensus: [...ports.consensus, { metrics: consensus as number }],
       storage: [...ports.storage, { metrics: storage as number }],
@@ -202,18 +204,18 @@ export class RunningCluster {
   async #removeNode(name: string): Promise<string> {
     const { members, directory, ports, options } = this.#input;
     if (!this.#isHalfRemoved(name)) {
-      const number = this.#listed(name);
+      const number = this.#requireMember(name);
       const left = withoutMember(members, number);
       if (options.layout === 'nodes') {
         await this.supervisor.retire(name);
-        const successor = begunFor(members, number);
-        const list = successor === undefined ? left : withPortsPassed(left, number, successor);
-        this.#plan(list, withoutNode(ports, number, successor));
+        const successor = pendingNodeFor(members, number);
+        const list = successor === undefined ? left : withPortsTransferred(left, number, successor);
+        this.#applyPlan(list, withoutNode(ports, number, successor));
         if (successor !== undefined) await this.#restart(nodeName(successor));
       } else {
         await this.supervisor.dismiss(name);
         const place = members.numbers.indexOf(number);
-        this.#plan(left, {
+        this.#applyPlan(left, {
           ...ports,
           consensus: ports.consensus.toSpliced(place, 1),
           storage: ports.storage.toSpliced(place, 1),
@@ -226,7 +228,7 @@ export class RunningCluster {
 
   async #restart(node: string): Promise<void> {
     await this.supervisor.dismiss(node);
-    this.supervisor.startAnyOf(node);
+    this.supervisor.ensureNodeStarted(node);
   }
 
   /** Whether the node is off the member list, but its directory has not been moved yet. */
@@ -237,7 +239,7 @@ export class RunningCluster {
     return existsSync(join(directory.dataDir, name));
   }
 
-  #listed(name: string): number {
+  #requireMember(name: string): number {
     const { numbers } = this.#input.members;
     const number = numberOf(name);
     if (numbers.includes(number)) return number;
@@ -248,7 +250,7 @@ export class RunningCluster {
    * Saves the new plan before any process starts from it. If saving fails, the in-memory state is
    * unchanged too.
    */
-  #plan(members: MemberList, ports: PortPlan): void {
+  #applyPlan(members: MemberList, ports: PortPlan): void {
     const next = { ...this.#input, members, ports };
     const plan = planCluster(next);
     writeMemberList(next.directory, members);
@@ -256,7 +258,7 @@ export class RunningCluster {
     this.supervisor.replan(plan);
   }
 
-  #keep(members: MemberList): void {
+  #saveMembers(members: MemberList): void {
     writeMemberList(this.#input.directory, members);
     this.#input = { ...this.#input, members };
   }
@@ -285,7 +287,7 @@ export class RunningCluster {
     return writtenSince(log, offset)?.includes(RELOADED) ?? true;
   }
 
-  #inTurn<T>(change: () => Promise<T>): Promise<T> {
+  #serialize<T>(change: () => Promise<T>): Promise<T> {
     const result = this.#changing.then(change);
     this.#changing = result.catch(() => undefined);
     return result;

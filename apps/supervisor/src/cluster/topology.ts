@@ -58,7 +58,7 @@ export interface TopologyInput {
   readonly environment: Environment;
 }
 
-interface Planned extends TopologyInput {
+interface PlanContext extends TopologyInput {
   /** Undefined if the processes do not use TLS with each other. */
   readonly tls: ClusterTls | undefined;
 }
@@ -66,7 +66,7 @@ interface Planned extends TopologyInput {
 /** Also generates any missing secrets and certificates, and writes the configurations of the nats-servers. */
 export function planCluster(given: TopologyInput): ClusterPlan {
   const { options, ports } = given;
-  const isOfNodes = options.layout === 'nodes';
+  const isNodesLayout = options.layout === 'nodes';
   const input = { ...given, tls: options.isSecure ? new ClusterTls(options) : undefined };
   // Always create the client certificate, because the user needs it too.
   input.tls?.client();
@@ -80,13 +80,13 @@ export function planCluster(given: TopologyInput): ClusterPlan {
       ...memberPlans(App.consensus, ports.consensus, input),
       ...memberPlans(App.storage, ports.storage, input),
       ...ports.gateways.map((gateway) =>
-        isOfNodes ? nodePlan(gateway, input) : gatewayPlan(gateway, input),
+        isNodesLayout ? nodePlan(gateway, input) : gatewayPlan(gateway, input),
       ),
       ...(ports.backup === undefined ? [] : [backupPlan(ports.backup, input)]),
     ],
     gateways: ports.gateways.map((gateway) => ({
       name: gatewayName(gateway.number),
-      ...(isOfNodes && { node: nodeName(gateway.number) }),
+      ...(isNodesLayout && { node: nodeName(gateway.number) }),
       http: publicUrl(gateway.http, options),
       grpc: hostPort(host, gateway.grpc),
       ...(gateway.etcd !== undefined && { etcd: publicUrl(gateway.etcd, options) }),
@@ -101,19 +101,20 @@ function publicUrl(port: number, { host, tls, isSecure }: ClusterOptions): strin
   return httpOrigin(reachableHost(host), port, tls !== undefined || isSecure);
 }
 
-function certificatesOf(name: string, { options, tls }: Planned): Partial<GatewayEntry> {
-  const set = options.tls;
-  const certFile = set?.certFile ?? tls?.service(name, true).certFile;
+function certificatesOf(name: string, { options, tls }: PlanContext): Partial<GatewayEntry> {
+  const configured = options.tls;
+  const certFile = configured?.certFile ?? tls?.service(name, true).certFile;
   if (certFile === undefined) return {};
-  const client = set?.client ?? (set?.needsClientCertificate === true ? tls?.client() : undefined);
+  const client =
+    configured?.client ?? (configured?.needsClientCertificate === true ? tls?.client() : undefined);
   return {
     cert_file: certFile,
-    ...(tls && set?.certFile === undefined && { ca_file: tls.caFile }),
+    ...(tls && configured?.certFile === undefined && { ca_file: tls.caFile }),
     ...(client && { client: { cert_file: client.certFile, key_file: client.keyFile } }),
   };
 }
 
-function natsPlan(name: string, { options, directory, environment }: Planned): ProcessPlan {
+function natsPlan(name: string, { options, directory, environment }: PlanContext): ProcessPlan {
   return {
     name,
     app: App.nats,
@@ -132,7 +133,7 @@ function natsPlan(name: string, { options, directory, environment }: Planned): P
 function memberPlans(
   app: typeof App.consensus | typeof App.storage,
   ports: PortPlan['consensus'],
-  input: Planned,
+  input: PlanContext,
 ): readonly ProcessPlan[] {
   return ports.map(({ metrics }, place) => {
     const number = input.members.numbers[place] as number;
@@ -153,11 +154,11 @@ function memberPlans(
  * can found a cluster.
  */
 function initialCluster({ founders, numbers }: MemberList, number: number): string {
-  const asked = founders.includes(number) ? founders : numbers.filter((each) => each !== number);
-  return asked.map(nodeName).join(',');
+  const listed = founders.includes(number) ? founders : numbers.filter((each) => each !== number);
+  return listed.map(nodeName).join(',');
 }
 
-function gatewayPlan(ports: GatewayPorts, input: Planned): ProcessPlan {
+function gatewayPlan(ports: GatewayPorts, input: PlanContext): ProcessPlan {
   const name = gatewayName(ports.number);
   const user = { role: App.gateway, name };
   const service = { name, app: App.gateway, node: null, metrics: ports.metrics, user };
@@ -165,7 +166,7 @@ function gatewayPlan(ports: GatewayPorts, input: Planned): ProcessPlan {
 }
 
 /** A node with everything in one process: the gateway has the number of the member. */
-function nodePlan(ports: GatewayPorts, input: Planned): ProcessPlan {
+function nodePlan(ports: GatewayPorts, input: PlanContext): ProcessPlan {
   const node = nodeName(ports.number);
   const user = { role: App.node, name: node };
   const service = { name: node, app: App.node, node, metrics: ports.metrics, user };
@@ -182,17 +183,17 @@ function nodePlan(ports: GatewayPorts, input: Planned): ProcessPlan {
 /** The link settings of a node. Without nats-servers each gets the addresses of all others. */
 function linkVariables(
   { link: own = 0 }: GatewayPorts,
-  { ports, environment }: Planned,
+  { ports, environment }: PlanContext,
 ): Readonly<Record<string, string>> {
   if (ports.nats.length > 0) {
     // Any free port will do, because the nodes announce their ports to each other.
     return { KVSTORE_LINK_PORT: environment['KVSTORE_LINK_PORT'] ?? '0' };
   }
-  const places = ports.gateways.map(
+  const peers = ports.gateways.map(
     ({ number, link = 0 }) => `${nodeName(number)}=${hostPort(LOOPBACK, link)}`,
   );
   return {
-    KVSTORE_PEERS: places.join(','),
+    KVSTORE_PEERS: peers.join(','),
     KVSTORE_LINK_HOST: LOOPBACK,
     KVSTORE_LINK_PORT: String(own),
   };
@@ -200,7 +201,7 @@ function linkVariables(
 
 function gatewayVariables(
   { number, http, grpc, etcd }: GatewayPorts,
-  input: Planned,
+  input: PlanContext,
 ): Readonly<Record<string, string>> {
   const name = gatewayName(number);
   return {
@@ -216,14 +217,14 @@ function gatewayVariables(
  * etcd clients replace their endpoints with these URLs. If the gateways listen on a wildcard
  * address, only the user can supply the URLs.
  */
-function etcdClientUrls({ options, ports }: Planned): Readonly<Record<string, string>> {
+function etcdClientUrls({ options, ports }: PlanContext): Readonly<Record<string, string>> {
   if (options.hasEtcdClientUrls === true || reachableHost(options.host) !== options.host) return {};
   const urls = ports.gateways.map(({ etcd = 0 }) => publicUrl(etcd, options));
   return { KVSTORE_ETCD_CLIENT_URLS: urls.join(',') };
 }
 
 /** Fills in the TLS settings of the public ports that the user has not set. */
-function publicTls(name: string, { options, tls }: Planned): Readonly<Record<string, string>> {
+function publicTls(name: string, { options, tls }: PlanContext): Readonly<Record<string, string>> {
   if (tls === undefined) return {};
   const { certFile, keyFile } = tls.service(name, true);
   return {
@@ -235,7 +236,7 @@ function publicTls(name: string, { options, tls }: Planned): Readonly<Record<str
   };
 }
 
-function backupPlan({ metrics }: { readonly metrics: number }, input: Planned): ProcessPlan {
+function backupPlan({ metrics }: { readonly metrics: number }, input: PlanContext): ProcessPlan {
   const user = { role: App.backup, name: BACKUP };
   const service = { name: BACKUP, app: App.backup, node: null, metrics, user };
   return servicePlan(service, input, { KVSTORE_BACKUP_NAME: BACKUP });
@@ -251,7 +252,7 @@ interface Service {
 
 function servicePlan(
   { name, app, node, metrics, user }: Service,
-  { options, members, ports, directory, environment, tls }: Planned,
+  { options, members, ports, directory, environment, tls }: PlanContext,
   own: Readonly<Record<string, string>>,
 ): ProcessPlan {
   return {
@@ -303,11 +304,11 @@ function secretOf(
   environment: Environment,
   file: () => string,
 ): Readonly<Record<string, string>> {
-  const set = [variable, `${variable}_FILE`].flatMap((name) => {
+  const configured = [variable, `${variable}_FILE`].flatMap((name) => {
     const value = environment[name];
     return value === undefined || value === '' ? [] : [[name, value] as const];
   });
-  return set.length > 0 ? Object.fromEntries(set) : { [`${variable}_FILE`]: file() };
+  return configured.length > 0 ? Object.fromEntries(configured) : { [`${variable}_FILE`]: file() };
 }
 
 /**
@@ -324,7 +325,7 @@ function inherited(environment: Environment): Record<string, string> {
   );
 }
 
-function writeNatsConfigs(input: Planned): void {
+function writeNatsConfigs(input: PlanContext): void {
   const { options, members, ports, directory, environment, fileStoreBytes, tls } = input;
   const names = members.numbers.map(nodeName);
   const identities = [

@@ -36,7 +36,7 @@ export class Refused extends CommandError {
  * The hint for authentication errors. The cluster commands have no credential flags; they find the
  * token file themselves.
  */
-export const CREDENTIALS =
+export const CREDENTIALS_HINT =
   'KVSTORE_USER and KVSTORE_PASSWORD_FILE set the user to log in as; KVSTORE_CERT_FILE and KVSTORE_KEY_FILE set a client certificate';
 const TIMEOUT_S = 15;
 /** How long a status request waits for an unresponsive process. */
@@ -50,11 +50,11 @@ export class AdminClient {
   }
 
   list(): Promise<Members> {
-    return this.#ask('GET', 'members');
+    return this.#request('GET', 'members');
   }
 
   status(): Promise<ClusterStatus> {
-    return this.#ask('GET', 'status', undefined, STATUS_TIMEOUT_S);
+    return this.#request('GET', 'status', undefined, STATUS_TIMEOUT_S);
   }
 
   /**
@@ -63,7 +63,7 @@ export class AdminClient {
    */
   async canStop(node: string): Promise<StopVerdict | undefined> {
     try {
-      return await this.#ask<StopVerdict>('GET', `members/${node}/can-stop`);
+      return await this.#request<StopVerdict>('GET', `members/${node}/can-stop`);
     } catch (error) {
       if (!(error instanceof Refused) || error.code !== 'ROUTE_NOT_FOUND') throw error;
       return checkStop(node, { list: await this.list(), status: () => this.status(), pause });
@@ -71,26 +71,26 @@ export class AdminClient {
   }
 
   add(node: string): Promise<Members> {
-    return this.#ask('POST', 'members', { node });
+    return this.#request('POST', 'members', { node });
   }
 
   remove(node: string): Promise<Members> {
-    return this.#ask('DELETE', `members/${node}`);
+    return this.#request('DELETE', `members/${node}`);
   }
 
   transfer(node: string): Promise<Members> {
-    return this.#ask('POST', 'leader', { node });
+    return this.#request('POST', 'leader', { node });
   }
 
   setPriority(node: string, priority: number): Promise<Members> {
-    return this.#ask('PUT', `members/${node}/priority`, { priority });
+    return this.#request('PUT', `members/${node}/priority`, { priority });
   }
 
   /**
    * Throws `Refused`. If no gateway answers, the code is the retryable UNAVAILABLE, because a
    * gateway may be restarting.
    */
-  async #ask<Answer = Members>(
+  async #request<Answer = Members>(
     method: string,
     path: string,
     body?: unknown,
@@ -114,6 +114,6 @@ function answerOf<Answer>({ status, body }: GatewayAnswer, gateway: GatewayEntry
   if (status >= 200 && status < 300) return answer as Answer;
   const { code, detail, reason } = answer as Problem;
   const needsUser = code === 'UNAUTHENTICATED' && gateway.auth_token_file === undefined;
-  const remedy = needsUser ? ` ${CREDENTIALS}` : '';
+  const remedy = needsUser ? ` ${CREDENTIALS_HINT}` : '';
   throw new Refused(code, `the cluster refuses (${code}): ${detail}${remedy}`, reason);
 }

@@ -20,7 +20,7 @@ import { CommandError } from '../command-error.ts';
 import { nodeNumber, removeMemberList, writeMemberList } from '../files/member-list.ts';
 
 const IDENTITY = 'identity.json';
-const OF_A_CLUSTER = /^((node|nats)-\d+|cluster\.json)$/;
+const CLUSTER_FILES = /^((node|nats)-\d+|cluster\.json)$/;
 
 interface Adopted {
   readonly cluster: string;
@@ -37,8 +37,8 @@ interface Identity extends Adopted {
  * nothing.
  */
 export async function adoptNode(dataDir: string): Promise<string> {
-  const alone = join(dataDir, STANDALONE);
-  if (!existsSync(join(alone, IDENTITY))) {
+  const standaloneDir = join(dataDir, STANDALONE);
+  if (!existsSync(join(standaloneDir, IDENTITY))) {
     const remedy =
       partsOfCluster(dataDir).length > 0
         ? `but that of a cluster: ${clusterCommand(dataDir)}`
@@ -50,10 +50,10 @@ export async function adoptNode(dataDir: string): Promise<string> {
   const directory = new ClusterDirectory(dataDir);
   const clusterLock = await lockCluster(directory);
   try {
-    const nodeLock = await lockNode(alone);
+    const nodeLock = await lockNode(standaloneDir);
     let adopted: Adopted;
     try {
-      adopted = await adopt(alone, directory);
+      adopted = await adopt(standaloneDir, directory);
     } finally {
       nodeLock.release();
     }
@@ -66,10 +66,10 @@ export async function adoptNode(dataDir: string): Promise<string> {
   }
 }
 
-async function adopt(alone: string, directory: ClusterDirectory): Promise<Adopted> {
+async function adopt(standaloneDir: string, directory: ClusterDirectory): Promise<Adopted> {
   const { dataDir } = directory;
   refuseCluster(dataDir);
-  const { cluster, node, founders } = readIdentity(join(alone, IDENTITY));
+  const { cluster, node, founders } = readIdentity(join(standaloneDir, IDENTITY));
   const number = nodeNumber(node);
   if (number === undefined) {
     throw new CommandError(
@@ -80,14 +80,16 @@ async function adopt(alone: string, directory: ClusterDirectory): Promise<Adopte
     throw new CommandError('an earlier version wrote this data: start and stop the node once');
   }
   const { prepareMember, moveMember, NodeDisk } = await import('@kvstore/disk');
-  await prepareMember(alone);
+  await prepareMember(standaloneDir);
   writeMemberList(directory, { founders: [number], numbers: [number], highest: number, begun: [] });
   await new NodeDisk(directory.path).syncDirectory('');
   try {
-    await moveMember(alone, join(dataDir, node)).catch((error: unknown) => {
+    await moveMember(standaloneDir, join(dataDir, node)).catch((error: unknown) => {
       const { code } = error as NodeJS.ErrnoException;
       const to = join(dataDir, node);
-      throw new CommandError(`cannot rename ${alone} to ${to} (${code ?? 'unknown error'})`);
+      throw new CommandError(
+        `cannot rename ${standaloneDir} to ${to} (${code ?? 'unknown error'})`,
+      );
     });
   } catch (error) {
     // Remove the member list, or the next start would create an empty cluster of that one node.
@@ -119,7 +121,7 @@ function nextSteps(dataDir: string, { cluster, node }: Adopted): string {
 }
 
 function partsOfCluster(dataDir: string): readonly string[] {
-  return existsSync(dataDir) ? readdirSync(dataDir).filter((name) => OF_A_CLUSTER.test(name)) : [];
+  return existsSync(dataDir) ? readdirSync(dataDir).filter((name) => CLUSTER_FILES.test(name)) : [];
 }
 
 function refuseCluster(dataDir: string): void {

@@ -30,10 +30,10 @@ const READY_MS_MAX = 60_000;
 
 export async function addGateway(
   commands: GatewayCommands,
-  asked: string | undefined,
+  requestedName: string | undefined,
   timeoutMs = READY_MS_MAX,
 ): Promise<void> {
-  const { name, state } = await commands.addGateway(asked);
+  const { name, state } = await commands.addGateway(requestedName);
   const gateway = state.gateways.find((each) => each.name === name);
   const process = state.processes.find((each) => each.name === name);
   if (gateway === undefined) throw new CommandError(`${name} was removed meanwhile`);

@@ -19,11 +19,11 @@ export interface GatewayAnswer {
   readonly body: string;
 }
 
-export type AskedGateway = Omit<GatewayEntry, 'name' | 'grpc'>;
+export type GatewayTarget = Omit<GatewayEntry, 'name' | 'grpc'>;
 
 /** Returns undefined if there is no answer within the timeout. */
 export async function askGateway(
-  gateway: AskedGateway,
+  gateway: GatewayTarget,
   { method, path, body, timeoutMs }: GatewayRequest,
 ): Promise<GatewayAnswer | undefined> {
   const { auth_token_file: tokenFile, cert_file: certFile } = gateway;
@@ -31,7 +31,7 @@ export async function askGateway(
   if (address === undefined) return undefined;
   const headers = tokenFile === undefined ? authorizationOfUser() : authorizationIn(tokenFile);
   const security =
-    certFile === undefined ? {} : securityOf(certFile, gateway.client ?? certificateOfUser());
+    certFile === undefined ? {} : tlsOptions(certFile, gateway.client ?? certificateOfUser());
   const target = { ...address, ...security, path, agent: false };
   return exchange(target, { method, headers, body, timeoutMs }, textAnswer()).then(
     ({ status, text }) => ({ status, body: text }),
@@ -44,8 +44,8 @@ export async function askGateway(
  * in the file is not trusted, because those authorities have signed other certificates too.
  * Unreadable files are skipped, and the request then fails.
  */
-function securityOf(certFile: string, client: GatewayEntry['client']): RequestOptions {
-  const orNothing = <Content>(read: () => Content): Content | undefined => {
+function tlsOptions(certFile: string, client: GatewayEntry['client']): RequestOptions {
+  const tryRead = <Content>(read: () => Content): Content | undefined => {
     try {
       return read();
     } catch {
@@ -55,12 +55,12 @@ function securityOf(certFile: string, client: GatewayEntry['client']): RequestOp
   return {
     protocol: 'https:',
     // Fall back to an empty list, because undefined would trust all default authorities of Node.js.
-    ca: orNothing(() => new X509Certificate(readFileSync(certFile)).toString()) ?? [],
+    ca: tryRead(() => new X509Certificate(readFileSync(certFile)).toString()) ?? [],
     allowPartialTrustChain: true,
     checkServerIdentity: () => undefined,
     ...(client && {
-      cert: orNothing(() => readFileSync(client.cert_file)),
-      key: orNothing(() => readFileSync(client.key_file)),
+      cert: tryRead(() => readFileSync(client.cert_file)),
+      key: tryRead(() => readFileSync(client.key_file)),
     }),
   };
 }

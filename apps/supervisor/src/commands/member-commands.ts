@@ -75,14 +75,14 @@ export async function removeMember(commands: MemberCommands, node: string): Prom
   commands.progress(`${node} has ended; ${data ?? 'its data is kept below removed/'}`);
   const gone = gateways.find((each) => each.node === node);
   if (gone === undefined) return;
-  const left = (await commands.gateways()).filter((each) => each.node !== node);
-  const successor = left.find(({ http }) => http === gone.http)?.node;
+  const remaining = (await commands.gateways()).filter((each) => each.node !== node);
+  const successor = remaining.find(({ http }) => http === gone.http)?.node;
   if (successor !== undefined) {
     await commands.untilReady(successor);
     commands.progress(`${successor} has restarted on the ports of ${node}: ${gone.http}`);
     return;
   }
-  const others = left.map(({ http }) => http);
+  const others = remaining.map(({ http }) => http);
   commands.progress(
     `${gone.http} no longer answers; give clients and KVSTORE_ENDPOINTS these addresses: ${others.join(',')}`,
   );
@@ -98,7 +98,7 @@ export async function replaceMember(commands: MemberCommands, node: string): Pro
 export async function transferLeadership(commands: MemberCommands, node: string): Promise<void> {
   const members = await retry(() => commands.admin.transfer(node));
   commands.progress(`${members.leader ?? node} leads`);
-  for (const line of prospectsOf(members)) commands.progress(line);
+  for (const line of leadershipForecast(members)) commands.progress(line);
 }
 
 export async function setPriority(
@@ -108,7 +108,7 @@ export async function setPriority(
 ): Promise<void> {
   const members = await retry(() => commands.admin.setPriority(node, priority));
   commands.progress(`the priority of ${node} is ${priority}`);
-  const lines = prospectsOf(members);
+  const lines = leadershipForecast(members);
   if (lines.length === 0) commands.progress(`${members.leader ?? 'nobody'} remains the leader`);
   for (const line of lines) commands.progress(line);
 }
@@ -117,7 +117,7 @@ export async function setPriority(
  * Describes which higher-priority members will take the leadership, and which are held back.
  * Earlier versions do not report this.
  */
-function prospectsOf({ leader, members }: Members): readonly string[] {
+function leadershipForecast({ leader, members }: Members): readonly string[] {
   return members.flatMap(({ node, priority, leads_in_seconds: seconds, held_back: heldBack }) => {
     const why = `has priority ${priority}, which is higher than that of ${leader}`;
     if (typeof seconds === 'number')
@@ -196,10 +196,10 @@ export async function retry<T>(request: () => Promise<T>): Promise<T> {
 /** How long to retry after this error. */
 function waitMsFor({ code, reason }: Refused): number {
   if (reason === STORAGES_BEHIND) return STALL_MS_MAX;
-  return PASSES.has(code) ? ANSWER_WAIT_MS : 0;
+  return TRANSIENT_CODES.has(code) ? ANSWER_WAIT_MS : 0;
 }
 
-const PASSES: ReadonlySet<string> = new Set([
+const TRANSIENT_CODES: ReadonlySet<string> = new Set([
   'UNAVAILABLE',
   'NO_LEADER',
   'OVERLOADED',
@@ -208,16 +208,16 @@ const PASSES: ReadonlySet<string> = new Set([
 
 async function untilVoter({ admin, progress }: MemberCommands, node: string): Promise<void> {
   let reached = -1;
-  let movedAt = performance.now();
+  let progressedAt = performance.now();
   for (;;) {
     const member = await find(admin, node);
     if (member?.role === 'voter' && member.change === null) return;
     if (member !== undefined && member.match_index > reached) {
       reached = member.match_index;
-      movedAt = performance.now();
+      progressedAt = performance.now();
       if (reached > 0) progress(`${node} has the log up to entry ${reached}`);
     }
-    if (performance.now() - movedAt > STALL_MS_MAX) {
+    if (performance.now() - progressedAt > STALL_MS_MAX) {
       throw new CommandError(
         `${node} is a learner and makes no progress: see its log; it becomes a voter as soon as it has caught up`,
       );
@@ -232,7 +232,7 @@ async function find(admin: AdminClient, node: string): Promise<Member | undefine
     const { members } = await admin.list();
     return members.find((each) => each.node === node);
   } catch (error) {
-    if (error instanceof Refused && PASSES.has(error.code)) return undefined;
+    if (error instanceof Refused && TRANSIENT_CODES.has(error.code)) return undefined;
     throw error;
   }
 }

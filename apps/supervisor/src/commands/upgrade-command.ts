@@ -37,7 +37,7 @@ export interface UpgradeCommands {
 
 /** The smallest cluster that keeps a majority while one voter is down. */
 const VOTERS_MIN = 3;
-const ASK_AGAIN_MS = 1_000;
+const RETRY_MS = 1_000;
 
 export async function upgradeCluster(commands: UpgradeCommands): Promise<void> {
   const outdated = await commands.takeBuild();
@@ -80,9 +80,12 @@ export async function upgradeCluster(commands: UpgradeCommands): Promise<void> {
 }
 
 /** Returns the next node to upgrade. If only the leader is left, transfers the leadership first. */
-async function nextNode(commands: UpgradeCommands, left: ReadonlySet<string>): Promise<string> {
+async function nextNode(
+  commands: UpgradeCommands,
+  remaining: ReadonlySet<string>,
+): Promise<string> {
   const { leader, members = [] } = (await commands.status()).groups[0] ?? {};
-  const [follower] = [...left].filter((node) => node !== leader);
+  const [follower] = [...remaining].filter((node) => node !== leader);
   if (follower !== undefined) return follower;
   const successor = members.find(({ node, role }) => node !== leader && role === 'voter');
   if (successor !== undefined) {
@@ -106,14 +109,14 @@ async function hasSpareVoter(commands: UpgradeCommands): Promise<boolean> {
 async function requireStoppable(commands: UpgradeCommands, node: string): Promise<void> {
   const endMs = performance.now() + commands.timeoutMs;
   for (;;) {
-    const obstacle = await obstacleTo(commands, node);
+    const obstacle = await stopBlocker(commands, node);
     if (obstacle === undefined) return;
-    if (performance.now() + ASK_AGAIN_MS > endMs) {
+    if (performance.now() + RETRY_MS > endMs) {
       throw new CommandError(
         `the upgrade stops before ${node}: ${obstacle} Fix that, then run the command again`,
       );
     }
-    await pause(ASK_AGAIN_MS);
+    await pause(RETRY_MS);
   }
 }
 
@@ -121,20 +124,20 @@ async function requireStoppable(commands: UpgradeCommands, node: string): Promis
  * Returns why the node cannot be stopped now. A fault of the node itself also counts, because a
  * process on a stalled disk cannot exit.
  */
-async function obstacleTo(commands: UpgradeCommands, node: string): Promise<string | undefined> {
+async function stopBlocker(commands: UpgradeCommands, node: string): Promise<string | undefined> {
   const verdict = await commands.canStop(node);
   if (verdict?.can_stop === false) return verdict.reasons.join(' ');
   return verdict && ownFaultIn(verdict, node);
 }
 
 /** The processes that have a readiness check. */
-function checked({ processes }: UpgradeCommands): readonly string[] {
+function checkableProcesses({ processes }: UpgradeCommands): readonly string[] {
   return processes.flatMap(({ app, name }) => (app === App.backup ? [] : name));
 }
 
 async function notReady(commands: UpgradeCommands, names: readonly string[]): Promise<string[]> {
   const found: string[] = [];
-  for (const name of names.filter((each) => checked(commands).includes(each))) {
+  for (const name of names.filter((each) => checkableProcesses(commands).includes(each))) {
     const missing = await commands.untilReady({ names: [name], timeoutMs: 0 });
     if (missing.length > 0) found.push(name);
   }
@@ -143,7 +146,7 @@ async function notReady(commands: UpgradeCommands, names: readonly string[]): Pr
 
 async function requireReady(commands: UpgradeCommands, consequence: string): Promise<void> {
   const { timeoutMs } = commands;
-  const missing = await commands.untilReady({ names: checked(commands), timeoutMs });
+  const missing = await commands.untilReady({ names: checkableProcesses(commands), timeoutMs });
   if (missing.length === 0) return;
   throw new CommandError(
     `the cluster is not ready, so ${consequence}: ${missing.join('; ')}. Fix that, then run the command again`,

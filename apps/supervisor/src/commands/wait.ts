@@ -15,7 +15,7 @@ import { connect } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
 import { faultsOf } from '@kvstore/contract';
 import type { ClusterStatus } from '@kvstore/contract';
-import { CREDENTIALS } from './admin-client.ts';
+import { CREDENTIALS_HINT } from './admin-client.ts';
 import { App, type ClusterState, type ProcessEntry } from '../files/cluster-file.ts';
 import { CommandError } from '../command-error.ts';
 import { askGateway } from './gateway-request.ts';
@@ -35,20 +35,20 @@ export interface WaitRequest {
 
 const REFUSED = 'the gateways refuse the status request';
 const POLL_MS = 100;
-const ANSWER_MS_MAX = 2_000;
+const REQUEST_TIMEOUT_MS = 2_000;
 
 type Group = ClusterStatus['groups'][number];
 
-/** `look` returns the running cluster, if any. Rejects with `CommandError` for an unknown name. */
+/** `readState` returns the running cluster, if any. Rejects with `CommandError` for an unknown name. */
 export async function waitUntilReady(
   { names, timeoutMs }: WaitRequest,
-  look: () => Promise<ClusterState | undefined>,
+  readState: () => Promise<ClusterState | undefined>,
 ): Promise<WaitOutcome> {
   const deadline = performance.now() + timeoutMs;
-  const goals = new Map<string, number>();
+  const targetIndexes = new Map<string, number>();
   for (;;) {
-    const state = await look();
-    const missing = state && (await missingOf(state, names, goals));
+    const state = await readState();
+    const missing = state && (await missingOf(state, names, targetIndexes));
     if (missing?.length === 0) return { kind: 'ready' };
     if (performance.now() >= deadline) {
       return missing === undefined ? { kind: 'no-cluster' } : { kind: 'late', missing };
@@ -70,12 +70,12 @@ function isRefusal(status: Group | string | undefined): status is `${typeof REFU
 async function missingOf(
   state: ClusterState,
   names: readonly string[],
-  goals: Map<string, number>,
+  targetIndexes: Map<string, number>,
 ): Promise<readonly string[]> {
   const processes =
     names.length === 0
       ? state.processes.filter(({ app }) => app === App.gateway || app === App.node)
-      : [...new Set(names.flatMap((name) => named(state, name)))];
+      : [...new Set(names.flatMap((name) => processesNamed(state, name)))];
   const isMember = ({ node }: ProcessEntry): boolean => node !== null;
   const status = processes.some(isMember) ? await groupOf(state) : undefined;
   // Without names, `/readyz` is enough, and that needs no credentials.
@@ -84,7 +84,7 @@ async function missingOf(
     processes.map(async (each) => {
       if (each.state === 'exited') return `${each.name} is not running`;
       const fault =
-        group !== undefined && isMember(each) ? memberFault(each, group, goals) : undefined;
+        group !== undefined && isMember(each) ? memberFault(each, group, targetIndexes) : undefined;
       if (fault === undefined && each.app !== App.consensus && each.app !== App.storage) {
         const notServed = await serverFault(each, state);
         return notServed === undefined ? [] : `${each.name}: ${notServed}`;
@@ -95,7 +95,7 @@ async function missingOf(
   return faults.flat();
 }
 
-function named({ processes }: ClusterState, name: string): readonly ProcessEntry[] {
+function processesNamed({ processes }: ClusterState, name: string): readonly ProcessEntry[] {
   const found = processes.filter((each) => each.name === name || each.node === name);
   if (found.length > 0) return found;
   const known = new Set([
@@ -119,7 +119,7 @@ async function serverFault(
   const { hostname, port } = new URL(nats.find((each) => each.name === name)?.url ?? '');
   const socket = connect({ host: hostname, port: Number(port) });
   try {
-    await once(socket, 'connect', { signal: AbortSignal.timeout(ANSWER_MS_MAX) });
+    await once(socket, 'connect', { signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS) });
     return undefined;
   } catch {
     return 'does not accept connections';
@@ -135,12 +135,12 @@ async function groupOf({ gateways }: ClusterState): Promise<Group | string> {
     const answer = await askGateway(gateway, {
       method: 'GET',
       path: '/api/v1/admin/status?timeout=1s',
-      timeoutMs: ANSWER_MS_MAX,
+      timeoutMs: REQUEST_TIMEOUT_MS,
     });
     const group = answer?.status === 200 ? groupIn(answer.body) : undefined;
     if (group !== undefined) return group;
     if (answer?.status === 401 || answer?.status === 403) {
-      why = `${REFUSED} (HTTP ${answer.status}): ${CREDENTIALS}`;
+      why = `${REFUSED} (HTTP ${answer.status}): ${CREDENTIALS_HINT}`;
     }
   }
   return why;
@@ -155,11 +155,11 @@ function groupIn(body: string): Group | undefined {
   }
 }
 
-/** `goals` maps each process to the log index that it must have applied. */
+/** `targetIndexes` maps each process to the log index that it must have applied. */
 function memberFault(
   { name, app, node }: ProcessEntry,
   group: Group | string,
-  goals: Map<string, number>,
+  targetIndexes: Map<string, number>,
 ): string | undefined {
   if (typeof group === 'string') return group;
   const member = group.members.find((each) => each.node === node);
@@ -168,8 +168,8 @@ function memberFault(
   if (fault !== undefined) return fault;
   if (group.commit_index === null) return 'there is no leader';
   if (app === App.consensus) return undefined;
-  const goal = goals.get(name) ?? group.commit_index;
-  goals.set(name, goal);
+  const targetIndex = targetIndexes.get(name) ?? group.commit_index;
+  targetIndexes.set(name, targetIndex);
   const applied = member.storage?.applied_index ?? 0;
-  return applied < goal ? `has applied entry ${applied} of ${goal}` : undefined;
+  return applied < targetIndex ? `has applied entry ${applied} of ${targetIndex}` : undefined;
 }

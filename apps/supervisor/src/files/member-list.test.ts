@@ -4,12 +4,12 @@ import { join } from 'node:path';
 import { ClusterDirectory } from './cluster-directory.ts';
 import { writeClusterFile } from './cluster-file.ts';
 import {
-  begunFor,
+  pendingNodeFor,
   foundingMemberList,
   nodeNumber,
   readMemberList,
   withAdded,
-  withBegun,
+  withPendingNode,
   withMember,
   withoutMember,
   writeMemberList,
@@ -64,13 +64,17 @@ test('a list that cannot be read is an error, never a new cluster', () => {
 });
 
 test('a pending addition or replacement is remembered until it completes', () => {
-  const begun = withBegun(withBegun(foundingMemberList(3), undefined), 2);
+  const begun = withPendingNode(withPendingNode(foundingMemberList(3), undefined), 2);
   expect(begun.numbers).toEqual([1, 2, 3, 4, 5]);
-  expect([undefined, 2, 3].map((replaces) => begunFor(begun, replaces))).toEqual([4, 5, undefined]);
+  expect([undefined, 2, 3].map((replaces) => pendingNodeFor(begun, replaces))).toEqual([
+    4,
+    5,
+    undefined,
+  ]);
   writeMemberList(directory, begun);
   expect(readMemberList(directory)).toEqual(begun);
   const added = withAdded(withAdded(begun, 4), 5);
-  expect([undefined, 2].map((replaces) => begunFor(added, replaces))).toEqual([undefined, 5]);
+  expect([undefined, 2].map((replaces) => pendingNodeFor(added, replaces))).toEqual([undefined, 5]);
   for (const gone of [2, 5]) expect(withoutMember(added, gone).begun).toEqual([]);
 });
 

@@ -16,7 +16,7 @@ import type { GatewayList } from './gateway-list.ts';
  * A node added without a name whose addition is not known to be complete. Repeating the command
  * resumes it.
  */
-export interface Begun {
+export interface PendingNode {
   readonly node: number;
   /** Undefined for a plain addition. */
   readonly replaces?: number | undefined;
@@ -32,7 +32,7 @@ export interface MemberList {
   readonly numbers: readonly number[];
   readonly highest: number;
   /** At most one plain addition, and one for each node being replaced. */
-  readonly begun: readonly Begun[];
+  readonly begun: readonly PendingNode[];
   /** Undefined until a gateway is added or removed. Until then, the start options decide. */
   readonly gateways?: GatewayList | undefined;
   /** For each replacement, the number of the node whose public ports it has taken over. */
@@ -91,25 +91,29 @@ export function withoutMember(list: MemberList, number: number): MemberList {
 }
 
 /** Gives the public ports of a node that leaves to its replacement. */
-export function withPortsPassed(list: MemberList, from: number, to: number): MemberList {
+export function withPortsTransferred(list: MemberList, from: number, to: number): MemberList {
   const { [from]: first = from, ...others } = list.portsOf ?? {};
   return { ...list, portsOf: { ...others, [to]: first } };
 }
 
 /** Reserves the next node number as a pending addition, or as the pending replacement for `replaces`. */
-export function withBegun(list: MemberList, replaces: number | undefined): MemberList {
+export function withPendingNode(list: MemberList, replaces: number | undefined): MemberList {
   const node = list.highest + 1;
   return { ...withMember(list, node), begun: [...list.begun, { node, replaces }] };
 }
 
-export function begunFor({ begun }: MemberList, replaces: number | undefined): number | undefined {
+export function pendingNodeFor(
+  { begun }: MemberList,
+  replaces: number | undefined,
+): number | undefined {
   return begun.find((each) => each.replaces === replaces)?.node;
 }
 
 /** Completes a plain addition. A replacement is complete when the replaced node leaves. */
 export function withAdded(list: MemberList, number: number): MemberList {
-  const goesOn = ({ node, replaces }: Begun): boolean => node !== number || replaces !== undefined;
-  return { ...list, begun: list.begun.filter(goesOn) };
+  const staysPending = ({ node, replaces }: PendingNode): boolean =>
+    node !== number || replaces !== undefined;
+  return { ...list, begun: list.begun.filter(staysPending) };
 }
 
 export function writeMemberList(directory: ClusterDirectory, list: MemberList): void {

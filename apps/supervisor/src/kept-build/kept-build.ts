@@ -47,12 +47,12 @@ export async function keepBuild(
 }
 
 /**
- * Keeps a copy of `from` for an upgrade. Returns `present` if that already is such a copy. Rejects
+ * Keeps a copy of `from` for an upgrade. Returns `current` if that already is such a copy. Rejects
  * with `CommandError`.
  */
-export async function keepNewerBuild(from: Build, present: Build, folder: string): Promise<Build> {
+export async function keepNewerBuild(from: Build, current: Build, folder: string): Promise<Build> {
   try {
-    if (textOf(join(present.root, '../state')) === stateOf(from)) return present;
+    if (textOf(join(current.root, '../state')) === fingerprintOf(from)) return current;
     return await keep(from, join(folder, `running-${upgradesIn(folder).length + 1}`));
   } catch (error) {
     throw new CommandError(
@@ -65,18 +65,18 @@ function upgradesIn(folder: string): readonly string[] {
   return existsSync(folder) ? readdirSync(folder).filter((name) => /^running-\d+$/.test(name)) : [];
 }
 
-/** `ofPackage` is the destination if the build is an installed package. */
-async function keep(from: Build, ofPackage: string): Promise<Build> {
-  const place = isInCheckout(from.root)
-    ? await freePlace(join(from.root, '../running'))
-    : placeIn(ofPackage);
-  const [build, note] = [join(place, 'build'), join(place, 'state')];
-  const state = stateOf(from);
-  if (textOf(note) !== state) {
-    rmSync(note, { force: true });
+/** `packageCopyDir` is the destination if the build is an installed package. */
+async function keep(from: Build, packageCopyDir: string): Promise<Build> {
+  const copyDir = isInCheckout(from.root)
+    ? await lockFreeDir(join(from.root, '../running'))
+    : requireExecutableDir(packageCopyDir);
+  const [build, fingerprintFile] = [join(copyDir, 'build'), join(copyDir, 'state')];
+  const fingerprint = fingerprintOf(from);
+  if (textOf(fingerprintFile) !== fingerprint) {
+    rmSync(fingerprintFile, { force: true });
     rmSync(build, { recursive: true, force: true });
     copy(from, build);
-    writeFileSync(note, state);
+    writeFileSync(fingerprintFile, fingerprint);
   }
   const node = join(build, 'node');
   return { node: isExecutable(node) ? node : from.node, root: build };
@@ -93,7 +93,7 @@ function copy(from: Build, to: string): void {
 }
 
 /** Throws if programs cannot be run from `path`, as on a `noexec` mount. */
-function placeIn(path: string): string {
+function requireExecutableDir(path: string): string {
   mkdirSync(path, { recursive: true });
   const probe = join(path, 'probe');
   writeFileSync(probe, '', { mode: 0o700 });
@@ -103,14 +103,14 @@ function placeIn(path: string): string {
   return path;
 }
 
-async function freePlace(folder: string): Promise<string> {
+async function lockFreeDir(folder: string): Promise<string> {
   const { acquireDirectoryLock, DirectoryInUseError } = await import('@kvstore/sqlite');
   for (let number = 1; number <= COPIES_MAX; number += 1) {
-    const place = join(folder, String(number));
+    const copyDir = join(folder, String(number));
     try {
       // The lock is held until the supervisor exits.
-      acquireDirectoryLock(place);
-      return place;
+      acquireDirectoryLock(copyDir);
+      return copyDir;
     } catch (error) {
       if (!(error instanceof DirectoryInUseError)) throw error;
     }
@@ -119,7 +119,7 @@ async function freePlace(folder: string): Promise<string> {
 }
 
 /** Returns a fingerprint that changes with every build and every installation. */
-function stateOf({ node, root }: Build): string {
+function fingerprintOf({ node, root }: Build): string {
   const apps = readdirSync(join(root, 'dist'));
   return [node, ...apps.map((app) => join(root, 'dist', app, 'main.js'))]
     .map((file) => {

@@ -7,7 +7,7 @@ import { loadConfig, processSources } from '@kvstore/config';
 import { FEATURE_OPTIONS } from '@kvstore/features/options';
 import type { Environment } from '../cli/arguments.ts';
 
-const PARTS = 2;
+const SIZE_FACTOR = 2;
 
 /**
  * Uses the defaults if the configuration is invalid, because the consensus processes report that
@@ -15,9 +15,9 @@ const PARTS = 2;
  */
 export async function fileStoreBytes(environment: Environment): Promise<number> {
   const sources = { ...processSources(), argv: [], env: environment };
-  const nothing = { ...sources, env: {}, readFile: () => undefined };
+  const emptySources = { ...sources, env: {}, readFile: () => undefined };
   const outcome = await loadConfig(FEATURE_OPTIONS, sources).catch(() =>
-    loadConfig(FEATURE_OPTIONS, nothing),
+    loadConfig(FEATURE_OPTIONS, emptySources),
   );
-  return outcome.kind === 'config' ? PARTS * outcome.config.eventLogSize : 0;
+  return outcome.kind === 'config' ? SIZE_FACTOR * outcome.config.eventLogSize : 0;
 }

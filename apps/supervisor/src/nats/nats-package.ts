@@ -19,7 +19,7 @@ const STEP_MS_MAX = 120_000;
 /** Fail fast if there is no network. */
 const APT_OPTIONS = ['-qq', '-o', 'Acquire::Retries=0', '-o', 'Acquire::http::Timeout=10'];
 
-interface Workplace {
+interface SpawnContext {
   readonly cwd: string;
   readonly env: NodeJS.ProcessEnv;
 }
@@ -29,11 +29,11 @@ export function unpackNatsServer(target: string, env: NodeJS.ProcessEnv): NatsBi
   try {
     mkdirSync(dirname(target), { recursive: true, mode: 0o700 });
     cwd = mkdtempSync(`${target}-download-`);
-    const place = { cwd, env };
-    download(place);
-    run(place, 'dpkg', '-x', fileIn(cwd, '*.deb'), 'files');
+    const context = { cwd, env };
+    download(context);
+    run(context, 'dpkg', '-x', fileIn(cwd, '*.deb'), 'files');
     const server = fileIn(cwd, 'files/usr/{sbin,bin}/nats-server');
-    checkVersion(run(place, server, '--version'));
+    checkVersion(run(context, server, '--version'));
     renameSync(server, target);
     return { kind: 'found', path: target };
   } catch (error) {
@@ -53,24 +53,28 @@ export function isUsable(server: string, env: NodeJS.ProcessEnv): boolean {
   }
 }
 
-function download(place: Workplace): void {
+function download(context: SpawnContext): void {
   try {
-    run(place, 'apt-get', ...APT_OPTIONS, 'download', 'nats-server');
+    run(context, 'apt-get', ...APT_OPTIONS, 'download', 'nats-server');
   } catch {
     // The system's package lists are outdated, or absent as in most containers. Only root could update those.
-    const lists = join(place.cwd, 'lists');
+    const lists = join(context.cwd, 'lists');
     mkdirSync(join(lists, 'partial'), { recursive: true });
-    const own = [
+    const privateAptOptions = [
       ...APT_OPTIONS,
       '-o',
       `Dir::State::Lists=${lists}`,
       '-o',
-      `Dir::Cache=${place.cwd}`,
+      `Dir::Cache=${context.cwd}`,
     ];
     // The exit status is ignored, because the update also fails for a broken source that has
     // nothing to do with this package.
-    spawnSync('apt-get', [...own, 'update'], { ...place, stdio: 'ignore', timeout: STEP_MS_MAX });
-    run(place, 'apt-get', ...own, 'download', 'nats-server');
+    spawnSync('apt-get', [...privateAptOptions, 'update'], {
+      ...context,
+      stdio: 'ignore',
+      timeout: STEP_MS_MAX,
+    });
+    run(context, 'apt-get', ...privateAptOptions, 'download', 'nats-server');
   }
 }
 
@@ -89,8 +93,8 @@ function checkVersion(printed: string): void {
 }
 
 /** Returns the program's output, or throws with the last line of its errors. */
-function run(place: Workplace, program: string, ...words: readonly string[]): string {
-  const result = spawnSync(program, words, { ...place, encoding: 'utf8', timeout: STEP_MS_MAX });
+function run(context: SpawnContext, program: string, ...args: readonly string[]): string {
+  const result = spawnSync(program, args, { ...context, encoding: 'utf8', timeout: STEP_MS_MAX });
   if (result.status === 0) return result.stdout;
   const cause = result.error?.message ?? result.stderr.trim().split('\n').at(-1);
   throw new Error(`${basename(program)} failed: ${cause || (result.signal ?? result.status)}`);

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fatalWords, lastLine } from './log-tail.ts';
+import { fatalMessage, lastLine } from './log-tail.ts';
 
 let directory: string;
 
@@ -39,7 +39,7 @@ Node.js v24.0.0
 
 test('the log entry of a process that stops itself is reported as plain text', () => {
   const line = JSON.stringify({ level: 'fatal', msg: 'the disk is broken', remedy: 'Change it.' });
-  expect(fatalWords(line)).toBe('the disk is broken. Change it.');
-  expect(fatalWords(line.replace('fatal', 'info'))).toBeUndefined();
-  expect(fatalWords('kvstore: no')).toBeUndefined();
+  expect(fatalMessage(line)).toBe('the disk is broken. Change it.');
+  expect(fatalMessage(line.replace('fatal', 'info'))).toBeUndefined();
+  expect(fatalMessage('kvstore: no')).toBeUndefined();
 });

@@ -17,7 +17,7 @@ export function lastLine(path: string, offset: number): string | undefined {
 }
 
 /** The message of a fatal log line; undefined for any other line. */
-export function fatalWords(line: string): string | undefined {
+export function fatalMessage(line: string): string | undefined {
   try {
     const { level, msg, remedy = '' } = JSON.parse(line) as Readonly<Record<string, string>>;
     return level === 'fatal' ? `${msg}. ${remedy}`.trimEnd() : undefined;

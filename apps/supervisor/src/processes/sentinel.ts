@@ -15,7 +15,7 @@ while read -r line; do groups=$line; done
 for group in $groups; do kill -s KILL -- "-$group"; done
 `;
 
-const AGAIN_MS = 1_000;
+const RESPAWN_DELAY_MS = 1_000;
 
 export class Sentinel {
   #groups: readonly number[] = [];
@@ -64,6 +64,6 @@ export class Sentinel {
    * a sentinel.
    */
   #spawnLater(): void {
-    setTimeout(() => this.#spawn(), AGAIN_MS).unref();
+    setTimeout(() => this.#spawn(), RESPAWN_DELAY_MS).unref();
   }
 }

@@ -11,7 +11,7 @@ import { once } from 'node:events';
 import { closeSync, fstatSync, openSync } from 'node:fs';
 import { rotateByRename } from '@kvstore/lifecycle';
 import { Backoff } from './backoff.ts';
-import { fatalWords, lastLine } from './log-tail.ts';
+import { fatalMessage, lastLine } from './log-tail.ts';
 import { signal } from './signal.ts';
 import type { ProcessPlan } from '../cluster/topology.ts';
 
@@ -46,8 +46,8 @@ export class SupervisedProcess {
   #run: Run | undefined;
   #lastPid: number | undefined;
   #exit: number | string | null = null;
-  #again: NodeJS.Timeout | undefined;
-  #wanted = false;
+  #restartTimer: NodeJS.Timeout | undefined;
+  #shouldRun = false;
   #reported: string | undefined;
 
   constructor(options: SupervisedProcessOptions) {
@@ -91,19 +91,19 @@ export class SupervisedProcess {
 
   /** Whether the process is running, or waiting to be restarted. */
   get isWanted(): boolean {
-    return this.#run !== undefined || this.#again !== undefined;
+    return this.#run !== undefined || this.#restartTimer !== undefined;
   }
 
   /** Spawns the process, unless it is already running. */
   start(): void {
-    this.#wanted = true;
+    this.#shouldRun = true;
     this.#backoff.reset();
     if (this.#run === undefined) this.#spawn();
   }
 
   /** Sends SIGTERM, then SIGKILL after the grace period. Resolves when the process has exited. */
   async stop(graceMs: number): Promise<void> {
-    this.#unwant();
+    this.#cancelRestart();
     const child = this.#run?.child;
     if (child === undefined) return;
     const ended = once(child, 'exit');
@@ -119,14 +119,14 @@ export class SupervisedProcess {
   }
 
   kill(): void {
-    this.#unwant();
+    this.#cancelRestart();
     this.#signal('SIGKILL');
   }
 
-  #unwant(): void {
-    this.#wanted = false;
-    clearTimeout(this.#again);
-    this.#again = undefined;
+  #cancelRestart(): void {
+    this.#shouldRun = false;
+    clearTimeout(this.#restartTimer);
+    this.#restartTimer = undefined;
   }
 
   #signal(name: NodeJS.Signals): void {
@@ -135,26 +135,26 @@ export class SupervisedProcess {
   }
 
   #spawn(): void {
-    clearTimeout(this.#again);
-    this.#again = undefined;
+    clearTimeout(this.#restartTimer);
+    this.#restartTimer = undefined;
     let spawned: Pick<Run, 'child' | 'logOffset'>;
     try {
       spawned = this.#launch();
     } catch (error) {
       // Running out of log space, file descriptors or processes is treated like an exit.
-      this.#failed(error instanceof Error ? error.message : String(error));
+      this.#onSpawnFailed(error instanceof Error ? error.message : String(error));
       return;
     }
     const { child, logOffset } = spawned;
     if (child.pid === undefined) {
-      child.once('error', (error) => this.#failed(error.message));
+      child.once('error', (error) => this.#onSpawnFailed(error.message));
       return;
     }
     const run = { child, startedAt: performance.now(), logOffset };
     this.#run = run;
     this.#lastPid = child.pid;
     this.#exit = null;
-    child.once('exit', (code, signal) => this.#ended(run, code ?? signal));
+    child.once('exit', (code, signal) => this.#onExit(run, code ?? signal));
     this.#options.changed();
   }
 
@@ -176,17 +176,17 @@ export class SupervisedProcess {
     }
   }
 
-  #ended(run: Run, exit: number | string | null): void {
+  #onExit(run: Run, exit: number | string | null): void {
     const uptimeMs = performance.now() - run.startedAt;
     this.#run = undefined;
     this.#exit = exit;
     this.#restartAfter(uptimeMs);
     this.#options.changed();
-    if (this.#wanted) this.#reportExit(exit, uptimeMs, run.logOffset);
+    if (this.#shouldRun) this.#reportExit(exit, uptimeMs, run.logOffset);
   }
 
   /** The spawn failed: treated like an immediate exit. */
-  #failed(reason: string): void {
+  #onSpawnFailed(reason: string): void {
     this.#exit = null;
     this.#restartAfter(0);
     this.#options.changed();
@@ -194,17 +194,18 @@ export class SupervisedProcess {
   }
 
   #restartAfter(uptimeMs: number): void {
-    if (!this.#wanted || !this.#options.restart) return;
-    this.#again = setTimeout(() => this.#spawn(), this.#backoff.after(uptimeMs));
+    if (!this.#shouldRun || !this.#options.restart) return;
+    this.#restartTimer = setTimeout(() => this.#spawn(), this.#backoff.after(uptimeMs));
   }
 
   /** A start error is printed verbatim, and only once: it would be the same at every restart. */
   #reportExit(exit: number | string | null, uptimeMs: number, logOffset: number): void {
     const isShort = uptimeMs < START_ERROR_MS;
-    const said = exit === 1 ? lastLine(this.plan.log, logOffset) : undefined;
-    const fatal = said === undefined ? undefined : fatalWords(said);
+    const lastLogLine = exit === 1 ? lastLine(this.plan.log, logOffset) : undefined;
+    const fatal = lastLogLine === undefined ? undefined : fatalMessage(lastLogLine);
     if (!isShort) this.#reported = undefined;
-    if (isShort && said !== undefined) this.#reportOnce('cannot start', fatal ?? said);
+    if (isShort && lastLogLine !== undefined)
+      this.#reportOnce('cannot start', fatal ?? lastLogLine);
     else this.#reportOnce(`ended (${exit ?? 'unknown'})`, exit === 'SIGKILL' ? KILLED : fatal);
   }
 

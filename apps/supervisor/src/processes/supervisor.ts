@@ -38,8 +38,8 @@ const STOP_ORDER: readonly App[] = [
 ];
 const STOP_GRACE_MS = 10_000;
 /** The longest interval at which a proxy checks whether a gateway is ready. */
-const LEAVE_MS = 5_000;
-const DESCRIBE_AGAIN_MS = 1_000;
+const DRAIN_MS = 5_000;
+const WRITE_RETRY_MS = 1_000;
 
 export class Supervisor {
   readonly #options: SupervisorOptions;
@@ -51,16 +51,19 @@ export class Supervisor {
   #starting = false;
   #stopping = false;
   /** Whether `cluster.json` or `prometheus.json` is out of date. */
-  #isBehind = false;
-  #describing: NodeJS.Timeout | undefined;
-  readonly #logs: NodeJS.Timeout;
+  #areFilesStale = false;
+  #writeRetryTimer: NodeJS.Timeout | undefined;
+  readonly #logRotationTimer: NodeJS.Timeout;
 
   constructor(options: SupervisorOptions) {
     this.#options = options;
     this.#plan = options.plan;
     this.#programs = options.programs;
     this.#processes = options.plan.processes.map((each) => this.#supervised(each));
-    this.#logs = setInterval(() => this.#rotateNatsLogs(), LOG_ROTATION.checkMs).unref();
+    this.#logRotationTimer = setInterval(
+      () => this.#rotateNatsLogs(),
+      LOG_ROTATION.checkMs,
+    ).unref();
   }
 
   #supervised(plan: ProcessPlan): SupervisedProcess {
@@ -85,20 +88,21 @@ export class Supervisor {
 
   /** Spawns a stopped process. Throws `CommandError`. */
   start(name: string): void {
-    const one = this.#find(name);
-    if (one.pid !== undefined) throw new CommandError(`${name} is running (pid ${one.pid})`);
-    one.start();
-    if (one.pid === undefined) throw new CommandError(`${name} cannot be started: see its log`);
+    const child = this.#find(name);
+    if (child.pid !== undefined) throw new CommandError(`${name} is running (pid ${child.pid})`);
+    child.start();
+    if (child.pid === undefined) throw new CommandError(`${name} cannot be started: see its log`);
   }
 
   /** Like `start`, but has no effect if the process is running. Throws `CommandError`. */
-  startIdle(name: string): void {
+  ensureStarted(name: string): void {
     if (this.#find(name).pid === undefined) this.start(name);
   }
 
   /** Spawns the processes of a node that are not running. Throws `CommandError`. */
-  startAnyOf(node: string): void {
-    for (const { plan, pid } of this.#partsOf(node)) if (pid === undefined) this.start(plan.name);
+  ensureNodeStarted(node: string): void {
+    for (const { plan, pid } of this.#processesOf(node))
+      if (pid === undefined) this.start(plan.name);
   }
 
   /**
@@ -133,16 +137,16 @@ export class Supervisor {
    * with `CommandError`.
    */
   async renew(names: readonly string[]): Promise<void> {
-    const some = names.map((name) => this.#find(name));
+    const children = names.map((name) => this.#find(name));
     this.#renewed = names;
-    for (const each of some) await each.stop(STOP_GRACE_MS);
-    for (const each of some) each.reprogram(this.#programs[each.plan.app]);
-    for (const name of names.toReversed()) this.startIdle(name);
+    for (const each of children) await each.stop(STOP_GRACE_MS);
+    for (const each of children) each.reprogram(this.#programs[each.plan.app]);
+    for (const name of names.toReversed()) this.ensureStarted(name);
   }
 
   /** Stops the processes of a node without restarting them, and resolves when they have exited. */
   async dismiss(node: string): Promise<void> {
-    await Promise.all(this.#partsOf(node).map((each) => each.stop(STOP_GRACE_MS)));
+    await Promise.all(this.#processesOf(node).map((each) => each.stop(STOP_GRACE_MS)));
   }
 
   /**
@@ -150,12 +154,12 @@ export class Supervisor {
    * proxies send requests elsewhere. Resolves when it has exited.
    */
   async retire(name: string): Promise<void> {
-    const one = this.#find(name);
-    if (one.pid !== undefined) {
-      one.send('SIGUSR2');
-      await pause(LEAVE_MS);
+    const child = this.#find(name);
+    if (child.pid !== undefined) {
+      child.send('SIGUSR2');
+      await pause(DRAIN_MS);
     }
-    await one.stop(STOP_GRACE_MS);
+    await child.stop(STOP_GRACE_MS);
   }
 
   /** The running processes of an app. */
@@ -167,18 +171,18 @@ export class Supervisor {
 
   /** Resolves when the process has exited. It stays stopped until `start`. Rejects with `CommandError`. */
   async stop(name: string): Promise<void> {
-    const one = this.#find(name);
-    if (!one.isWanted) throw new CommandError(`${name} is not running`);
-    await one.stop(STOP_GRACE_MS);
+    const child = this.#find(name);
+    if (!child.isWanted) throw new CommandError(`${name} is not running`);
+    await child.stop(STOP_GRACE_MS);
   }
 
   /** Stops the services first, then the bus that they use. Resolves when all have exited. */
   async stopAll(): Promise<void> {
     this.#stopping = true;
-    clearInterval(this.#logs);
+    clearInterval(this.#logRotationTimer);
     for (const app of STOP_ORDER) {
-      const some = this.#processes.filter(({ plan }) => plan.app === app);
-      await Promise.all(some.map((each) => each.stop(STOP_GRACE_MS)));
+      const children = this.#processes.filter(({ plan }) => plan.app === app);
+      await Promise.all(children.map((each) => each.stop(STOP_GRACE_MS)));
     }
     this.#sentinel.release();
   }
@@ -215,26 +219,26 @@ export class Supervisor {
 
   #changed(): void {
     this.#sentinel.watch(this.#processes.flatMap(({ pid }) => pid ?? []));
-    if (!this.#starting) this.#describe();
+    if (!this.#starting) this.#writeStateFiles();
   }
 
   /**
    * A full or broken disk does not stop the supervisor: the processes continue, and the file is
    * written later.
    */
-  #describe(): void {
-    clearTimeout(this.#describing);
+  #writeStateFiles(): void {
+    clearTimeout(this.#writeRetryTimer);
     try {
       writeClusterFile(this.#plan.dataDir, this.state);
       writeScrapeTargets(this.#plan);
-      this.#isBehind = false;
+      this.#areFilesStale = false;
     } catch (error) {
-      if (!this.#isBehind) {
+      if (!this.#areFilesStale) {
         const files = 'cluster.json or prometheus.json';
         this.#options.notice(`${files} cannot be written, and is out of date: ${String(error)}`);
       }
-      this.#isBehind = true;
-      this.#describing = setTimeout(() => this.#describe(), DESCRIBE_AGAIN_MS).unref();
+      this.#areFilesStale = true;
+      this.#writeRetryTimer = setTimeout(() => this.#writeStateFiles(), WRITE_RETRY_MS).unref();
     }
   }
 
@@ -244,14 +248,14 @@ export class Supervisor {
       if (rotateByRename(log)) signal(pid, 'SIGUSR1');
   }
 
-  #partsOf(node: string): readonly SupervisedProcess[] {
+  #processesOf(node: string): readonly SupervisedProcess[] {
     return this.#processes.filter(({ plan }) => plan.node === node);
   }
 
   #find(name: string): SupervisedProcess {
     if (this.#stopping) throw new CommandError('the cluster is stopping');
-    const one = this.#processes.find(({ plan }) => plan.name === name);
-    if (one !== undefined) return one;
+    const child = this.#processes.find(({ plan }) => plan.name === name);
+    if (child !== undefined) return child;
     const names = this.#processes.map(({ plan }) => plan.name).join(', ');
     throw new CommandError(`there is no process "${name}"; there are ${names}`);
   }

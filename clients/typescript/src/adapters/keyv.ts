@@ -35,11 +35,11 @@ export class KeyvKvStore {
   readonly capabilities = { expires: true };
   readonly #kv: KvClient;
   readonly #ownsClient: boolean;
-  readonly #call: AdapterCallOptions;
+  readonly #callOptions: AdapterCallOptions;
   readonly #listeners: ((error: unknown) => void)[] = [];
   /** Keyv 5 offers an iterator only for dialects that it knows. */
   readonly #opts = { dialect: 'etcd' };
-  #isOfKeyv5 = false;
+  #isKeyv5 = false;
   #namespace: string | undefined;
   /**
    * Whether a `Keyv` is attached. A `Keyv` first listens for errors, and then sets or reads the
@@ -54,18 +54,18 @@ export class KeyvKvStore {
     const kv = store instanceof KvClient ? store : new KvClient(store);
     this.#kv = adapterClient(kv, options.namespace, 'keyv');
     this.#ownsClient = kv !== store;
-    this.#call = callOptionsOf(options);
+    this.#callOptions = callOptionsOf(options);
   }
 
   get opts(): object {
-    this.#isOfKeyv5 = true;
+    this.#isKeyv5 = true;
     return this.#opts;
   }
 
   /** Returns undefined to keyv 5, whose iterator would otherwise filter out keys by the namespace. */
   get namespace(): string | undefined {
     this.#hasKeyv ||= this.#listeners.length > 0;
-    return this.#isOfKeyv5 ? undefined : this.#namespace;
+    return this.#isKeyv5 ? undefined : this.#namespace;
   }
 
   set namespace(namespace: string | undefined) {
@@ -88,37 +88,39 @@ export class KeyvKvStore {
 
   async get(key: string): Promise<unknown> {
     try {
-      return (await this.#kv.get(this.#placeOf(key), this.#call))?.value;
+      return (await this.#kv.get(this.#storeKeyOf(key), this.#callOptions))?.value;
     } catch (thrown) {
       // Keyv treats the error as a missing key and swallows it, so notify the listeners.
-      if (this.#isOfKeyv5) for (const listener of this.#listeners) listener(thrown);
+      if (this.#isKeyv5) for (const listener of this.#listeners) listener(thrown);
       throw thrown;
     }
   }
 
   async getMany(keys: readonly string[]): Promise<unknown[]> {
-    const places = keys.map((key) => this.#placeOf(key));
-    const entries = await this.#kv.getMany(places, this.#call);
+    const storeKeys = keys.map((key) => this.#storeKeyOf(key));
+    const entries = await this.#kv.getMany(storeKeys, this.#callOptions);
     return entries.map((entry) => entry?.value);
   }
 
   async has(key: string): Promise<boolean> {
     return (
-      (await this.#kv.get(this.#placeOf(key), { ...this.#call, omitLarge: true })) !== undefined
+      (await this.#kv.get(this.#storeKeyOf(key), { ...this.#callOptions, omitLarge: true })) !==
+      undefined
     );
   }
 
   async hasMany(keys: readonly string[]): Promise<boolean[]> {
-    const places = keys.map((key) => this.#placeOf(key));
-    const entries = await this.#kv.getMany(places, { ...this.#call, omitLarge: true });
+    const storeKeys = keys.map((key) => this.#storeKeyOf(key));
+    const entries = await this.#kv.getMany(storeKeys, { ...this.#callOptions, omitLarge: true });
     return entries.map((entry) => entry !== undefined);
   }
 
-  /** `end` is the expiry in milliseconds: from now for keyv 5, and since 1970 for keyv 6. */
-  async set(key: string, value: unknown, end?: number): Promise<boolean> {
-    const ttl = this.#secondsUntil(end);
-    if (ttl === undefined) await this.#kv.put(this.#placeOf(key), value, this.#call);
-    else if (ttl > 0) await this.#kv.put(this.#placeOf(key), value, { ...this.#call, ttl });
+  /** `expiry` is the expiry in milliseconds: from now for keyv 5, and since 1970 for keyv 6. */
+  async set(key: string, value: unknown, expiry?: number): Promise<boolean> {
+    const ttl = this.#secondsUntil(expiry);
+    if (ttl === undefined) await this.#kv.put(this.#storeKeyOf(key), value, this.#callOptions);
+    else if (ttl > 0)
+      await this.#kv.put(this.#storeKeyOf(key), value, { ...this.#callOptions, ttl });
     else await this.delete(key);
     return true;
   }
@@ -129,25 +131,28 @@ export class KeyvKvStore {
   }
 
   delete(key: string): Promise<boolean> {
-    return this.#kv.delete(this.#placeOf(key), this.#call);
+    return this.#kv.delete(this.#storeKeyOf(key), this.#callOptions);
   }
 
   async deleteMany(keys: readonly string[]): Promise<boolean | boolean[]> {
     const existed = await Promise.all(keys.map((key) => this.delete(key)));
-    return this.#isOfKeyv5 ? existed.every(Boolean) : existed;
+    return this.#isKeyv5 ? existed.every(Boolean) : existed;
   }
 
   async clear(): Promise<void> {
-    await this.#kv.deleteRange(this.#prefix === '' ? { start: '\0' } : this.#prefix, this.#call);
+    await this.#kv.deleteRange(
+      this.#prefix === '' ? { start: '\0' } : this.#prefix,
+      this.#callOptions,
+    );
   }
 
   async *iterator(): AsyncGenerator<[key: string, value: unknown], void> {
     const prefix = this.#prefix;
     // Keyv 5 treats everything up to the first colon as the namespace, so prepend a dummy that no
     // real key begins with.
-    const lead = this.#isOfKeyv5 ? '\0:' : '';
-    for await (const { key, value } of this.#kv.list(prefix, this.#call)) {
-      yield [lead + key.slice(prefix.length), value];
+    const dummyPrefix = this.#isKeyv5 ? '\0:' : '';
+    for await (const { key, value } of this.#kv.list(prefix, this.#callOptions)) {
+      yield [dummyPrefix + key.slice(prefix.length), value];
     }
   }
 
@@ -164,20 +169,20 @@ export class KeyvKvStore {
    * Maps a keyv key to the store's key. Keyv 5 has already prepended its namespace, unless its
    * `useKeyPrefix` is off.
    */
-  #placeOf(key: string): string {
+  #storeKeyOf(key: string): string {
     checkText(key, 'the key');
-    if (!this.#isOfKeyv5) return this.#prefix + key;
+    if (!this.#isKeyv5) return this.#prefix + key;
     const given = `${this.#namespace}:`;
     return key.startsWith(given) ? this.#prefix + key.slice(given.length) : key;
   }
 
-  #secondsUntil(end: number | undefined): number | undefined {
-    if (end === undefined || end === null || end === Infinity) return undefined;
-    if (typeof end !== 'number' || Number.isNaN(end)) {
-      throw invalid(`a time to live must be a number of milliseconds, not ${shown(end)}`);
+  #secondsUntil(expiry: number | undefined): number | undefined {
+    if (expiry === undefined || expiry === null || expiry === Infinity) return undefined;
+    if (typeof expiry !== 'number' || Number.isNaN(expiry)) {
+      throw invalid(`a time to live must be a number of milliseconds, not ${shown(expiry)}`);
     }
-    if (this.#isOfKeyv5) return end === 0 ? undefined : Math.ceil(end) / 1_000;
-    const seconds = Math.ceil(end - Date.now()) / 1_000;
+    if (this.#isKeyv5) return expiry === 0 ? undefined : Math.ceil(expiry) / 1_000;
+    const seconds = Math.ceil(expiry - Date.now()) / 1_000;
     // Round up to whole seconds, so that writes can be batched. Keyv itself checks the exact expiry
     // stored in the value.
     return seconds < 1 ? seconds : Math.ceil(seconds);

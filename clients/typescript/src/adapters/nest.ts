@@ -85,11 +85,11 @@ export class KvModule {
         {
           provide: token,
           inject,
-          useFactory: async (...given: unknown[]) => {
-            const made = await useFactory(...given);
-            checkObject(made, 'the result of useFactory');
-            const { endpoints, ...more } = made;
-            return new KvClient(endpoints, more);
+          useFactory: async (...dependencies: unknown[]) => {
+            const moduleOptions = await useFactory(...dependencies);
+            checkObject(moduleOptions, 'the result of useFactory');
+            const { endpoints, ...clientOptions } = moduleOptions;
+            return new KvClient(endpoints, clientOptions);
           },
         },
         {

@@ -10,7 +10,10 @@ const NO_VIEW = { subscribe: () => () => undefined, getSnapshot: loading };
  * The status is `loading` while the view is undefined, and in server rendering, which opens no watch.
  */
 export function useView<Item>(view: View<Item> | undefined): ViewSnapshot<Item> {
-  const store = useMemo(() => (view?.checksLogin ? checked(view) : (view ?? NO_VIEW)), [view]);
+  const store = useMemo(
+    () => (view?.checksLogin ? loadingUntilSubscribed(view) : (view ?? NO_VIEW)),
+    [view],
+  );
   return useSyncExternalStore(store.subscribe, store.getSnapshot, loading);
 }
 
@@ -18,7 +21,9 @@ export function useView<Item>(view: View<Item> | undefined): ViewSnapshot<Item> 
  * Reports `loading` until the subscription delivers a snapshot. React reads a snapshot before it
  * subscribes, and that snapshot may belong to a previously logged-in user.
  */
-function checked<Item>(view: View<Item>): Pick<View<Item>, 'subscribe' | 'getSnapshot'> {
+function loadingUntilSubscribed<Item>(
+  view: View<Item>,
+): Pick<View<Item>, 'subscribe' | 'getSnapshot'> {
   let received: ViewSnapshot<Item> = LOADING;
   return {
     getSnapshot: () => received,

@@ -41,17 +41,17 @@ export interface SessionMethods {
 }
 
 /** The maximum size of a value in a transaction. */
-const SMALL_MAX = 320 * 1_024;
+const TRANSACTION_VALUE_BYTES_MAX = 320 * 1_024;
 /** How long the tombstone of a destroyed session is kept. No request lasts longer. */
-const REQUEST_MAX = '1h';
+const TOMBSTONE_TTL = '1h';
 
-function placeOf(id: string): string {
+function sessionKeyOf(id: string): string {
   checkName(id, 'the session id');
   return `session/${id}`;
 }
 
 /** The tombstone key, which exists after a session was destroyed. */
-const endOf = (id: string): string => `ended/${id}`;
+const tombstoneKeyOf = (id: string): string => `ended/${id}`;
 
 /** `store`: the addresses of one or more gateways, or a client. */
 export function sessionStore<Store = object>(
@@ -68,7 +68,7 @@ export function sessionStore<Store = object>(
    * Returns the session's time to live in seconds: 0 for no expiry, or undefined if its cookie has
    * expired.
    */
-  const secondsOf = (session: Session): number | undefined => {
+  const ttlSecondsOf = (session: Session): number | undefined => {
     checkObject(session?.cookie, 'the cookie of a session');
     const { expires } = session.cookie;
     if (!expires) return Math.ceil(millisecondsOf(ttl) / 1_000);
@@ -81,34 +81,40 @@ export function sessionStore<Store = object>(
    * request has changed or destroyed the session meanwhile.
    */
   const writeLarge = async (id: string, session: Session, ttl: number): Promise<void> => {
-    const place = placeOf(id);
+    const sessionKey = sessionKeyOf(id);
     for (;;) {
-      const before = await kv.get(place, { ...call, omitLarge: true });
-      if ((await kv.get(endOf(id), call)) !== undefined) return;
+      const before = await kv.get(sessionKey, { ...call, omitLarge: true });
+      if ((await kv.get(tombstoneKeyOf(id), call)) !== undefined) return;
       let ifRevision = before?.revision;
       if (ifRevision === undefined) {
         // Create a stub first: destroying a session that does not exist would change no revision,
         // and so go unnoticed.
-        const make = kv
+        const createStub = kv
           .atomic()
-          .check({ key: endOf(id), revision: 0 }, { key: place, revision: 0 });
-        const made = await make.set(place, { cookie: session.cookie }, { ttl }).commit(call);
-        if (!made.ok) continue;
-        ifRevision = made.revision;
+          .check({ key: tombstoneKeyOf(id), revision: 0 }, { key: sessionKey, revision: 0 });
+        const created = await createStub
+          .set(sessionKey, { cookie: session.cookie }, { ttl })
+          .commit(call);
+        if (!created.ok) continue;
+        ifRevision = created.revision;
       }
       try {
-        await kv.put(place, session, { ...call, ttl, ifRevision });
+        await kv.put(sessionKey, session, { ...call, ttl, ifRevision });
         return;
       } catch (thrown) {
         if (!KvError.is(thrown, 'CONDITION_FAILED')) throw thrown;
       }
     }
   };
-  const end = (id: string) =>
-    kv.atomic().delete(placeOf(id)).set(endOf(id), '', { ttl: REQUEST_MAX }).commit(call);
+  const destroySession = (id: string) =>
+    kv
+      .atomic()
+      .delete(sessionKeyOf(id))
+      .set(tombstoneKeyOf(id), '', { ttl: TOMBSTONE_TTL })
+      .commit(call);
 
   const read = async (id: string): Promise<Session | undefined> => {
-    const entry = await kv.get<Session>(placeOf(id), call);
+    const entry = await kv.get<Session>(sessionKeyOf(id), call);
     if (entry === undefined) return undefined;
     const { value: session, expiresAt } = entry;
     // Why: Express extends a session by `touch`, which leaves the old time in the stored cookie.
@@ -116,29 +122,32 @@ export function sessionStore<Store = object>(
     return { ...session, cookie: { ...session.cookie, expires: expiresAt.toISOString() } };
   };
   const write = async (id: string, session: Session): Promise<unknown> => {
-    const place = placeOf(id);
-    const ttl = secondsOf(session);
+    const sessionKey = sessionKeyOf(id);
+    const ttl = ttlSecondsOf(session);
     if (ttl === undefined) {
-      if (!(Number(session.cookie.originalMaxAge) > 0)) return end(id);
+      if (!(Number(session.cookie.originalMaxAge) > 0)) return destroySession(id);
       // The cookie has expired during this request, but other requests may have extended the
       // session.
       return kv
-        .put(place, session, { ...call, ttl: 'keep', ifExists: true })
+        .put(sessionKey, session, { ...call, ttl: 'keep', ifExists: true })
         .catch((thrown: unknown) => {
           if (!KvError.is(thrown, 'CONDITION_FAILED')) throw thrown;
         });
     }
     // Divide by 3, because a UTF-16 code unit can take three bytes in UTF-8.
-    if ((toJson(session) ?? '').length > SMALL_MAX / 3) return writeLarge(id, session, ttl);
+    if ((toJson(session) ?? '').length > TRANSACTION_VALUE_BYTES_MAX / 3)
+      return writeLarge(id, session, ttl);
     return kv
       .atomic()
-      .check({ key: endOf(id), revision: 0 })
-      .set(place, session, { ttl })
+      .check({ key: tombstoneKeyOf(id), revision: 0 })
+      .set(sessionKey, session, { ttl })
       .commit(call);
   };
   const extend = (id: string, session: Session): Promise<unknown> => {
-    const ttl = secondsOf(session);
-    return ttl === undefined ? end(id) : kv.expire(placeOf(id), ttl === 0 ? null : ttl, call);
+    const ttl = ttlSecondsOf(session);
+    return ttl === undefined
+      ? destroySession(id)
+      : kv.expire(sessionKeyOf(id), ttl === 0 ? null : ttl, call);
   };
 
   class SessionStore extends (Store as new () => object) implements SessionMethods {
@@ -155,7 +164,7 @@ export function sessionStore<Store = object>(
     }
 
     destroy(id: string, done?: (error?: unknown) => void): void {
-      callBack(() => end(id), done);
+      callBack(() => destroySession(id), done);
     }
   }
   return new SessionStore() as Store & SessionMethods;

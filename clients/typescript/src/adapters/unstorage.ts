@@ -44,7 +44,7 @@ interface Item {
   readonly options?: ItemOptions;
 }
 
-type Changed = (event: 'update' | 'remove', key: string) => unknown;
+type ChangeListener = (event: 'update' | 'remove', key: string) => unknown;
 
 const RULES: Rules = {
   ...CLIENT_RULES,
@@ -107,7 +107,11 @@ export default function kvstore(options: KvDriverOptions) {
    * Never rejects: unstorage has no way to report the error of a watch, and an unhandled rejection
    * would end the process.
    */
-  const follow = async (first: Watch, changed: Changed, signal: AbortSignal): Promise<void> => {
+  const follow = async (
+    first: Watch,
+    onChange: ChangeListener,
+    signal: AbortSignal,
+  ): Promise<void> => {
     let changes = first;
     let fromRevision: number | undefined = first.revision;
     const backoff = new Backoff(RETRY);
@@ -116,7 +120,7 @@ export default function kvstore(options: KvDriverOptions) {
         for await (const { type, key } of changes) {
           backoff.reset();
           const event = type === 'put' ? 'update' : 'remove';
-          new Promise((resolve) => resolve(changed(event, key.slice(prefix.length)))).catch(
+          new Promise((resolve) => resolve(onChange(event, key.slice(prefix.length)))).catch(
             onError,
           );
         }
@@ -176,18 +180,18 @@ export default function kvstore(options: KvDriverOptions) {
       const all = prefix + within;
       await kv.deleteRange(all === '' ? { start: '\0' } : all);
     },
-    watch: async (changed: Changed) => {
-      const end = new AbortController();
-      const changes = kv.watch(prefix, { signal: end.signal, omitLarge: true });
+    watch: async (onChange: ChangeListener) => {
+      const controller = new AbortController();
+      const changes = kv.watch(prefix, { signal: controller.signal, omitLarge: true });
       await changes.ready;
-      watches.add(end);
-      follow(changes, changed, end.signal)
-        .finally(() => watches.delete(end))
+      watches.add(controller);
+      follow(changes, onChange, controller.signal)
+        .finally(() => watches.delete(controller))
         .catch(rethrow);
-      return () => end.abort();
+      return () => controller.abort();
     },
     dispose: async () => {
-      for (const end of watches) end.abort();
+      for (const controller of watches) controller.abort();
       if (client === undefined) await kv.close();
     },
   };

@@ -19,7 +19,7 @@ interface TransportError {
 const FINAL_CLOSE_CODES: readonly unknown[] = [
   1009, 4004, 4400, 4401, 4403, 4406, 4409, 4421, 4429,
 ];
-const PASSING_STATUSES = [408, 429];
+const TRANSIENT_STATUSES = [408, 429];
 const NOT_UNDERSTOOD_STATUSES = [400, 406];
 
 /** Whether the same subscription may succeed later. */
@@ -27,7 +27,7 @@ export function isInterruption(error: unknown): boolean {
   if (Array.isArray(error)) return extensionsOf(error)?.retryable === true;
   const { code, response } = (error ?? {}) as TransportError;
   if (response === undefined) return !FINAL_CLOSE_CODES.includes(code);
-  return response.status >= 500 || PASSING_STATUSES.includes(response.status);
+  return response.status >= 500 || TRANSIENT_STATUSES.includes(response.status);
 }
 
 export function isUnauthenticated(error: unknown): boolean {

@@ -53,7 +53,7 @@ const RETRY = { pauseMsMin: 100, pauseMsMax: 3_000 };
  * The store sends a result every 30 seconds. After this much silence, the connection counts as
  * dead, even if nothing has closed it.
  */
-const SILENCE_MS = 75_000;
+const IDLE_TIMEOUT_MS = 75_000;
 const STRINGS_AND_COMMENTS = /"""[^]*?"""|"(?:[^"\\\n]|\\.)*"|#.*/g;
 const FROM_REVISION = /(?<![$\w])fromRevision\s*:\s*\$(\w+)/g;
 const NOT_RESUMABLE =
@@ -102,7 +102,7 @@ export class ResumingSubscription {
     const attempt = this.#attempt;
     const isCurrent = (): boolean => attempt === this.#attempt;
     this.#hasResults = false;
-    this.#expectResult();
+    this.#resetIdleTimer();
     this.#unsubscribe = this.#client.subscribe(this.#payload, {
       next: (result) => {
         if (isCurrent()) this.#receive(result);
@@ -132,7 +132,7 @@ export class ResumingSubscription {
     this.#hasResults = true;
     this.#wasAccepted = true;
     this.#backoff.reset();
-    this.#expectResult();
+    this.#resetIdleTimer();
     try {
       this.#sink.next(result);
     } catch (error) {
@@ -153,13 +153,13 @@ export class ResumingSubscription {
     return true;
   }
 
-  #expectResult(): void {
+  #resetIdleTimer(): void {
     clearTimeout(this.#timer);
     this.#timer = setTimeout(() => {
       this.#reconnect(
-        new KvError('UNAVAILABLE', `the store has sent nothing for ${SILENCE_MS / 1_000} s`),
+        new KvError('UNAVAILABLE', `the store has sent nothing for ${IDLE_TIMEOUT_MS / 1_000} s`),
       );
-    }, SILENCE_MS);
+    }, IDLE_TIMEOUT_MS);
   }
 
   #reconnect(error: unknown): void {

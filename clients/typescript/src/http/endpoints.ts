@@ -12,8 +12,8 @@ import { KvError } from '../errors.ts';
 
 const HALF_LIFE_MS = 5_000;
 /** The weight of a new sample in the moving average of latency. */
-const SHARE = 0.2;
-const REST = { pauseMsMin: 100, pauseMsMax: 10_000 };
+const SAMPLE_WEIGHT = 0.2;
+const COOLDOWN = { pauseMsMin: 100, pauseMsMax: 10_000 };
 const AVOID_MS = 300_000;
 
 export interface Endpoint {
@@ -41,7 +41,7 @@ export class Endpoints {
       delayMs: 0,
       usedAt: 0,
       inFlight: 0,
-      backoff: new Backoff(REST),
+      backoff: new Backoff(COOLDOWN),
       restsUntil: 0,
       avoidedUntil: 0,
     }));
@@ -56,23 +56,28 @@ export class Endpoints {
       return (measured + 1) * (each.inFlight + 1);
     };
     const order = (each: Endpoint): readonly [number, number] => {
-      const rest = Math.max(each.restsUntil - now, 0) + (each === last ? REST.pauseMsMin : 0);
-      return [rest, cost(each)];
+      const cooldownMs =
+        Math.max(each.restsUntil - now, 0) + (each === last ? COOLDOWN.pauseMsMin : 0);
+      return [cooldownMs, cost(each)];
     };
     let best: Endpoint | undefined;
     let bestOrder: readonly [number, number] = [Infinity, Infinity];
     for (const each of this.all) {
-      const [rest, itsCost] = order(each);
-      if (rest > bestOrder[0] || (rest === bestOrder[0] && itsCost >= bestOrder[1])) continue;
+      const [cooldownMs, endpointCost] = order(each);
+      if (
+        cooldownMs > bestOrder[0] ||
+        (cooldownMs === bestOrder[0] && endpointCost >= bestOrder[1])
+      )
+        continue;
       best = each;
-      bestOrder = [rest, itsCost];
+      bestOrder = [cooldownMs, endpointCost];
     }
     return best as Endpoint;
   }
 
   answered(endpoint: Endpoint, delayMs: number): void {
     const before = endpoint.usedAt === 0 ? delayMs : endpoint.delayMs;
-    endpoint.delayMs = before + (delayMs - before) * SHARE;
+    endpoint.delayMs = before + (delayMs - before) * SAMPLE_WEIGHT;
     endpoint.usedAt = nowMs();
     endpoint.backoff.reset();
     endpoint.restsUntil = 0;
@@ -92,7 +97,7 @@ export class Endpoints {
    * seldom changes, so every other gateway is tried before it.
    */
   setAside(endpoint: Endpoint): void {
-    endpoint.restsUntil = nowMs() + REST.pauseMsMax;
+    endpoint.restsUntil = nowMs() + COOLDOWN.pauseMsMax;
   }
 }
 

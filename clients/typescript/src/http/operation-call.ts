@@ -59,7 +59,7 @@ const checkScalar = rule(
 );
 const checkEncoding = rule('utf8 or base64', (value) => value === 'utf8' || value === 'base64');
 
-interface Also {
+interface CallDefaults {
   /** The default namespace, if the operation takes one and the request names none. */
   readonly namespace?: string;
   /** Whether a put keeps the key's existing expiry. */
@@ -69,19 +69,19 @@ interface Also {
 export function callOf<Name extends OperationName>(
   name: Name,
   request: RequestOf<Name>,
-  { namespace = '', keeps = false }: Also = {},
+  { namespace = '', keeps = false }: CallDefaults = {},
 ): HttpCall {
   if (!Object.hasOwn(routes, name)) throw invalid(`there is no operation ${shown(name)}`);
   checkObject(request, 'the request');
   const { method, path: template, body, once, namespaced } = routes[name];
-  const left: Fields = { ...(namespaced && namespace !== '' && { namespace }) };
+  const remaining: Fields = { ...(namespaced && namespace !== '' && { namespace }) };
   for (const [field, each] of Object.entries(request)) {
-    if (each !== undefined && (each !== null || body === '*')) left[field] = each;
+    if (each !== undefined && (each !== null || body === '*')) remaining[field] = each;
   }
   /** Removes and returns a field that is sent separately from the remaining fields. */
   const take = (field: string, check = checkPrintable): string => {
-    const value = left[field] ?? '';
-    delete left[field];
+    const value = remaining[field] ?? '';
+    delete remaining[field];
     check(value, field);
     return scalarText(value, field);
   };
@@ -98,10 +98,16 @@ export function callOf<Name extends OperationName>(
   const key = once ? take('idempotency_key') : '';
   if (key !== '') headers['idempotency-key'] = key;
   const writes = method !== 'GET' && !READS_WITH_A_BODY.has(name);
-  const sort = { writes, needsKey: once && key === '' };
+  const retryTraits = { writes, needsKey: once && key === '' };
   if (body === '*') {
     headers['content-type'] = 'application/json';
-    return { method, path: targetOf(path, query), headers, body: toJson(left) ?? '', ...sort };
+    return {
+      method,
+      path: targetOf(path, query),
+      headers,
+      body: toJson(remaining) ?? '',
+      ...retryTraits,
+    };
   }
   let value: string | Uint8Array | undefined;
   if (body === 'patch') {
@@ -110,23 +116,24 @@ export function callOf<Name extends OperationName>(
       throw invalid('patch is empty: it must be JSON text, such as {"theme": "dark"}');
     headers['content-type'] = 'application/merge-patch+json';
   } else if (body !== '') {
-    value = valueIn(left);
-    delete left['value'];
-    delete left['encoding'];
+    value = valueIn(remaining);
+    delete remaining['value'];
+    delete remaining['encoding'];
     headers['content-type'] = take('content_type') || 'application/octet-stream';
     const encoding = take('content_encoding');
     if (encoding !== '') headers['content-encoding'] = encoding;
   }
   if (name === 'Get') headers['accept'] = ENTRY;
   if (keeps) query.set('ttl', 'keep');
-  conditionsInto(headers, query, left['conditions'] as Conditions | undefined);
-  delete left['conditions'];
-  for (const [field, each] of Object.entries(left)) queryInto(query, name, field, each);
+  addConditions(headers, query, remaining['conditions'] as Conditions | undefined);
+  delete remaining['conditions'];
+  for (const [field, each] of Object.entries(remaining))
+    addQueryParameter(query, name, field, each);
   return {
     method,
     path: targetOf(path, query),
     headers,
-    ...sort,
+    ...retryTraits,
     ...(value !== undefined && { body: value }),
   };
 }
@@ -173,7 +180,7 @@ function targetOf(path: string, query: URLSearchParams): string {
   return text === '' ? path : `${path}?${text}`;
 }
 
-function conditionsInto(
+function addConditions(
   headers: Record<string, string>,
   query: URLSearchParams,
   conditions: Conditions = {},
@@ -197,7 +204,12 @@ function tagsOf(revisions: readonly number[]): string {
 }
 
 /** Fields with their default value are omitted. */
-function queryInto(query: URLSearchParams, operation: string, name: string, value: unknown): void {
+function addQueryParameter(
+  query: URLSearchParams,
+  operation: string,
+  name: string,
+  value: unknown,
+): void {
   if (name === 'tags') {
     checkTags(value, name);
     for (const [tag, text] of Object.entries(value as object))

@@ -12,16 +12,16 @@ export function unref(timer: unknown): void {
 export class Timer {
   readonly #controller = new AbortController();
   readonly #timer: ReturnType<typeof setTimeout>;
-  readonly #outer: AbortSignal | undefined;
+  readonly #callerSignal: AbortSignal | undefined;
   isOver = false;
 
-  constructor(ms: number, outer: AbortSignal | undefined) {
+  constructor(ms: number, callerSignal: AbortSignal | undefined) {
     this.#timer = setTimeout(() => {
       this.isOver = true;
       this.#controller.abort();
     }, ms);
-    this.#outer = outer;
-    outer?.addEventListener('abort', this.#abort);
+    this.#callerSignal = callerSignal;
+    callerSignal?.addEventListener('abort', this.#abort);
   }
 
   get signal(): AbortSignal {
@@ -30,17 +30,17 @@ export class Timer {
 
   stop(): void {
     clearTimeout(this.#timer);
-    this.#outer?.removeEventListener('abort', this.#abort);
+    this.#callerSignal?.removeEventListener('abort', this.#abort);
   }
 
-  readonly #abort = (): void => this.#controller.abort(this.#outer?.reason);
+  readonly #abort = (): void => this.#controller.abort(this.#callerSignal?.reason);
 }
 
-/** If `signal` aborts, rejects with its reason. `mark` receives the timer, for example to `unref` it. */
+/** If `signal` aborts, rejects with its reason. `onTimer` receives the timer, for example to `unref` it. */
 export function sleep(
   ms: number,
   signal?: AbortSignal,
-  mark?: (timer: unknown) => void,
+  onTimer?: (timer: unknown) => void,
 ): Promise<void> {
   return new Promise((resolve, reject) => {
     const end = (): void => {
@@ -50,7 +50,7 @@ export function sleep(
       else resolve();
     };
     const timer = setTimeout(end, ms);
-    mark?.(timer);
+    onTimer?.(timer);
     signal?.addEventListener('abort', end);
     if (signal?.aborted === true) end();
   });

@@ -63,8 +63,8 @@ const RETRY = { pauseMsMin: 10, pauseMsMax: 500 };
  * With several gateways, one attempt gets a third of the remaining time, because a paused gateway
  * never answers.
  */
-const SHARE_OF_TRY = 3;
-const TRY_MIN_MS = 500;
+const ATTEMPT_TIME_DIVISOR = 3;
+const ATTEMPT_MS_MIN = 500;
 /**
  * A first wrong-store refusal can trigger a survey of the endpoints' store ids, and a second one
  * can reveal a region that the survey missed.
@@ -100,16 +100,17 @@ export class Transport {
 
   /** `read` converts an answer to the result. If it throws a retryable `KvError`, the call is retried. */
   async run<Result>(
-    asked: HttpCall,
+    original: HttpCall,
     options: CallOptions,
     read: (answer: Answer) => Result,
   ): Promise<Result> {
     const { signal, retry = this.#options.retry } = options;
     signal?.throwIfAborted();
-    const timeoutMs = this.#timeOf(options) + (options.timeout === undefined ? sendMs(asked) : 0);
-    const call = asked.needsKey ? withKey(asked, timeoutMs) : asked;
+    const timeoutMs =
+      this.#timeoutOf(options) + (options.timeout === undefined ? uploadMs(original) : 0);
+    const call = original.needsKey ? withKey(original, timeoutMs) : original;
     const endsAt = nowMs() + timeoutMs;
-    if (sendMs(asked) > 0) this.#progress(sendMs(asked));
+    if (uploadMs(original) > 0) this.#progress(uploadMs(original));
     const hasOthers = this.endpoints.all.length > 1;
     /** The start time of the first attempt that may have been applied. */
     let unknownSince: number | undefined;
@@ -119,8 +120,10 @@ export class Transport {
     for (;;) {
       if (this.store?.needsSurvey === true) await this.#survey(this.store, endsAt, signal);
       const leftMs = Math.max(endsAt - nowMs(), 1);
-      const tryMs =
-        retry && hasOthers ? Math.min(leftMs, Math.max(leftMs / SHARE_OF_TRY, TRY_MIN_MS)) : leftMs;
+      const attemptMs =
+        retry && hasOthers
+          ? Math.min(leftMs, Math.max(leftMs / ATTEMPT_TIME_DIVISOR, ATTEMPT_MS_MIN))
+          : leftMs;
       endpoint = this.endpoints.pick(endpoint);
       const triedAt = nowMs();
       try {
@@ -128,7 +131,7 @@ export class Transport {
         if (unknownSince !== undefined) {
           headers['kv-retry-age'] = String(Math.ceil(nowMs() - unknownSince));
         }
-        const answer = await this.#tryInStore(endpoint, { ...call, headers }, tryMs, signal);
+        const answer = await this.#tryInStore(endpoint, { ...call, headers }, attemptMs, signal);
         const result = readAnswer(read, answer, endpoint);
         this.#progress();
         return result;
@@ -139,13 +142,13 @@ export class Transport {
         const isUnknown = thrown.code === 'COMMIT_UNKNOWN';
         if (isUnknown) unknownSince ??= triedAt;
         if (!thrown.retryable && !isUnknown) this.#progress();
-        const isElsewhere = hasOthers && thrown.code === 'NOT_PRIMARY';
-        const askedMs = isElsewhere ? 0 : retryAfterMs(thrown);
-        const waitMs = Math.max(withJitter(backoff.nextMs()), askedMs);
+        const isPrimaryElsewhere = hasOthers && thrown.code === 'NOT_PRIMARY';
+        const serverDelayMs = isPrimaryElsewhere ? 0 : retryAfterMs(thrown);
+        const waitMs = Math.max(withJitter(backoff.nextMs()), serverDelayMs);
         const isLast = nowMs() + waitMs >= endsAt || thrown.details['promoted'] === true;
         if (!retry || isLast || !(thrown.retryable || isUnknown)) {
           const error = withAnswer(thrown, lastAnswer);
-          throw unknownSince !== undefined && error.retryable ? unknownAfter(error) : error;
+          throw unknownSince !== undefined && error.retryable ? commitUnknownError(error) : error;
         }
         await sleep(waitMs, signal);
       }
@@ -156,7 +159,7 @@ export class Transport {
   within<Result>(part: Promise<Result>, options: CallOptions): Promise<Result> {
     const { signal } = options;
     return new Promise((resolve, reject) => {
-      const ms = this.#timeOf(options);
+      const ms = this.#timeoutOf(options);
       const late = new KvError('DEADLINE_EXCEEDED', `nothing was received for ${ms} ms`, {
         retryable: true,
       });
@@ -182,7 +185,7 @@ export class Transport {
     this.#progressAt = Math.max(this.#progressAt, nowMs() + aheadMs);
   }
 
-  #timeOf({ timeout }: CallOptions): number {
+  #timeoutOf({ timeout }: CallOptions): number {
     return timeout === undefined ? this.#options.timeoutMs : millisecondsOf(timeout);
   }
 
@@ -198,12 +201,12 @@ export class Transport {
   async #tryInStore(
     endpoint: Endpoint,
     call: HttpCall,
-    tryMs: number,
+    attemptMs: number,
     signal: AbortSignal | undefined,
   ): Promise<Answer> {
     const { store } = this;
-    if (store === undefined) return this.#try(endpoint, call, tryMs, signal);
-    const endsAt = nowMs() + tryMs;
+    if (store === undefined) return this.#try(endpoint, call, attemptMs, signal);
+    const endsAt = nowMs() + attemptMs;
     for (let resends = 0; ; resends++) {
       try {
         const named = { ...call, headers: { ...call.headers, [STORE_ID_HEADER]: store.header } };
@@ -222,16 +225,16 @@ export class Transport {
   async #try(
     endpoint: Endpoint,
     call: HttpCall,
-    tryMs: number,
+    attemptMs: number,
     signal: AbortSignal | undefined,
   ): Promise<Answer> {
     const { method, path, headers, body, writes, isStreamed = false } = call;
     const separator = path.includes('?') ? '&' : '?';
     // Give the store a slightly shorter timeout, because its error is more informative than a
     // client-side timeout.
-    const timeout = `timeout=${Math.max(Math.floor(Math.min(tryMs * 0.9, 60_000)), 1)}ms`;
+    const timeout = `timeout=${Math.max(Math.floor(Math.min(attemptMs * 0.9, 60_000)), 1)}ms`;
     const startedAt = nowMs();
-    const timer = new Timer(tryMs, signal);
+    const timer = new Timer(attemptMs, signal);
     endpoint.inFlight++;
     try {
       const response = await this.#options.fetch(`${endpoint.url}${path}${separator}${timeout}`, {
@@ -241,12 +244,12 @@ export class Transport {
         ...(body !== undefined && { body: body as Required<FetchRequest>['body'] }),
       });
       const { status } = response;
-      const isLeft = isStreamed && status < 400;
+      const isBodyStreamed = isStreamed && status < 400;
       const answer: Answer = {
         status,
         headers: response.headers,
-        text: isLeft ? '' : await response.text(),
-        ...(isLeft && { body: response.body ?? null }),
+        text: isBodyStreamed ? '' : await response.text(),
+        ...(isBodyStreamed && { body: response.body ?? null }),
       };
       if (answer.status >= 400) throw refusalIn(answer, endpoint, writes);
       this.endpoints.answered(endpoint, nowMs() - startedAt);
@@ -259,7 +262,7 @@ export class Transport {
       }
       this.endpoints.failed(endpoint);
       if (timer.isOver) this.endpoints.timedOut(endpoint);
-      throw unanswered(thrown, endpoint, writes, timer.isOver);
+      throw networkError(thrown, endpoint, writes, timer.isOver);
     } finally {
       endpoint.inFlight--;
       timer.stop();
@@ -285,7 +288,7 @@ function foreignAnswer({ status, text }: Answer, { url }: Endpoint): string {
   return `${url} answered ${status}, which did not come from the store: ${JSON.stringify(shown)}`;
 }
 
-function sendMs({ body = '' }: HttpCall): number {
+function uploadMs({ body = '' }: HttpCall): number {
   return Math.floor(body.length / BYTES_PER_SECOND) * 1_000;
 }
 
@@ -306,7 +309,12 @@ function refusalIn(answer: Answer, endpoint: Endpoint, writes: boolean): KvError
   return new KvError('UNAVAILABLE', message, { retryable: status >= 500 });
 }
 
-function unanswered(thrown: unknown, { url }: Endpoint, writes: boolean, isOver: boolean): KvError {
+function networkError(
+  thrown: unknown,
+  { url }: Endpoint,
+  writes: boolean,
+  isOver: boolean,
+): KvError {
   const cause = innermost(thrown as SystemError);
   const reason = isOver ? 'within the timeout of the call' : `(${cause.code ?? cause.message})`;
   const message = `no answer from ${url} ${reason}`;
@@ -354,7 +362,7 @@ function withAnswer(last: KvError, answer: KvError | undefined): KvError {
 }
 
 /** An earlier attempt may have been applied, whatever the outcome of the last one. */
-function unknownAfter(last: KvError): KvError {
+function commitUnknownError(last: KvError): KvError {
   return new KvError('COMMIT_UNKNOWN', `it may have been applied; at last: ${last.message}`, {
     cause: last,
   });

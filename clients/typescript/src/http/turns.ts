@@ -4,13 +4,13 @@
  */
 import { setImmediate, setTimeout } from '../clock.ts';
 
-const postTurn: (run: () => void) => void = turnsOf(globalThis);
+const scheduleAfterTurn: (run: () => void) => void = createScheduler(globalThis);
 
 interface Engine {
   readonly MessageChannel?: typeof MessageChannel;
 }
 
-function turnsOf(engine: Engine) {
+function createScheduler(engine: Engine) {
   const immediate = setImmediate;
   if (immediate !== undefined) return (run: () => void) => void immediate(run);
   // Accessed lazily, because this class makes Node.js load its worker threads module.
@@ -29,21 +29,21 @@ function turnsOf(engine: Engine) {
 
 export class Turns<Item> {
   readonly #send: (items: readonly Item[]) => void;
-  readonly #most: number;
+  readonly #itemsMax: number;
   #items: Item[] = [];
 
-  constructor(most: number, send: (items: readonly Item[]) => void) {
-    this.#most = most;
+  constructor(itemsMax: number, send: (items: readonly Item[]) => void) {
+    this.#itemsMax = itemsMax;
     this.#send = send;
   }
 
   add(item: Item): void {
     this.#items.push(item);
-    if (this.#items.length === 1) postTurn(this.#end);
-    else if (this.#items.length === this.#most) this.#end();
+    if (this.#items.length === 1) scheduleAfterTurn(this.#flush);
+    else if (this.#items.length === this.#itemsMax) this.#flush();
   }
 
-  readonly #end = (): void => {
+  readonly #flush = (): void => {
     if (this.#items.length === 0) return;
     const items = this.#items;
     this.#items = [];

@@ -100,7 +100,7 @@ export class View<Item> {
   readonly retry = (): void => {
     if (this.#snapshot.status !== 'failed') return;
     this.#start();
-    this.#show(LOADING);
+    this.#setSnapshot(LOADING);
   };
 
   /**
@@ -109,24 +109,24 @@ export class View<Item> {
    */
   async #checkLogin(): Promise<void> {
     const running = this.#running;
-    const [before, now] = await Promise.all([this.#login, this.#presentLogin()]);
+    const [before, now] = await Promise.all([this.#login, this.#currentLogin()]);
     if (running === this.#running && (now === undefined || now !== before)) this.#start();
   }
 
   /** Ignores an error from the token function: the watch calls that function too, and reports the error. */
-  #presentLogin(): Promise<string | undefined> | undefined {
+  #currentLogin(): Promise<string | undefined> | undefined {
     return this.#readLogin?.().catch(() => undefined);
   }
 
   #start(): void {
     this.#running?.abort();
-    this.#login = this.#presentLogin();
+    this.#login = this.#currentLogin();
     this.#isStale = true;
     this.#running = new AbortController();
     const { signal } = this.#running;
     const publish = (entries: readonly Item[], revision: number): void => {
       if (!signal.aborted)
-        this.#show({
+        this.#setSnapshot({
           status: 'ready',
           entries: Object.freeze(entries),
           revision,
@@ -139,7 +139,7 @@ export class View<Item> {
         KvError.is(error, 'PERMISSION_DENIED') || KvError.is(error, 'UNAUTHENTICATED');
       const kept = isRefused || this.#isStale ? LOADING : this.#snapshot;
       this.#login = undefined;
-      this.#show({ ...kept, status: 'failed', error });
+      this.#setSnapshot({ ...kept, status: 'failed', error });
     });
   }
 
@@ -149,7 +149,7 @@ export class View<Item> {
     this.#snapshot = LOADING;
   }
 
-  #show(snapshot: ViewSnapshot<Item>): void {
+  #setSnapshot(snapshot: ViewSnapshot<Item>): void {
     this.#isStale = false;
     this.#snapshot = Object.freeze(snapshot);
     for (const notify of this.#listeners) notify();

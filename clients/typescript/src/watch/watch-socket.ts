@@ -61,7 +61,7 @@ interface Message {
 
 const PROGRESS_MS = 5_000;
 /** After this much silence, the connection counts as dead, even if nothing has closed it. */
-const SILENCE_MS = 4 * PROGRESS_MS;
+const IDLE_TIMEOUT_MS = 4 * PROGRESS_MS;
 const RETRY = { pauseMsMin: 50, pauseMsMax: 5_000 };
 const REFUSED_PAUSE_MS_MIN = 1_000;
 const LIMITED_PAUSE_MS = 500;
@@ -88,7 +88,7 @@ export class WatchSocket {
   #socket: WebSocket | undefined;
   #endpoint: Endpoint | undefined;
   /** The token that the socket was opened with. */
-  #sent: string | undefined;
+  #socketToken: string | undefined;
   #isOpening = false;
   #hasOpened = false;
   #refusals = 0;
@@ -135,7 +135,7 @@ export class WatchSocket {
     Promise.all([this.#readToken(), needsSurvey ? store.survey(timeoutMs) : undefined])
       .then(([token]) => {
         this.#isOpening = false;
-        this.#sent = token;
+        this.#socketToken = token;
         // The watches may have ended in the meantime.
         if (this.#subscriptions.size > 0) this.#connect();
       })
@@ -156,12 +156,12 @@ export class WatchSocket {
     const socket = new this.#WebSocket(url, this.#protocols());
     this.#socket = socket;
     this.#endpoint = endpoint;
-    this.#expect(socket);
+    this.#resetIdleTimer(socket);
     socket.addEventListener('open', () => {
       if (socket !== this.#socket) return;
       this.#hasOpened = true;
       this.#endpoints.answered(endpoint, nowMs() - startedAt);
-      this.#expect(socket);
+      this.#resetIdleTimer(socket);
       for (const [id, subscription] of this.#subscriptions) this.#subscribe(id, subscription);
     });
     socket.addEventListener('message', ({ data }) => {
@@ -177,14 +177,14 @@ export class WatchSocket {
       }
       // Keep backing off, because a token function may return one rejected token after another.
       if (message.code !== 'UNAUTHENTICATED') this.#backoff.reset();
-      this.#expect(socket);
-      this.#take(message);
+      this.#resetIdleTimer(socket);
+      this.#onMessage(message);
     });
     // `error` needs no listener, because `close` always follows it.
     socket.addEventListener('close', ({ code }) => {
       if (socket !== this.#socket) return;
-      this.#lost(endpoint, code === POLICY_VIOLATION);
-      if (!this.#hasOpened) this.#explain().catch(rethrow);
+      this.#onDisconnected(endpoint, code === POLICY_VIOLATION);
+      if (!this.#hasOpened) this.#diagnoseFailure().catch(rethrow);
     });
   }
 
@@ -192,28 +192,28 @@ export class WatchSocket {
   #protocols(): string[] {
     const { store } = this.#transport;
     const offered = [
-      ...(this.#sent === undefined ? [] : [protocolOf(this.#sent)]),
+      ...(this.#socketToken === undefined ? [] : [protocolOf(this.#socketToken)]),
       ...(store === undefined ? [] : [`kvstore.store.${store.header.replaceAll(',', '.')}`]),
     ];
     return offered.length === 0 ? [] : ['kvstore', ...offered];
   }
 
-  async #explain(): Promise<void> {
+  async #diagnoseFailure(): Promise<void> {
     const refusal = await socketRefusal(this.#transport);
     this.#refusals = refusal === undefined || this.#hasOpened ? 0 : this.#refusals + 1;
     if (this.#refusals >= REFUSALS_MAX * this.#endpoints.all.length) this.#endAll(refusal);
   }
 
   /** Restarts the silence timeout. */
-  #expect(socket: WebSocket): void {
+  #resetIdleTimer(socket: WebSocket): void {
     clearTimeout(this.#timer);
     this.#timer = setTimeout(() => {
-      if (socket === this.#socket && this.#endpoint) this.#lost(this.#endpoint, true);
-    }, SILENCE_MS);
+      if (socket === this.#socket && this.#endpoint) this.#onDisconnected(this.#endpoint, true);
+    }, IDLE_TIMEOUT_MS);
     unref(this.#timer);
   }
 
-  #lost(endpoint: Endpoint, isRefused: boolean): void {
+  #onDisconnected(endpoint: Endpoint, isRefused: boolean): void {
     this.#endpoints.failed(endpoint);
     this.#reopen(isRefused ? REFUSED_PAUSE_MS_MIN : 0);
   }
@@ -250,7 +250,7 @@ export class WatchSocket {
     const socket = this.#socket;
     const login = await this.#readLogin?.();
     if (socket !== this.#socket || !this.#unchecked.delete(id)) return;
-    if (login === loginOf(this.#sent)) this.#subscribe(id, subscription);
+    if (login === loginOf(this.#socketToken)) this.#subscribe(id, subscription);
     else this.#reopen();
   }
 
@@ -276,14 +276,15 @@ export class WatchSocket {
   }
 
   /** Handles an invalid or expired token. The watches continue if a different token is available by now. */
-  async #refused(detail: string): Promise<void> {
+  async #onUnauthenticated(detail: string): Promise<void> {
     const socket = this.#socket;
     let error: unknown = new KvError('UNAUTHENTICATED', detail);
     try {
       const token = await this.#readToken();
       // Every watch on the socket gets the refusal, but only the first one needs handling.
       if (socket === undefined || socket !== this.#socket) return;
-      if (token !== this.#sent && this.#endpoint) return this.#lost(this.#endpoint, false);
+      if (token !== this.#socketToken && this.#endpoint)
+        return this.#onDisconnected(this.#endpoint, false);
     } catch (thrown) {
       error = thrown;
     }
@@ -294,7 +295,7 @@ export class WatchSocket {
     for (const id of this.#subscriptions.keys()) this.#end(id, error);
   }
 
-  #take({
+  #onMessage({
     op,
     id,
     revision = 0,
@@ -306,7 +307,7 @@ export class WatchSocket {
     detail,
   }: Message): void {
     if (op === 'error' && code === 'UNAUTHENTICATED') {
-      this.#refused(String(detail)).catch(rethrow);
+      this.#onUnauthenticated(String(detail)).catch(rethrow);
       return;
     }
     const subscription = this.#subscriptions.get(id ?? 0);
@@ -324,7 +325,7 @@ export class WatchSocket {
     else if (op === 'compacted') {
       const message = `changes are missing: history begins at revision ${oldest}`;
       this.#end(id, new KvError('REVISION_COMPACTED', message, { problem: { oldest } }));
-    } else if (op === 'error' && isPassing(code)) {
+    } else if (op === 'error' && isTransient(code)) {
       this.#subscribeLater(id, subscription, RETRY.pauseMsMin);
     } else if (code === 'RATE_LIMITED' && subscription.hasBegun) {
       // The watch of a lost connection counts toward the user's limit until the gateway notices the
@@ -356,6 +357,6 @@ function otherStore(expected: string, found: string): KvError {
   return new KvError('REVISION_COMPACTED', message);
 }
 
-function isPassing(code: string | undefined): boolean {
+function isTransient(code: string | undefined): boolean {
   return ['NO_LEADER', 'UNAVAILABLE', 'OVERLOADED', 'DEADLINE_EXCEEDED'].includes(code ?? '');
 }

@@ -79,7 +79,7 @@ export class Watch<Value = unknown>
 {
   /** Resolves with the current revision once the watch is established. Every later write is delivered. */
   readonly ready: Promise<number>;
-  readonly #of: WatchOf;
+  readonly #source: WatchOf;
   readonly #options: WatchOptions;
   readonly #ready = deferred<number>();
   readonly #subscription: Subscription;
@@ -88,7 +88,7 @@ export class Watch<Value = unknown>
   /** A live query gets its snapshots from the store, because a listing lacks `order`. Other watches list their keys. */
   readonly #getsSnapshots: boolean;
   /** The revision of the last change or snapshot received on the socket. */
-  #newest = 0;
+  #lastRevision = 0;
   #extraMs = 0;
   /** Whether the store has accepted the range since the last failure. */
   #wasAccepted = false;
@@ -101,11 +101,11 @@ export class Watch<Value = unknown>
   #isPaused = false;
   #waiting: (() => void)[] = [];
   /** Set while a listing waits for room in the queue. */
-  #room: (() => void) | undefined;
+  #onQueueSpace: (() => void) | undefined;
 
-  constructor(of: WatchOf, options: WatchOptions) {
+  constructor(source: WatchOf, options: WatchOptions) {
     checkOptions(options, RULES);
-    this.#of = of;
+    this.#source = source;
     this.#options = options;
     this.#known = options.current === true ? new KnownKeys(options.fromRevision ?? 0) : undefined;
     const liveQuery = liveQueryFields(options);
@@ -115,8 +115,8 @@ export class Watch<Value = unknown>
     // reads.
     this.ready.catch(() => undefined);
     this.#subscription = {
-      selector: { ...of.range, ...liveQuery, ...(this.#getsSnapshots && { current: true }) },
-      namespace: of.namespace,
+      selector: { ...source.range, ...liveQuery, ...(this.#getsSnapshots && { current: true }) },
+      namespace: source.namespace,
       previous: options.previous === true,
       from: this.#getsSnapshots ? undefined : options.fromRevision,
       hasBegun: false,
@@ -132,9 +132,10 @@ export class Watch<Value = unknown>
       progressed: () => undefined,
       failed: (error) => this.#failed(error),
     };
-    const ends = [of.closing, options.signal];
-    for (const signal of ends) signal?.addEventListener('abort', this.#abort, { once: true });
-    if (ends.some((signal) => signal?.aborted)) this.close();
+    const stopSignals = [source.closing, options.signal];
+    for (const signal of stopSignals)
+      signal?.addEventListener('abort', this.#abort, { once: true });
+    if (stopSignals.some((signal) => signal?.aborted)) this.close();
     else if (this.#known === undefined || this.#getsSnapshots) this.#subscribe();
     else this.#beginListing();
   }
@@ -178,7 +179,7 @@ export class Watch<Value = unknown>
    */
   async *batches(): AsyncGenerator<WatchBatch<Value>, void, undefined> {
     let events: WatchEvent<Value>[] = [];
-    let owesSnapshot = this.#known !== undefined;
+    let isSnapshotPending = this.#known !== undefined;
     try {
       for (;;) {
         const arrived = this.#queue.slice(this.#next);
@@ -186,10 +187,10 @@ export class Watch<Value = unknown>
         this.#drained();
         const { revision } = this;
         for (const event of arrived) events.push(await this.#prepared(event));
-        if (isWhole && (owesSnapshot || events.length > 0)) {
+        if (isWhole && (isSnapshotPending || events.length > 0)) {
           yield { revision, events };
           events = [];
-          owesSnapshot = false;
+          isSnapshotPending = false;
         } else if (arrived.length === 0) {
           if (this.#error !== undefined) throw this.#error;
           if (this.#isDone) return;
@@ -214,11 +215,11 @@ export class Watch<Value = unknown>
     const complete = async (entry: Entry): Promise<Entry> => {
       for (;;) {
         try {
-          return await this.#of.complete(entry);
+          return await this.#source.complete(entry);
         } catch (thrown) {
           if (!KvError.is(thrown)) throw thrown;
           if (!thrown.retryable || this.#isDone) return new Entry(entry.toJSON(), { why: thrown });
-          await sleep(PAUSE_MS, this.#of.closing);
+          await sleep(PAUSE_MS, this.#source.closing);
         }
       }
     };
@@ -234,11 +235,11 @@ export class Watch<Value = unknown>
   close(): void {
     if (this.#isDone) return;
     this.#isDone = true;
-    this.#of.closing.removeEventListener('abort', this.#abort);
+    this.#source.closing.removeEventListener('abort', this.#abort);
     this.#options.signal?.removeEventListener('abort', this.#abort);
-    if (this.#id !== undefined) this.#of.socket.remove(this.#id);
+    if (this.#id !== undefined) this.#source.socket.remove(this.#id);
     this.#ready.reject(new KvError('UNAVAILABLE', 'the watch was closed'));
-    this.#room?.();
+    this.#onQueueSpace?.();
     this.#wakeUp();
   }
 
@@ -258,16 +259,16 @@ export class Watch<Value = unknown>
   }
 
   #replaceSubscription(subscription: Subscription): void {
-    this.#id = this.#of.socket.add(subscription, this.#id);
+    this.#id = this.#source.socket.add(subscription, this.#id);
   }
 
   /**
    * Unsubscribes when the queue is full, keeping a position in the store's history instead of
    * buffering more events.
    */
-  #pauseAt(length: number): void {
+  #pauseIfFull(length: number): void {
     if (length < EVENTS_MAX || this.#id === undefined) return;
-    this.#of.socket.remove(this.#id);
+    this.#source.socket.remove(this.#id);
     this.#id = undefined;
     this.#isPaused = true;
   }
@@ -275,17 +276,17 @@ export class Watch<Value = unknown>
   #drained(): void {
     this.#queue = [];
     this.#next = 0;
-    this.#room?.();
+    this.#onQueueSpace?.();
     if (!this.#isPaused) return;
     this.#isPaused = false;
     this.#subscribe();
   }
 
   #changed(revision: number, events: readonly JsonEvent[]): void {
-    this.#newest = revision;
+    this.#lastRevision = revision;
     for (const event of events) this.#known?.changed(event, revision);
     this.#enqueue(events.map((event) => eventOf(event, revision)));
-    this.#pauseAt(this.#queue.length - this.#next);
+    this.#pauseIfFull(this.#queue.length - this.#next);
   }
 
   #snapshotPage(
@@ -294,20 +295,20 @@ export class Watch<Value = unknown>
     { first, last }: SnapshotMarks,
   ): void {
     const known = this.#known as KnownKeys;
-    if (last && revision < this.#newest) return this.#startInOtherHistory();
+    if (last && revision < this.#lastRevision) return this.#startInOtherHistory();
     if (first) known.beginSnapshot();
     this.#enqueue(known.takePage(events));
     if (last) {
-      this.#newest = revision;
+      this.#lastRevision = revision;
       this.#enqueue(known.endSnapshot(revision));
       this.#ready.resolve(revision);
     }
-    this.#pauseAt(this.#queue.length - this.#next);
+    this.#pauseIfFull(this.#queue.length - this.#next);
   }
 
   #startInOtherHistory(): void {
     this.#known?.forgetRevisions();
-    this.#newest = 0;
+    this.#lastRevision = 0;
     this.#subscription.from = undefined;
     this.#subscription.store = undefined;
     this.#subscribe();
@@ -384,18 +385,18 @@ export class Watch<Value = unknown>
     known.beginSnapshot();
     let at = 0;
     try {
-      for await (const { revision, entries } of this.#of.list(this.#extraMs)) {
+      for await (const { revision, entries } of this.#source.list(this.#extraMs)) {
         at = revision;
         this.#enqueue(known.takePage(entries));
         if (this.#queue.length >= EVENTS_MAX && !this.#isDone) {
-          await new Promise<void>((resolve) => (this.#room = resolve));
+          await new Promise<void>((resolve) => (this.#onQueueSpace = resolve));
         }
         if (this.#isDone) return;
       }
     } catch (thrown) {
-      const mayPass =
+      const isTransient =
         KvError.is(thrown) && (thrown.retryable || thrown.code === 'REVISION_COMPACTED');
-      return mayPass ? this.#listAgain() : this.#fail(thrown);
+      return isTransient ? this.#listAgain() : this.#fail(thrown);
     }
     this.#extraMs = 0;
     this.#enqueue(known.endSnapshot(at));

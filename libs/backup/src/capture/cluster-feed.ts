@@ -35,7 +35,7 @@ export interface ClusterFeedOptions {
  */
 const NO_STORAGE = nodeId('backup');
 /** A mark with a lower commit index after this long is not merely late: the cluster was rolled back. */
-const CROSSING_MS = 5_000;
+const REORDER_WINDOW_MS = 5_000;
 
 export class ClusterFeed {
   readonly pulls: ConsensusPulls;
@@ -44,7 +44,7 @@ export class ClusterFeed {
   readonly #subscriptions: readonly BusSubscription[];
   #clusterTag: number | undefined;
   #mark: Mark | undefined;
-  #markedMs = 0;
+  #lastMarkAtMs = 0;
 
   constructor(options: ClusterFeedOptions) {
     const { lanes, frames, subjects, nodes, clusterTag } = options;
@@ -83,9 +83,9 @@ export class ClusterFeed {
     // Why: the marks of two leaders may arrive out of order.
     const nowMs = this.#options.clock.monotonicMs();
     const isNewer = mark.commitIndex >= (this.#mark?.commitIndex ?? 0);
-    if (isNewer || nowMs - this.#markedMs > CROSSING_MS)
-      [this.#mark, this.#markedMs] = [mark, nowMs];
-    this.pulls.heardMembers(mark.members);
+    if (isNewer || nowMs - this.#lastMarkAtMs > REORDER_WINDOW_MS)
+      [this.#mark, this.#lastMarkAtMs] = [mark, nowMs];
+    this.pulls.updateMembers(mark.members);
   }
 
   #onBeacon(payload: Payload): void {

@@ -12,7 +12,7 @@ export class Handoff implements AsyncIterable<Uint8Array> {
   readonly #parts: Uint8Array[] = [];
   #isEnded = false;
   #failure: Error | undefined;
-  #isLeft = false;
+  #isReaderGone = false;
   #wakeReader: () => void = () => undefined;
   #wakeWriter: () => void = () => undefined;
 
@@ -22,7 +22,7 @@ export class Handoff implements AsyncIterable<Uint8Array> {
    */
   async write(bytes: Uint8Array): Promise<void> {
     assert(this.#parts.length < PARTS_MAX && !this.#isEnded, 'a write beside another one');
-    if (this.#isLeft) return;
+    if (this.#isReaderGone) return;
     this.#parts.push(bytes);
     this.#wakeReader();
     if (this.#parts.length < PARTS_MAX) return;
@@ -43,7 +43,7 @@ export class Handoff implements AsyncIterable<Uint8Array> {
 
   /** The reader has stopped. Writes resolve at once from now on. */
   leave(): void {
-    this.#isLeft = true;
+    this.#isReaderGone = true;
     this.#parts.length = 0;
     this.#wakeWriter();
   }

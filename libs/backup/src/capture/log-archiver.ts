@@ -24,10 +24,10 @@ export interface LogArchiverOptions {
 const PIECE_BYTES = 8 * 1024 * 1024;
 const PIECE_MS = 1_000;
 /** This many pieces are merged into one, or fewer if they reach the size limit. */
-const JOINED_MAX = 64;
-const JOINED_BYTES = 64 * 1024 * 1024;
+const MERGE_PIECES_MAX = 64;
+const MERGE_BYTES = 64 * 1024 * 1024;
 
-class Collected {
+class EntryBuffer {
   readonly entries: LogEntry[] = [];
   bytes = 0;
 
@@ -59,45 +59,45 @@ export class LogArchiver {
       // Why: a later archiver must find everything that this one wrote.
       await this.#writing;
     }
-    this.#check();
+    this.#throwIfFailed();
   }
 
   async #archive(): Promise<void> {
     const { tail, timers } = this.#options;
-    let collected = new Collected();
+    let buffer = new EntryBuffer();
     let isDue = false;
     let timer: Timer | undefined;
     for await (const entries of tail.read()) {
-      this.#check();
+      this.#throwIfFailed();
       if (entries.length > 0) {
-        collected.add(entries);
+        buffer.add(entries);
         timer ??= timers.after(PIECE_MS, () => (isDue = true));
       }
-      if (!isDue && collected.bytes < PIECE_BYTES) continue;
+      if (!isDue && buffer.bytes < PIECE_BYTES) continue;
       timer?.cancel();
       [timer, isDue] = [undefined, false];
-      const full = collected;
-      collected = new Collected();
+      const full = buffer;
+      buffer = new EntryBuffer();
       await this.#write(full);
     }
     timer?.cancel();
-    await this.#write(collected);
+    await this.#write(buffer);
   }
 
   /** Resolves when the previous piece is stored and this one's upload has begun. */
-  async #write(piece: Collected): Promise<void> {
+  async #write(piece: EntryBuffer): Promise<void> {
     await this.#writing;
-    this.#check();
+    this.#throwIfFailed();
     this.#writing = this.#put(piece).catch((error: unknown) => {
       this.#failure = { error };
     });
   }
 
-  #check(): void {
+  #throwIfFailed(): void {
     if (this.#failure !== undefined) throw this.#failure.error;
   }
 
-  async #put({ entries, bytes }: Collected): Promise<void> {
+  async #put({ entries, bytes }: EntryBuffer): Promise<void> {
     const [first, last] = [entries[0], entries.at(-1)];
     if (first === undefined || last === undefined) return;
     const { repository, onArchived } = this.#options;
@@ -109,11 +109,11 @@ export class LogArchiver {
       this.#small.push(piece);
       this.#smallBytes += bytes;
     }
-    const isEnough = this.#small.length === JOINED_MAX || this.#smallBytes >= JOINED_BYTES;
-    if (isEnough || !isSmall) await this.#join();
+    const isEnough = this.#small.length === MERGE_PIECES_MAX || this.#smallBytes >= MERGE_BYTES;
+    if (isEnough || !isSmall) await this.#mergeSmallPieces();
   }
 
-  async #join(): Promise<void> {
+  async #mergeSmallPieces(): Promise<void> {
     const { log } = this.#options.repository;
     const pieces = this.#small;
     [this.#small, this.#smallBytes] = [[], 0];

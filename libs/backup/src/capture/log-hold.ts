@@ -11,7 +11,7 @@ const RENEW_MS = 5_000;
 export class LogHold {
   readonly #pulls: ConsensusPulls;
   readonly #timers: Timers;
-  #needs: LogIndex | undefined;
+  #firstNeeded: LogIndex | undefined;
   #timer: Timer | undefined;
   #isStopped = false;
 
@@ -21,9 +21,9 @@ export class LogHold {
   }
 
   /** Sets the first entry that the members must retain. */
-  from(needs: LogIndex): void {
-    const wasKnown = (this.#needs ?? 0) > 0;
-    this.#needs = needs;
+  from(firstNeeded: LogIndex): void {
+    const wasKnown = (this.#firstNeeded ?? 0) > 0;
+    this.#firstNeeded = firstNeeded;
     if (wasKnown || this.#isStopped) return;
     this.#timer ??= this.#timers.every(RENEW_MS, () => this.#renew());
     this.#renew();
@@ -31,7 +31,7 @@ export class LogHold {
 
   /** Holds the log even if the position is unknown, which is sent as index 0. */
   keep(): void {
-    this.from(this.#needs ?? logIndex(0));
+    this.from(this.#firstNeeded ?? logIndex(0));
   }
 
   stop(): void {
@@ -41,7 +41,7 @@ export class LogHold {
 
   /** An empty pull only renews the hold. */
   #renew(): void {
-    if (this.#needs === undefined) return;
-    for (const node of this.#pulls.nodes) this.#pulls.pull(node, this.#needs, 0).catch(crash);
+    if (this.#firstNeeded === undefined) return;
+    for (const node of this.#pulls.nodes) this.#pulls.pull(node, this.#firstNeeded, 0).catch(crash);
   }
 }

@@ -52,7 +52,7 @@ async function compare(
 ): Promise<Ancestry | undefined> {
   const verdict = (isEqual: boolean): Ancestry =>
     chain === undefined ? 'unknown' : isEqual ? 'own' : 'foreign';
-  let isCut = false;
+  let isTruncated = false;
   for (const node of pulls.nodes) {
     const reply = await pulls.pull(node, index, 1);
     if (reply === undefined) continue;
@@ -65,7 +65,7 @@ async function compare(
       if (next?.index !== index + 1) continue;
       return verdict(nextChain(chain, next.index, next.term, next.kind, next.body) === next.chain);
     }
-    isCut ||= reply.firstIndex > index;
+    isTruncated ||= reply.firstIndex > index;
   }
-  return isCut ? 'unknown' : undefined;
+  return isTruncated ? 'unknown' : undefined;
 }

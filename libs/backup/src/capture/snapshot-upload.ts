@@ -33,7 +33,7 @@ export interface UploadedSnapshot {
 }
 
 /** A file upload in progress, fed through `parts`. */
-interface Sending {
+interface FileUpload {
   readonly parts: Handoff;
   /** Resolves to the error, or to undefined on success. */
   readonly done: Promise<Error | undefined>;
@@ -74,22 +74,29 @@ export class SnapshotUpload implements Pick<ReplicaStore, 'receive'> {
     const revisions = segments.map(({ newestRevision }) => newestRevision);
     const newest = revision(Math.max(historyFrom, ...revisions));
     const id = backupIdOf(this.#timeMs, newest);
-    const sum = createHash('sha256').update(manifest).digest('hex');
+    const manifestHash = createHash('sha256').update(manifest).digest('hex');
     const files = segments.map(({ sha256, bytes }) => ({ sha256, bytes }));
     const { backups, files: stored } = this.#repository;
     this.#id = id;
-    await backups.begin(id, [sum, ...files.map(({ sha256 }) => sha256)], this.#timeMs);
-    await stored.put(sum, onePart(manifest), manifest.length);
+    await backups.begin(id, [manifestHash, ...files.map(({ sha256 }) => sha256)], this.#timeMs);
+    await stored.put(manifestHash, onePart(manifest), manifest.length);
     const present = new Set<string>();
     await forEachConcurrently(files, async ({ sha256 }) => {
       if (await stored.has(sha256)) present.add(sha256);
     });
-    const onWhole = (sentBytes: number): void => {
+    const onComplete = (sentBytes: number): void => {
       this.#sentBytes += sentBytes;
       const sent = this.#sentBytes;
-      this.#uploaded = { id, position, revision: newest, manifest: sum, files, sentBytes: sent };
+      this.#uploaded = {
+        id,
+        position,
+        revision: newest,
+        manifest: manifestHash,
+        files,
+        sentBytes: sent,
+      };
     };
-    this.#incoming = new IncomingFiles(this.#repository, segments, present, position, onWhole);
+    this.#incoming = new IncomingFiles(this.#repository, segments, present, position, onComplete);
     return this.#incoming;
   }
 }
@@ -99,8 +106,8 @@ class IncomingFiles implements IncomingSnapshot {
   readonly files: IncomingSnapshot['files'];
   readonly #repository: Repository;
   readonly #segments: readonly SnapshotSegment[];
-  readonly #onWhole: (sentBytes: number) => void;
-  #sending: Sending | undefined;
+  readonly #onComplete: (sentBytes: number) => void;
+  #upload: FileUpload | undefined;
   #sentBytes = 0;
 
   constructor(
@@ -108,11 +115,11 @@ class IncomingFiles implements IncomingSnapshot {
     segments: readonly SnapshotSegment[],
     present: ReadonlySet<string>,
     position: LogPosition,
-    onWhole: (sentBytes: number) => void,
+    onComplete: (sentBytes: number) => void,
   ) {
     this.#repository = repository;
     this.#segments = segments;
-    this.#onWhole = onWhole;
+    this.#onComplete = onComplete;
     this.position = position;
     this.files = segments.map(({ sha256, bytes }) => ({
       bytes,
@@ -121,19 +128,19 @@ class IncomingFiles implements IncomingSnapshot {
   }
 
   async write(file: number, offset: number, bytes: Uint8Array): Promise<void> {
-    if (offset === 0) this.#sending = this.#send(this.#segment(file));
-    assert(this.#sending !== undefined, 'a file is written from its beginning');
+    if (offset === 0) this.#upload = this.#send(this.#segment(file));
+    assert(this.#upload !== undefined, 'a file is written from its beginning');
     this.#sentBytes += bytes.length;
-    await this.#sending.parts.write(bytes);
+    await this.#upload.parts.write(bytes);
   }
 
   /** Returns false if the content does not match the manifest. */
   async finish(): Promise<boolean> {
-    const sending = this.#sending;
-    this.#sending = undefined;
-    if (sending === undefined) return true;
-    sending.parts.end();
-    const error = await sending.done;
+    const upload = this.#upload;
+    this.#upload = undefined;
+    if (upload === undefined) return true;
+    upload.parts.end();
+    const error = await upload.done;
     if (error === undefined) return true;
     if (error instanceof BackupError && error.code === 'DAMAGED') return false;
     throw error;
@@ -141,14 +148,14 @@ class IncomingFiles implements IncomingSnapshot {
 
   /** Aborts the current upload, which would otherwise wait forever. */
   async abandon(): Promise<void> {
-    const sending = this.#sending;
-    this.#sending = undefined;
-    sending?.parts.fail(new Error('the backup was aborted'));
-    await sending?.done;
+    const upload = this.#upload;
+    this.#upload = undefined;
+    upload?.parts.fail(new Error('the backup was aborted'));
+    await upload?.done;
   }
 
   install(): Promise<void> {
-    this.#onWhole(this.#sentBytes);
+    this.#onComplete(this.#sentBytes);
     return Promise.resolve();
   }
 
@@ -158,7 +165,7 @@ class IncomingFiles implements IncomingSnapshot {
     return segment;
   }
 
-  #send(segment: SnapshotSegment): Sending {
+  #send(segment: SnapshotSegment): FileUpload {
     const { sha256, bytes } = segment;
     const parts = new Handoff();
     const done = this.#repository.files.put(sha256, parts, bytes, compressionFor(segment)).then(
@@ -172,6 +179,6 @@ class IncomingFiles implements IncomingSnapshot {
 
 /** Compressed or encrypted files do not shrink further, except small ones, which are largely padding. */
 function compressionFor({ compression, dataKey, bytes }: SnapshotSegment): ObjectCompression {
-  const isDense = compression !== Compression.none || dataKey !== undefined;
-  return isDense && bytes > FRAME_BYTES ? ObjectCompression.none : ObjectCompression.zstd;
+  const isIncompressible = compression !== Compression.none || dataKey !== undefined;
+  return isIncompressible && bytes > FRAME_BYTES ? ObjectCompression.none : ObjectCompression.zstd;
 }

@@ -86,7 +86,7 @@ interface Progress {
 
 const ROUND_MS = 5_000;
 /** Poll interval while there is nothing to copy yet. */
-const WAIT_MS = 250;
+const IDLE_POLL_MS = 250;
 const FULL_ROUND_MS = 3_600_000;
 const NOTHING_PRUNED: Pruned = { backups: [], objects: 0, unreadable: [] };
 
@@ -154,10 +154,10 @@ export class BackupCopier {
   async #attempt(isVerification = false): Promise<number> {
     const { clock, health, onNotice } = this.#options;
     const source = this.#options.source();
-    if (source === undefined) return WAIT_MS;
-    const beganMs = clock.monotonicMs();
-    const before = this.#error;
-    let againInMs = ROUND_MS;
+    if (source === undefined) return IDLE_POLL_MS;
+    const startedMs = clock.monotonicMs();
+    const previousError = this.#error;
+    let delayMs = ROUND_MS;
     try {
       this.#error = await this.#copy(source, isVerification);
       this.#failures = 0;
@@ -165,13 +165,14 @@ export class BackupCopier {
       if (!(error instanceof BackupError)) throw error;
       [this.#error, this.#progress] = [error, undefined];
       health?.fail(error);
-      againInMs = backoffMs(JOB_RETRY, this.#failures++);
+      delayMs = backoffMs(JOB_RETRY, this.#failures++);
     }
     const error = this.#error;
-    if (error === undefined) this.#completeAtMs = beganMs;
-    else if (error.message !== before?.message) onNotice({ kind: 'copy-failed', error });
-    if (before && !error) onNotice({ kind: 'copy-resumed', target: this.#options.target.name });
-    return againInMs;
+    if (error === undefined) this.#completeAtMs = startedMs;
+    else if (error.message !== previousError?.message) onNotice({ kind: 'copy-failed', error });
+    if (previousError && !error)
+      onNotice({ kind: 'copy-resumed', target: this.#options.target.name });
+    return delayMs;
   }
 
   /** Returns the error for a skipped object, if there was one. */
@@ -211,14 +212,14 @@ export class BackupCopier {
     if (this.#error?.code === 'TARGET_FULL') await this.#prune(copy, sharedTo);
     const stored = (await copy.backups.list()).backups;
     this.#newest = stored[0];
-    const lacking = (await repository.backups.list()).backups.filter(
+    const missing = (await repository.backups.list()).backups.filter(
       ({ id }) => !stored.some((each) => each.id === id),
     );
     const { rule, nowMs } = await this.#retention();
     // Copy only the backups that retention keeps. Others would be copied and removed again in every
     // round.
-    const kept = retainedBackups([...stored, ...lacking], rule, nowMs, sharedTo);
-    const [newest, ...older] = lacking.filter((backup) => kept.has(backup));
+    const kept = retainedBackups([...stored, ...missing], rule, nowMs, sharedTo);
+    const [newest, ...older] = missing.filter((backup) => kept.has(backup));
     const keptByRule = retainedBackups([...kept], rule, nowMs);
     const isUnneeded = unneededObjects([...kept], new Set(), sharedTo, keptByRule);
     const isWanted = (piece: LogPiece): boolean => !isUnneeded(pieceName(piece));
@@ -230,9 +231,11 @@ export class BackupCopier {
     // Why: only verifying the source can detect that a backup differs from the cluster.
     const isProven = health === undefined || source.proven === health.state.point?.backup;
     const pruned = isProven ? await this.#prune(copy, sharedTo) : NOTHING_PRUNED;
-    const now = (await copy.backups.list()).backups;
-    this.#newest = now[0];
-    const added = now.map(({ id }) => id).filter((id) => lacking.some((each) => each.id === id));
+    const remaining = (await copy.backups.list()).backups;
+    this.#newest = remaining[0];
+    const added = remaining
+      .map(({ id }) => id)
+      .filter((id) => missing.some((each) => each.id === id));
     onNotice({ kind: 'copied', added, removed: pruned.backups });
     const skipped = transfer.skipped ?? pruned.unreadable[0];
     return { source, copy, claim, isWanted, from, skipped, sinceMs: clock.monotonicMs() };

@@ -43,14 +43,14 @@ export class Transfer {
     await backups.begin(record.id, filesOf(record), nowMs);
     try {
       for (const sha256 of filesOf(record)) {
-        if (!(await files.has(sha256))) await this.#sealed(fileName(sha256), sizes.get(sha256));
+        if (!(await files.has(sha256))) await this.#copyObject(fileName(sha256), sizes.get(sha256));
       }
       const name = recordName(record.id);
       await folder.put(name, this.#source.folder.target.get(folder.pathOf(name)));
       await folder.confirm(name);
     } catch (error) {
       // A backup that retention has removed meanwhile does not count as a failure.
-      if (!isGone(error) || (await this.#isListed(record))) this.#skip(error);
+      if (!isNotFound(error) || (await this.#isListed(record))) this.#skip(error);
     }
     await backups.abandon(record.id);
   }
@@ -65,16 +65,16 @@ export class Transfer {
     let pieces = await this.#source.log.list(from);
     // Why: a listing taken during a merge may miss both the merged piece and some of its inputs.
     if (hasGap(outermost([...stored, ...pieces]))) pieces = await this.#source.log.list(from);
-    const had = new Set(stored);
+    const alreadyCopied = new Set(stored);
     for (const piece of outermost([...stored, ...pieces.filter(isWanted)])) {
-      if (had.has(piece)) continue;
+      if (alreadyCopied.has(piece)) continue;
       try {
-        await this.#sealed(pieceName(piece));
+        await this.#copyObject(pieceName(piece));
         await folder.confirm(pieceName(piece));
         stored.push(piece);
       } catch (error) {
         // The piece was merged. Later pieces wait for the merged one, so that the copy has no gap.
-        if (isGone(error)) return from;
+        if (isNotFound(error)) return from;
         this.#skip(error);
       }
     }
@@ -88,14 +88,14 @@ export class Transfer {
     for await (const piece of this.#source.log.pieces()) {
       if (piece.first > index) return;
       if (piece.last < index) continue;
-      await this.#sealed(pieceName(piece)).catch((error: unknown) => {
+      await this.#copyObject(pieceName(piece)).catch((error: unknown) => {
         // The piece was merged, and the next round copies the merged piece.
-        if (!isGone(error)) this.#skip(error);
+        if (!isNotFound(error)) this.#skip(error);
       });
     }
   }
 
-  async #sealed(name: string, bytes?: number): Promise<void> {
+  async #copyObject(name: string, bytes?: number): Promise<void> {
     const { target, keys } = this.#source.folder;
     const path = this.#source.folder.pathOf(name);
     const read: Uint8Array[] = [];
@@ -117,9 +117,9 @@ export class Transfer {
   }
 
   #skip(error: unknown): void {
-    const isOfObject =
-      error instanceof BackupError && (isGone(error) || UNREADABLE.has(error.code));
-    if (!isOfObject) throw error;
+    const isObjectError =
+      error instanceof BackupError && (isNotFound(error) || UNREADABLE.has(error.code));
+    if (!isObjectError) throw error;
     this.skipped ??= error;
   }
 }
@@ -137,6 +137,6 @@ function hasGap(pieces: readonly LogPiece[]): boolean {
   return pieces.some(({ first }, at) => first - 1 > (pieces[at - 1]?.last ?? first));
 }
 
-function isGone(error: unknown): boolean {
+function isNotFound(error: unknown): boolean {
   return error instanceof BackupError && error.code === 'NOT_FOUND';
 }

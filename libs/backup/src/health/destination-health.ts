@@ -10,7 +10,7 @@ import type { BackupNotice } from '../service/backup-notice.ts';
 import {
   type Fault,
   type HealthRecord,
-  isOfSetup,
+  isSetupFault,
   readHealth,
   UNCHECKED,
   writeHealth,
@@ -30,7 +30,7 @@ export interface HealthState extends HealthRecord {
 }
 
 /** Interval between incremental checks, which read only new objects. */
-const CHECK_MS = 60_000;
+const CHECK_INTERVAL_MS = 60_000;
 
 export class DestinationHealth {
   readonly #options: HealthOptions;
@@ -38,7 +38,7 @@ export class DestinationHealth {
   #record = UNCHECKED;
   #stored = UNCHECKED;
   #outage: BackupError | undefined;
-  #last: Promise<unknown> = Promise.resolve();
+  #queueTail: Promise<unknown> = Promise.resolve();
   /** Time of the last check, on the monotonic clock. */
   #checkedAtMs = -Infinity;
 
@@ -54,7 +54,7 @@ export class DestinationHealth {
   }
 
   get isCheckDue(): boolean {
-    return this.#options.clock.monotonicMs() - this.#checkedAtMs >= CHECK_MS;
+    return this.#options.clock.monotonicMs() - this.#checkedAtMs >= CHECK_INTERVAL_MS;
   }
 
   /** Makes the next check due now. */
@@ -67,13 +67,13 @@ export class DestinationHealth {
    * `BackupError`.
    */
   async load(repository: Repository): Promise<void> {
-    if (repository !== this.#repository) await this.#inTurn(() => this.#load(repository));
+    if (repository !== this.#repository) await this.#enqueue(() => this.#load(repository));
   }
 
   /** Throws `BackupError` if the target cannot be read. */
   check(repository: Repository, options: CheckOptions = {}): Promise<void> {
     const { clock } = this.#options;
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       await this.#load(repository);
       const record = await new Inspection(repository, this.#record).run(options, clock.wallMs());
       this.#report(repository.folder.target.name, record);
@@ -93,9 +93,9 @@ export class DestinationHealth {
   async #load(repository: Repository): Promise<void> {
     if (repository === this.#repository) return;
     const isSameHistory = repository.folder.clusterId === this.#repository?.folder.clusterId;
-    const isNewer = isSameHistory && !isDeepStrictEqual(this.#record, this.#stored);
+    const hasUnsavedChanges = isSameHistory && !isDeepStrictEqual(this.#record, this.#stored);
     this.#stored = await readHealth(repository.folder);
-    this.#adopt(repository, isNewer ? this.#record : this.#stored);
+    this.#adopt(repository, hasUnsavedChanges ? this.#record : this.#stored);
     this.#checkedAtMs = -Infinity;
   }
 
@@ -126,9 +126,9 @@ export class DestinationHealth {
     );
   }
 
-  #inTurn(work: () => Promise<void>): Promise<void> {
-    const done = this.#last.then(work);
-    this.#last = done.catch((error: unknown) => {
+  #enqueue(work: () => Promise<void>): Promise<void> {
+    const done = this.#queueTail.then(work);
+    this.#queueTail = done.catch((error: unknown) => {
       if (error instanceof BackupError) this.fail(error);
     });
     return done;
@@ -136,7 +136,7 @@ export class DestinationHealth {
 }
 
 function errorOf(fault: Fault): BackupError {
-  const remedy = isOfSetup(fault)
+  const remedy = isSetupFault(fault)
     ? 'Start the service with the backup key and the version that wrote it, or run `kvstore backup now`.'
     : 'The service tries to repair it. If it persists, check the disk or bucket, and run `kvstore backup verify`.';
   return new BackupError(fault.code, fault.message, remedy);

@@ -85,6 +85,6 @@ export function faultOf(error: unknown): Fault {
 }
 
 /** Whether the fault may come from the service's key or version rather than from a damaged object. */
-export function isOfSetup({ code }: Fault): boolean {
+export function isSetupFault({ code }: Fault): boolean {
   return code === 'WRONG_KEY' || code === 'NEWER_FORMAT';
 }

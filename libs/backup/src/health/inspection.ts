@@ -12,7 +12,7 @@ import type { BackupError } from '../backup-error.ts';
 import { type BackupRecord, filesOf } from '../repository/backup-record.ts';
 import type { Repository } from '../repository/repository.ts';
 import { fileName } from '../repository/stored-files.ts';
-import { type Fault, faultOf, type HealthRecord, isOfSetup } from './health-record.ts';
+import { type Fault, faultOf, type HealthRecord, isSetupFault } from './health-record.ts';
 import { type LogProof, proveLog } from './prove-log.ts';
 
 export interface CheckOptions {
@@ -34,19 +34,19 @@ const NO_BACKUP: Fault = { code: 'NOT_FOUND', message: 'there is no backup that 
 
 export class Inspection {
   readonly #repository: Repository;
-  readonly #before: HealthRecord;
+  readonly #previous: HealthRecord;
   readonly #damage: Map<string, Fault>;
   /** The files that this check has read. */
-  readonly #read = new Set<string>();
+  readonly #checkedFiles = new Set<string>();
   #missing: ReadonlySet<string> = new Set();
 
-  constructor(repository: Repository, before: HealthRecord) {
+  constructor(repository: Repository, previous: HealthRecord) {
     this.#repository = repository;
-    this.#before = forKeys(
-      before,
+    this.#previous = dropStaleFindings(
+      previous,
       repository.folder.keys.map(({ id }) => id),
     );
-    this.#damage = new Map(Object.entries(this.#before.damage));
+    this.#damage = new Map(Object.entries(this.#previous.damage));
   }
 
   /** Throws `BackupError` if the target fails. */
@@ -58,37 +58,39 @@ export class Inspection {
     const { backups } = await this.#repository.backups.list();
     const [newest] = backups;
     this.#missing = new Set(await files.missing(backups.flatMap(filesOf)));
-    if (trial !== undefined) await this.#learnFrom(trial);
+    if (trial !== undefined) await this.#applyTrial(trial);
     if (isFull && newest !== undefined) await this.#readFiles(newest);
-    const known = this.#hasRead(newest) ? undefined : this.#before.point;
+    const known = this.#hasRead(newest) ? undefined : this.#previous.point;
     const base = await this.#firstIntact(backups, known?.backup);
     const proof =
       base && (await proveLog(log, base, archived, known?.backup === base.id ? known : undefined));
     const fault = newest === undefined ? NO_BACKUP : (this.#faultOf(newest) ?? proof?.fault);
-    const needed = new Set(backups.flatMap(partsOf));
-    const ended = fault === undefined ? this.#before.fault : undefined;
+    const needed = new Set(backups.flatMap(damageKeysOf));
+    const resolvedFault = fault === undefined ? this.#previous.fault : undefined;
     return {
-      verifiedAtMs: this.#hasRead(newest) ? nowMs : this.#before.verifiedAtMs,
-      keyIds: this.#before.keyIds,
+      verifiedAtMs: this.#hasRead(newest) ? nowMs : this.#previous.verifiedAtMs,
+      keyIds: this.#previous.keyIds,
       point: proof?.point,
       fault,
       damage: Object.fromEntries([...this.#damage].filter(([part]) => needed.has(part))),
       damagedBackups: backups.filter((each) => this.#faultOf(each)).map(({ id }) => id),
       damagedEntries: this.#damagedEntries(proof),
-      repaired: ended ? { atMs: nowMs, message: ended.message } : this.#before.repaired,
+      repaired: resolvedFault
+        ? { atMs: nowMs, message: resolvedFault.message }
+        : this.#previous.repaired,
     };
   }
 
   #damagedEntries(proof: LogProof | undefined): number[] | undefined {
-    const known = this.#before.damagedEntries;
+    const known = this.#previous.damagedEntries;
     if (proof?.fault?.code !== 'DAMAGED') return known;
     return [...new Set(known).add(proof.point.position.index + 1)].slice(-DAMAGED_ENTRIES_MAX);
   }
 
-  async #learnFrom({ backup, error }: Trial): Promise<void> {
+  async #applyTrial({ backup, error }: Trial): Promise<void> {
     if (error === undefined) {
-      for (const part of partsOf(backup)) this.#damage.delete(part);
-      for (const sha256 of filesOf(backup)) this.#read.add(sha256);
+      for (const part of damageKeysOf(backup)) this.#damage.delete(part);
+      for (const sha256 of filesOf(backup)) this.#checkedFiles.add(sha256);
       return;
     }
     // Why: a trial restore stops at the first damaged file, but every damaged file must be found
@@ -113,8 +115,8 @@ export class Inspection {
 
   async #readFiles(backup: BackupRecord): Promise<void> {
     for (const sha256 of filesOf(backup)) {
-      if (this.#read.has(sha256)) continue;
-      this.#read.add(sha256);
+      if (this.#checkedFiles.has(sha256)) continue;
+      this.#checkedFiles.add(sha256);
       await this.#repository.files.verify(sha256).then(
         () => this.#damage.delete(sha256),
         (error: unknown) => this.#damage.set(sha256, faultOf(error)),
@@ -123,11 +125,15 @@ export class Inspection {
   }
 
   #hasRead(backup: BackupRecord | undefined): boolean {
-    return backup !== undefined && filesOf(backup).every((sha256) => this.#read.has(sha256));
+    return (
+      backup !== undefined && filesOf(backup).every((sha256) => this.#checkedFiles.has(sha256))
+    );
   }
 
   #faultOf(backup: BackupRecord): Fault | undefined {
-    const bad = partsOf(backup).find((part) => this.#damage.has(part) || this.#missing.has(part));
+    const bad = damageKeysOf(backup).find(
+      (part) => this.#damage.has(part) || this.#missing.has(part),
+    );
     if (bad === undefined) return undefined;
     const path = this.#repository.folder.pathOf(fileName(bad));
     return this.#damage.get(bad) ?? { code: 'NOT_FOUND', message: `${path} is missing` };
@@ -135,13 +141,13 @@ export class Inspection {
 }
 
 /** The keys of `HealthRecord.damage` that concern a backup. */
-function partsOf(backup: BackupRecord): readonly string[] {
+function damageKeysOf(backup: BackupRecord): readonly string[] {
   return [backup.id, ...filesOf(backup)];
 }
 
 /** Drops the key-dependent findings if the backup keys have changed. */
-function forKeys(record: HealthRecord, keyIds: string[]): HealthRecord {
+function dropStaleFindings(record: HealthRecord, keyIds: string[]): HealthRecord {
   if (isDeepStrictEqual(record.keyIds, keyIds)) return record;
-  const damage = Object.entries(record.damage).filter(([, fault]) => !isOfSetup(fault));
+  const damage = Object.entries(record.damage).filter(([, fault]) => !isSetupFault(fault));
   return { ...record, keyIds, point: undefined, damage: Object.fromEntries(damage) };
 }

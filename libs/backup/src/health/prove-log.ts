@@ -18,7 +18,7 @@ export interface LogProof {
 }
 
 /** The archiver merges pieces concurrently, so one listing may show a gap that does not exist. */
-const TRIES = 3;
+const ATTEMPTS_MAX = 3;
 
 /** The log must reach the entry `archived`. Throws `BackupError` if the target fails. */
 export async function proveLog(
@@ -30,10 +30,10 @@ export async function proveLog(
   const { id, position, time } = backup;
   let point = known ?? { backup: id, position, timeMs: Date.parse(time), listFrom: 0 };
   const first = logIndex(position.index + 1);
-  for (let tries = 1; ; tries++) {
+  for (let attempt = 1; ; attempt++) {
     let reached = position.index;
     try {
-      for await (const step of log.steps(first, undefined, tries === 1 ? point.listFrom : 0)) {
+      for await (const step of log.steps(first, undefined, attempt === 1 ? point.listFrom : 0)) {
         if (step.from === first) point = { ...point, listFrom: step.first };
         if (step.last > point.position.index) point = await readPiece(log, step, backup, point);
         reached = step.last;
@@ -43,9 +43,9 @@ export async function proveLog(
       return { point };
     } catch (error) {
       const fault = faultOf(error);
-      if (tries < TRIES) continue;
-      const isKnownLost = known !== undefined && reached < point.position.index;
-      return isKnownLost ? proveLog(log, backup, archived) : { point, fault };
+      if (attempt < ATTEMPTS_MAX) continue;
+      const isProvenPartLost = known !== undefined && reached < point.position.index;
+      return isProvenPartLost ? proveLog(log, backup, archived) : { point, fault };
     }
   }
 }

@@ -9,7 +9,7 @@
 import type { Timers } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
 import type { DestinationHealth } from './destination-health.ts';
-import { isOfSetup } from './health-record.ts';
+import { isSetupFault } from './health-record.ts';
 
 /** The callbacks throw `BackupError` after reporting it themselves. */
 export interface RepairerOptions {
@@ -30,7 +30,7 @@ const REFILL_MS = 3_000;
 export class Repairer {
   readonly #options: RepairerOptions;
   #running: Promise<void> | undefined;
-  #backups = 0;
+  #backupCount = 0;
   #isStopped = false;
 
   constructor(options: RepairerOptions) {
@@ -53,30 +53,30 @@ export class Repairer {
 
   /** Allows further backups, because the operator may have fixed the cause. */
   reset(): void {
-    this.#backups = 0;
+    this.#backupCount = 0;
   }
 
   stop(): void {
     this.#isStopped = true;
   }
 
-  get #isDue(): boolean {
+  get #shouldRepair(): boolean {
     const { fault } = this.#options.health.state;
-    if (fault === undefined || isOfSetup(fault)) return false;
-    return this.#backups < BACKUPS_MAX && !this.#isStopped;
+    if (fault === undefined || isSetupFault(fault)) return false;
+    return this.#backupCount < BACKUPS_MAX && !this.#isStopped;
   }
 
   async #repair(): Promise<void> {
     const { health, timers, check, refill, backUp } = this.#options;
     await check();
-    if (this.#isDue && health.state.fault?.code === 'OUT_OF_RANGE') {
+    if (this.#shouldRepair && health.state.fault?.code === 'OUT_OF_RANGE') {
       refill();
       await new Promise<void>((resolve) => void timers.after(REFILL_MS, resolve));
-      if (this.#isDue) await check();
+      if (this.#shouldRepair) await check();
     }
-    while (this.#isDue) {
+    while (this.#shouldRepair) {
       await backUp();
-      this.#backups += 1;
+      this.#backupCount += 1;
     }
     if (health.state.isRestorable === true) this.reset();
   }

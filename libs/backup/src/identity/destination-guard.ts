@@ -4,7 +4,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { backoffMs, type Clock } from '@kvstore/std';
-import { BackupError, ifBackupError } from '../backup-error.ts';
+import { BackupError, ignoreBackupError } from '../backup-error.ts';
 import type { BackupTarget } from '../target/backup-target.ts';
 import type { DestinationRegistry, KnownDestination } from './destination-registry.ts';
 import { backupIdsIn, recognize } from './recognition.ts';
@@ -44,7 +44,7 @@ export class DestinationGuard {
     this.#known = (await registry.list()).find(({ place }) => place === name);
     if (this.#known && (await recognize(this.#target, this.#known, location)) === 'emptied') {
       // Why: a first backup that is interrupted leaves a folder that is neither empty nor known.
-      await registry.delete(name).catch(ifBackupError);
+      await registry.delete(name).catch(ignoreBackupError);
       this.#known = undefined;
     }
     this.#isAdmitted = true;

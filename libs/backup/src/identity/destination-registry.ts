@@ -53,7 +53,7 @@ export function clusterRegistry(client: RegistryClient, clusterId: string): Dest
   return {
     async list() {
       const found = await definitions.list(KIND, TIMEOUT_MS);
-      if (isFailure(found) && lacksDefinitions(client)) return [];
+      if (isFailure(found) && areDefinitionsUnsupported(client)) return [];
       return orThrow(found)
         .flatMap(({ body }) => decode(body) ?? [])
         .filter((each) => each.clusterId === clusterId);
@@ -69,10 +69,10 @@ export function clusterRegistry(client: RegistryClient, clusterId: string): Dest
 }
 
 /** True during an upgrade from 0.1, and in a new cluster until each of its processes has started once. */
-function lacksDefinitions(client: RegistryClient): boolean {
+function areDefinitionsUnsupported(client: RegistryClient): boolean {
   const { definitionKinds, featureLevel, upgradePending, notReady } = client;
-  const isBelow = featureLevel < definitionKinds.of(KIND).level(undefined);
-  return isBelow && upgradePending.length > 0 && notReady === undefined;
+  const isLevelTooLow = featureLevel < definitionKinds.of(KIND).level(undefined);
+  return isLevelTooLow && upgradePending.length > 0 && notReady === undefined;
 }
 
 function idOf(place: string): DefinitionId {

@@ -3,7 +3,7 @@
  * path may be on a different disk on each node, and the same address may reach a different server.
  */
 import { join } from 'node:path';
-import { BackupError, ifBackupError } from '../backup-error.ts';
+import { BackupError, ignoreBackupError } from '../backup-error.ts';
 import { type BackupKey, keyOf } from '../objects/backup-key.ts';
 import { Forks } from '../repository/forks.ts';
 import { Repository } from '../repository/repository.ts';
@@ -27,14 +27,14 @@ export async function recognize(
   if (ids.length > 0 && writer !== undefined && writer === known.writer) return 'same';
   const folder = await target.folderFacts?.(known.clusterId);
   if (folder && (folder.hasEmptyChild || folder.identity === known.folder)) return 'emptied';
-  const own = join(target.name, known.clusterId);
-  const by = known.writer === undefined ? '' : `, written by ${known.writer}`;
+  const clusterFolder = join(target.name, known.clusterId);
+  const writtenBy = known.writer === undefined ? '' : `, written by ${known.writer}`;
   throw new BackupError(
     'TARGET_INVALID',
-    `${target.name} is not the destination that has this cluster's backups: it does not contain ${known.backup}${by}`,
+    `${target.name} is not the destination that has this cluster's backups: it does not contain ${known.backup}${writtenBy}`,
     folder === undefined
       ? 'Check the endpoint and the credentials. If the backups are gone for good, set another prefix to start over.'
-      : `Mount the same file system there on every node. To start over in this folder instead, create ${own} as an empty directory.`,
+      : `Mount the same file system there on every node. To start over in this folder instead, create ${clusterFolder} as an empty directory.`,
   );
 }
 
@@ -58,7 +58,7 @@ export async function checkKeys(
   for (const { backups } of await historiesIn(target, known.clusterId)) {
     // Errors are ignored: either the backup is in another history, or it is damaged, which the
     // service reports.
-    const record = await backups.read(known.backup).catch(ifBackupError);
+    const record = await backups.read(known.backup).catch(ignoreBackupError);
     if (record?.keyId !== undefined) keyOf(`the backup ${record.id}`, record.keyId, keys);
   }
 }

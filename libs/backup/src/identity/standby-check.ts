@@ -33,7 +33,7 @@ export interface Expectation {
   readonly inUse: KnownDestination | undefined;
 }
 
-const ANSWER_MS = 4_000;
+const REPLY_TIMEOUT_MS = 4_000;
 
 /** Returns undefined if the cluster does not respond. */
 export async function readExpectation({
@@ -45,7 +45,7 @@ export async function readExpectation({
     const known = await registry.list();
     const report = await client.backups(
       { kind: known.length === 0 ? 'list' : 'restore-state' },
-      ANSWER_MS,
+      REPLY_TIMEOUT_MS,
     );
     if (isFailure(report)) return { known, inUse: undefined };
     const [newest] = report.backups;
@@ -64,12 +64,12 @@ export async function readExpectation({
 
 /** The probe's target stays open, so a folder that hangs blocks only one thread of the process. */
 export class DestinationProbe {
-  readonly #isFirst: boolean;
+  readonly #isPrimary: boolean;
   readonly #options: StandbyCheckOptions;
   #target: BackupTarget | undefined;
 
   constructor(which: 'first' | 'copy', options: StandbyCheckOptions) {
-    this.#isFirst = which === 'first';
+    this.#isPrimary = which === 'first';
     this.#options = options;
   }
 
@@ -82,7 +82,7 @@ export class DestinationProbe {
     } catch (error) {
       if (!(error instanceof BackupError)) throw error;
       const { code, message, remedy } = error;
-      return { code, message, remedy, blocksBackups: this.#isFirst };
+      return { code, message, remedy, blocksBackups: this.#isPrimary };
     }
   }
 
@@ -92,7 +92,7 @@ export class DestinationProbe {
 
   async #open(): Promise<BackupTarget | undefined> {
     const { config, isEncrypted } = this.#options;
-    const settings = this.#isFirst
+    const settings = this.#isPrimary
       ? destinationOf(config, isEncrypted)?.target
       : copyTargetOf(config);
     return (
@@ -107,7 +107,7 @@ export class DestinationProbe {
   ): Promise<void> {
     const { clusterId, config, isEncrypted } = this.#options;
     const expected =
-      (this.#isFirst ? inUse : undefined) ?? known.find(({ place }) => place === target.name);
+      (this.#isPrimary ? inUse : undefined) ?? known.find(({ place }) => place === target.name);
     if (expected === undefined) {
       await backupIdsIn(target, clusterId);
     } else if ((await recognize(target, expected)) === 'same') {

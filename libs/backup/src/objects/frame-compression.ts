@@ -17,14 +17,14 @@ const WINDOW_LOG = 20;
  * Each output chunk is a round trip through the thread pool. So a frame has one chunk, sized to
  * fit.
  */
-const pieceBytes = (outputMax: number): number =>
+const chunkSizeFor = (outputMax: number): number =>
   Math.min(COMPRESSED_BYTES_MAX, Math.max(16 << 10, outputMax));
-const compressed = promisify(zstdCompress);
-const decompressed = promisify(zstdDecompress);
+const compressAsync = promisify(zstdCompress);
+const decompressAsync = promisify(zstdDecompress);
 
 export function compressFrame(bytes: Uint8Array): Promise<Uint8Array> {
-  return compressed(bytes, {
-    chunkSize: pieceBytes(bytes.length + OVERHEAD_BYTES),
+  return compressAsync(bytes, {
+    chunkSize: chunkSizeFor(bytes.length + OVERHEAD_BYTES),
     params: {
       // Use the fastest level, because the service shares its cores with the store.
       [constants.ZSTD_c_compressionLevel]: 1,
@@ -35,8 +35,8 @@ export function compressFrame(bytes: Uint8Array): Promise<Uint8Array> {
 
 /** Rejects if `bytes` are not valid zstd, or expand to more than a frame. */
 export function decompressFrame(bytes: Uint8Array): Promise<Uint8Array> {
-  return decompressed(bytes, {
-    chunkSize: pieceBytes(4 * bytes.length),
+  return decompressAsync(bytes, {
+    chunkSize: chunkSizeFor(4 * bytes.length),
     maxOutputLength: FRAME_BYTES,
     rejectGarbageAfterEnd: true,
     params: { [constants.ZSTD_d_windowLogMax]: WINDOW_LOG },

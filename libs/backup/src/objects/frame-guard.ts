@@ -19,19 +19,19 @@ export interface FrameGuard {
 }
 
 export const LENGTH_BYTES = 4;
-const LAST = 0x8000_0000;
+const LAST_FRAME_BIT = 0x8000_0000;
 
 export function decodeLength(prefix: Uint8Array): {
   readonly bytes: number;
   readonly isLast: boolean;
 } {
   const length = Buffer.from(prefix.buffer, prefix.byteOffset, LENGTH_BYTES).readUInt32BE();
-  return { bytes: length % LAST, isLast: length >= LAST };
+  return { bytes: length % LAST_FRAME_BIT, isLast: length >= LAST_FRAME_BIT };
 }
 
-function lengthOf(bytes: number, isLast: boolean): Buffer {
+function encodeLength(bytes: number, isLast: boolean): Buffer {
   const prefix = Buffer.alloc(LENGTH_BYTES);
-  prefix.writeUInt32BE(isLast ? bytes + LAST : bytes);
+  prefix.writeUInt32BE(isLast ? bytes + LAST_FRAME_BIT : bytes);
   return prefix;
 }
 
@@ -52,7 +52,7 @@ export class EncryptingGuard implements FrameGuard {
   }
 
   seal(number: number, bytes: Uint8Array, isLast: boolean): Uint8Array {
-    const prefix = lengthOf(bytes.length, isLast);
+    const prefix = encodeLength(bytes.length, isLast);
     const options = { authTagLength: GCM_TAG_BYTES };
     const cipher = createCipheriv(CIPHER, this.#key, nonceOf(number), options);
     cipher.setAAD(Buffer.concat([this.#header, prefix]));
@@ -86,7 +86,11 @@ export class ChecksumGuard implements FrameGuard {
   }
 
   seal(number: number, bytes: Uint8Array, isLast: boolean): Uint8Array {
-    const sealed = Buffer.concat([lengthOf(bytes.length, isLast), bytes, Buffer.alloc(CRC_BYTES)]);
+    const sealed = Buffer.concat([
+      encodeLength(bytes.length, isLast),
+      bytes,
+      Buffer.alloc(CRC_BYTES),
+    ]);
     const crcAt = sealed.length - CRC_BYTES;
     sealed.writeUInt32BE(this.#crcOf(number, sealed.subarray(0, crcAt)), crcAt);
     return sealed;

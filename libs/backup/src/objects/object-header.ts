@@ -93,6 +93,6 @@ export function decodeObjectHeader(path: string, bytes: Uint8Array): ObjectHeade
 }
 
 function saltOf(random: Uint8Array, path: string): Uint8Array {
-  const place = createHash('sha256').update(random).update(path).digest();
-  return Buffer.concat([random, place.subarray(0, SALT_BYTES - RANDOM_BYTES)]);
+  const pathHash = createHash('sha256').update(random).update(path).digest();
+  return Buffer.concat([random, pathHash.subarray(0, SALT_BYTES - RANDOM_BYTES)]);
 }

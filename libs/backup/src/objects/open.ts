@@ -44,7 +44,7 @@ export async function* open(
   const { path } = options;
   const reader = new PartReader(parts);
   try {
-    const { compression, guard } = await beginningOf(reader, options);
+    const { compression, guard } = await readHeaderAndGuard(reader, options);
     for (let number = 0, isLast = false; !isLast; number++) {
       const frame = await readFrame(reader, guard, number, options);
       isLast = frame.isLast;
@@ -77,7 +77,7 @@ export async function keyIdOf(
   }
 }
 
-async function beginningOf(
+async function readHeaderAndGuard(
   reader: PartReader,
   { path, keys, mustBeEncrypted = false }: OpenOptions,
 ): Promise<ObjectHeader & { readonly guard: FrameGuard }> {
@@ -106,14 +106,14 @@ async function readFrame(
   number: number,
   { path, allocate = (bytes) => Buffer.allocUnsafe(bytes) }: OpenOptions,
 ): Promise<{ readonly bytes: Uint8Array; readonly isLast: boolean }> {
-  const cut = (): BackupError => damaged(path, `is truncated: frame ${number} is incomplete`);
+  const truncated = (): BackupError => damaged(path, `is truncated: frame ${number} is incomplete`);
   const prefix = await reader.read(LENGTH_BYTES);
-  if (prefix.length < LENGTH_BYTES) throw cut();
+  if (prefix.length < LENGTH_BYTES) throw truncated();
   const { bytes: length, isLast } = decodeLength(prefix);
   if (length > COMPRESSED_BYTES_MAX) throw damaged(path, `fails its checksum in frame ${number}`);
   const sealed = allocate(LENGTH_BYTES + length + guard.tagBytes);
   sealed.set(prefix);
-  if ((await reader.readInto(sealed, LENGTH_BYTES)).length < sealed.length) throw cut();
+  if ((await reader.readInto(sealed, LENGTH_BYTES)).length < sealed.length) throw truncated();
   const bytes = guard.open(number, sealed);
   if (bytes === undefined) throw damaged(path, `fails its checksum in frame ${number}`);
   return { bytes, isLast };

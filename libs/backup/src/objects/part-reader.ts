@@ -3,11 +3,11 @@
  * the next is requested.
  */
 
-const NOTHING = new Uint8Array(0);
+const EMPTY = new Uint8Array(0);
 
 export class PartReader {
   readonly #parts: AsyncIterator<Uint8Array>;
-  #left: Uint8Array = NOTHING;
+  #unread: Uint8Array = EMPTY;
   #isEnded = false;
 
   constructor(parts: AsyncIterable<Uint8Array>) {
@@ -23,8 +23,8 @@ export class PartReader {
   async readInto(into: Uint8Array, from: number): Promise<Uint8Array> {
     let filled = from;
     while (filled < into.length && (await this.#fill())) {
-      const piece = this.#left.subarray(0, into.length - filled);
-      this.#left = this.#left.subarray(piece.length);
+      const piece = this.#unread.subarray(0, into.length - filled);
+      this.#unread = this.#unread.subarray(piece.length);
       into.set(piece, filled);
       filled += piece.length;
     }
@@ -44,11 +44,11 @@ export class PartReader {
 
   /** Returns false at the end of the stream. */
   async #fill(): Promise<boolean> {
-    while (this.#left.length === 0) {
+    while (this.#unread.length === 0) {
       if (this.#isEnded) return false;
       const next = await this.#parts.next();
       if (next.done === true) this.#isEnded = true;
-      else this.#left = next.value;
+      else this.#unread = next.value;
     }
     return true;
   }

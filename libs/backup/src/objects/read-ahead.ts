@@ -9,12 +9,12 @@ export async function* readAhead(
   let next = source.next();
   try {
     for (;;) {
-      const present = await next;
-      if (present.done === true) return;
+      const current = await next;
+      if (current.done === true) return;
       next = source.next();
       // Why: the prefetch may reject before it is awaited.
       next.catch(() => undefined);
-      yield present.value;
+      yield current.value;
     }
   } finally {
     await next.catch(() => undefined);

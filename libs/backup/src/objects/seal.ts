@@ -29,8 +29,8 @@ export async function* seal(
   yield header;
   let number = 0;
   for await (const { bytes, isLast } of framesOf(parts)) {
-    const packed = compression === ObjectCompression.none ? bytes : await compressFrame(bytes);
-    yield guard.seal(number++, packed, isLast);
+    const compressed = compression === ObjectCompression.none ? bytes : await compressFrame(bytes);
+    yield guard.seal(number++, compressed, isLast);
   }
 }
 

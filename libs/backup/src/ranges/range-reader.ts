@@ -43,7 +43,7 @@ export class RangeReader {
         const suspects = pieces.filter(({ first, last }) => first <= index && index <= last);
         for (const piece of suspects) await this.#stampOf(repository, piece, index);
       }
-      const known = this.#unreadable.size;
+      const unreadableBefore = this.#unreadable.size;
       const usable = pieces.filter(
         (piece) => piece.bytes > HEADER_BYTES_MIN && !this.#unreadable.has(pieceName(piece)),
       );
@@ -52,7 +52,7 @@ export class RangeReader {
       for (const span of logSpans(backups, usable, end)) {
         ranges.push(await this.#rangeOf(repository, span));
       }
-      if (this.#unreadable.size === known) return ranges;
+      if (this.#unreadable.size === unreadableBefore) return ranges;
     }
     return undefined;
   }
@@ -66,13 +66,14 @@ export class RangeReader {
     repository: Repository,
     { backup, pieces, endsAtGap }: LogSpan<BackupRecord>,
   ): Promise<RestoreRange> {
-    const madeMs = Date.parse(backup.time);
-    if (pieces === undefined) return { backup: backup.id, fromMs: madeMs, toMs: madeMs, endsAtGap };
+    const createdMs = Date.parse(backup.time);
+    if (pieces === undefined)
+      return { backup: backup.id, fromMs: createdMs, toMs: createdMs, endsAtGap };
     // Use the next entry's time, because a snapshot may have writes from after the time in its
     // record.
     const nextMs = await this.#stampOf(repository, pieces.first, backup.position.index + 1);
     const lastMs = await this.#stampOf(repository, pieces.last, pieces.last.last);
-    const fromMs = Math.max(madeMs, nextMs);
+    const fromMs = Math.max(createdMs, nextMs);
     // Before a gap, the range ends 1 ms earlier, because a missing entry may have the same time as
     // the last one.
     const toMs = Math.max(fromMs, endsAtGap ? lastMs - 1 : lastMs);

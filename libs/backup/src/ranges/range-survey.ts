@@ -6,7 +6,7 @@
  */
 import type { RestoreRange } from '@kvstore/contract';
 import type { Clock } from '@kvstore/std';
-import { ifBackupError } from '../backup-error.ts';
+import { ignoreBackupError } from '../backup-error.ts';
 import type { Repository } from '../repository/repository.ts';
 import { type KnownDamage, RangeReader } from './range-reader.ts';
 
@@ -71,11 +71,11 @@ export class RangeSurvey {
   async #survey(): Promise<void> {
     const { clock } = this.#options;
     const beganMs = clock.monotonicMs();
-    let ranges = await this.#read().catch(ifBackupError);
+    let ranges = await this.#read().catch(ignoreBackupError);
     // Read again to confirm, because a listing during a merge or a removal may show a gap that does
     // not exist.
     if (ranges?.some((range) => this.#isUnreported(range))) {
-      ranges = await this.#read().catch(ifBackupError);
+      ranges = await this.#read().catch(ignoreBackupError);
     }
     this.#ranges = ranges;
     this.#endedAtMs = clock.monotonicMs();

@@ -124,10 +124,12 @@ export class BackupRecords {
   async filesOfUnfinished(nowMs: number): Promise<ReadonlySet<string>> {
     const files = new Set<string>();
     await forEachConcurrently(await this.#ids('unfinished/'), async (id) => {
-      const note = await this.#folder.readJson(unfinishedName(id), unfinishedSchema).catch(ifGone);
-      if (note === undefined) return;
-      if (note.sinceMs + UNFINISHED_MS_MAX < nowMs) await this.abandon(id);
-      else for (const each of note.files) files.add(each);
+      const unfinished = await this.#folder
+        .readJson(unfinishedName(id), unfinishedSchema)
+        .catch(ignoreNotFound);
+      if (unfinished === undefined) return;
+      if (unfinished.sinceMs + UNFINISHED_MS_MAX < nowMs) await this.abandon(id);
+      else for (const each of unfinished.files) files.add(each);
     });
     return files;
   }
@@ -140,7 +142,7 @@ export class BackupRecords {
   }
 }
 
-function ifGone(error: unknown): undefined {
+function ignoreNotFound(error: unknown): undefined {
   if (error instanceof BackupError && error.code === 'NOT_FOUND') return undefined;
   throw error;
 }

@@ -11,7 +11,7 @@ import type { BackupKey } from '../objects/backup-key.ts';
 import { damaged, newerFormat } from '../objects/damage.ts';
 
 const FORMAT = 1;
-const PLACES_MAX = 3;
+const REPORTED_FIELDS_MAX = 3;
 
 export function encodeCheckedJson(
   path: string,
@@ -19,7 +19,7 @@ export function encodeCheckedJson(
   key: BackupKey | undefined,
 ): Uint8Array {
   const content = { format: FORMAT, ...fields, keyId: key?.id };
-  const checked = checkedText(path, content);
+  const checked = checksumInput(path, content);
   const sums = { checksum: sha256Of(checked), mac: key?.macOf(checked) };
   return encodeUtf8(JSON.stringify({ ...content, ...sums }, undefined, 2));
 }
@@ -33,14 +33,14 @@ export function decodeCheckedJson(
   bytes: Uint8Array,
   keys: readonly BackupKey[],
 ): Readonly<Record<string, unknown>> {
-  const { checksum, mac, ...content } = parsed(path, bytes);
+  const { checksum, mac, ...content } = parseObject(path, bytes);
   const { format, keyId } = content;
   if (typeof format === 'number' && format > FORMAT)
     throw newerFormat(path, `the format ${format}`);
-  const checked = checkedText(path, content);
+  const checked = checksumInput(path, content);
   if (checksum !== sha256Of(checked)) throw damaged(path, 'fails its checksum');
   const key = keys.find((each) => each.id === keyId);
-  if (key !== undefined && !isSame(mac, key.macOf(checked))) {
+  if (key !== undefined && !macMatches(mac, key.macOf(checked))) {
     throw damaged(path, 'was changed by something that does not have the key');
   }
   return content;
@@ -54,11 +54,15 @@ export function checkedFields<Fields>(
 ): Fields {
   const { data, error } = schema.safeParse(fields);
   if (data !== undefined) return data;
-  const places = error?.issues.map((issue) => issue.path.join('.') || issue.message) ?? [];
-  throw damaged(path, `has invalid fields: ${places.slice(0, PLACES_MAX).join(', ')}`, error);
+  const invalidFields = error?.issues.map((issue) => issue.path.join('.') || issue.message) ?? [];
+  throw damaged(
+    path,
+    `has invalid fields: ${invalidFields.slice(0, REPORTED_FIELDS_MAX).join(', ')}`,
+    error,
+  );
 }
 
-function parsed(path: string, bytes: Uint8Array): Readonly<Record<string, unknown>> {
+function parseObject(path: string, bytes: Uint8Array): Readonly<Record<string, unknown>> {
   let value: unknown;
   try {
     value = JSON.parse(decodeUtf8(bytes));
@@ -69,7 +73,7 @@ function parsed(path: string, bytes: Uint8Array): Readonly<Record<string, unknow
   throw damaged(path, 'is not a JSON object');
 }
 
-function checkedText(path: string, content: object): string {
+function checksumInput(path: string, content: object): string {
   try {
     return `${path}\n${JSON.stringify(content)}`;
   } catch (error) {
@@ -82,8 +86,8 @@ function sha256Of(text: string): string {
   return createHash('sha256').update(text).digest('hex');
 }
 
-function isSame(mac: unknown, expected: string): boolean {
+function macMatches(mac: unknown, expected: string): boolean {
   if (typeof mac !== 'string') return false;
-  const [given, right] = [Buffer.from(mac), Buffer.from(expected)];
-  return given.length === right.length && timingSafeEqual(given, right);
+  const [given, expectedBytes] = [Buffer.from(mac), Buffer.from(expected)];
+  return given.length === expectedBytes.length && timingSafeEqual(given, expectedBytes);
 }

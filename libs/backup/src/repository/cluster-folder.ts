@@ -59,12 +59,12 @@ export class ClusterFolder {
 
   /** Objects whose names begin with `prefix` and sort after `after`, in the order of their names. */
   async *list(prefix: string, after?: string): AsyncGenerator<string, void, undefined> {
-    const skipped = this.pathOf('').length;
+    const prefixLength = this.pathOf('').length;
     const objects: AsyncIterable<StoredObject> = this.target.list(
       this.pathOf(prefix),
       after && this.pathOf(after),
     );
-    for await (const { path } of objects) yield path.slice(skipped);
+    for await (const { path } of objects) yield path.slice(prefixLength);
   }
 
   async put(name: string, parts: AsyncIterable<Uint8Array>, bytes?: number): Promise<void> {

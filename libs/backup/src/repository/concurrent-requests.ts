@@ -10,10 +10,10 @@ export async function forEachConcurrently<Item>(
   items: readonly Item[],
   work: (item: Item) => Promise<void>,
 ): Promise<void> {
-  const left = items.values();
+  const remaining = items.values();
   let isFailed = false;
   const worker = async (): Promise<void> => {
-    for (const item of left) {
+    for (const item of remaining) {
       if (isFailed) return;
       try {
         await work(item);
@@ -23,6 +23,6 @@ export async function forEachConcurrently<Item>(
       }
     }
   };
-  const ended = await Promise.allSettled(Array.from({ length: CONCURRENCY }, worker));
-  for (const each of ended) if (each.status === 'rejected') throw each.reason;
+  const results = await Promise.allSettled(Array.from({ length: CONCURRENCY }, worker));
+  for (const each of results) if (each.status === 'rejected') throw each.reason;
 }

@@ -37,7 +37,7 @@ export class StoredFiles {
   /** Reads the whole file. Throws `BackupError` like `get`. */
   async verify(sha256: string): Promise<void> {
     const path = this.#folder.pathOf(fileName(sha256));
-    for await (const _ of compared(this.getSegment(sha256, 0), sha256, path));
+    for await (const _ of verifyHash(this.getSegment(sha256, 0), sha256, path));
   }
 
   /**
@@ -69,7 +69,7 @@ export class StoredFiles {
   ): Promise<boolean> {
     if (await this.has(sha256)) return false;
     const path = this.#folder.pathOf(fileName(sha256));
-    const sealed = seal(compared(parts, sha256, path), {
+    const sealed = seal(verifyHash(parts, sha256, path), {
       path,
       key: this.#folder.key,
       compression,
@@ -82,7 +82,7 @@ export class StoredFiles {
   get(sha256: string): AsyncIterable<Uint8Array> {
     const path = this.#folder.pathOf(fileName(sha256));
     const opened = open(this.#folder.target.get(path), { path, keys: this.#folder.keys });
-    return compared(opened, sha256, path);
+    return verifyHash(opened, sha256, path);
   }
 
   /**
@@ -95,19 +95,23 @@ export class StoredFiles {
   getSegment(sha256: string, from: number): AsyncIterable<Uint8Array> {
     const path = this.#folder.pathOf(fileName(sha256));
     const parts = this.#folder.target.get(path, 0, Buffer.allocUnsafe(FRAME_BYTES));
-    return skipped(open(parts, { path, keys: this.#folder.keys, allocate: twoBuffers() }), from);
+    return skipBytes(
+      open(parts, { path, keys: this.#folder.keys, allocate: doubleBuffer() }),
+      from,
+    );
   }
 
   /** Returns the files that are missing from the target's listing. */
   async missing(files: Iterable<string>): Promise<readonly string[]> {
-    const left = new Set(files);
-    for await (const name of this.#folder.list('files/')) left.delete(sha256OfName(name) ?? '');
-    return [...left];
+    const remaining = new Set(files);
+    for await (const name of this.#folder.list('files/'))
+      remaining.delete(sha256OfName(name) ?? '');
+    return [...remaining];
   }
 }
 
 /** Returns an allocator that alternates between two reused buffers. */
-function twoBuffers(): (bytes: number) => Uint8Array {
+function doubleBuffer(): (bytes: number) => Uint8Array {
   let [last, next] = [Buffer.alloc(0), Buffer.alloc(0)];
   return (bytes) => {
     [last, next] = [next.length < bytes ? Buffer.allocUnsafe(bytes) : next, last];
@@ -115,18 +119,18 @@ function twoBuffers(): (bytes: number) => Uint8Array {
   };
 }
 
-async function* skipped(
+async function* skipBytes(
   parts: AsyncIterable<Uint8Array>,
   bytes: number,
 ): AsyncGenerator<Uint8Array, void, undefined> {
-  let left = bytes;
+  let remaining = bytes;
   for await (const part of parts) {
-    if (part.length > left) yield part.subarray(left);
-    left = Math.max(0, left - part.length);
+    if (part.length > remaining) yield part.subarray(remaining);
+    remaining = Math.max(0, remaining - part.length);
   }
 }
 
-async function* compared(
+async function* verifyHash(
   parts: AsyncIterable<Uint8Array>,
   sha256: string,
   path: string,

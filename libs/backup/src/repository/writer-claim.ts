@@ -20,7 +20,7 @@ export interface Writer {
 
 const WRITER = 'writer.json';
 const writerSchema = z.object({ token: z.string(), location: z.string() });
-const NOBODY: Writer = { token: '', location: 'an unknown location' };
+const UNKNOWN_WRITER: Writer = { token: '', location: 'an unknown location' };
 
 /**
  * Returns undefined if the history is empty, or version 0.1 wrote it. Throws `BackupError` if the
@@ -32,7 +32,7 @@ export async function readWriter(folder: ClusterFolder): Promise<Writer | undefi
   } catch (error) {
     const code = error instanceof BackupError ? error.code : undefined;
     if (code === 'NOT_FOUND') return undefined;
-    if (code === 'DAMAGED' || code === 'NEWER_FORMAT') return NOBODY;
+    if (code === 'DAMAGED' || code === 'NEWER_FORMAT') return UNKNOWN_WRITER;
     throw error;
   }
 }
@@ -68,7 +68,11 @@ export class WriterClaim implements WriteGuard {
       await this.#folder.remove([name]);
       // Invalidate the other writer's claim, so that it checks its history again: this write may
       // have replaced one of its objects.
-      await this.#folder.writeJson(WRITER, { ...found, token: NOBODY.token }, this.#folder.key);
+      await this.#folder.writeJson(
+        WRITER,
+        { ...found, token: UNKNOWN_WRITER.token },
+        this.#folder.key,
+      );
     }
     throw this.#lose(found);
   }

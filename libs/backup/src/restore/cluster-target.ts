@@ -20,9 +20,9 @@ import {
 } from '@kvstore/state-machine';
 import { type Clock, type Revision, revision } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
-import { presentReader } from '../scratch/cluster-reader.ts';
+import { latestReader } from '../scratch/cluster-reader.ts';
 import { countQuery } from '../scratch/count-live.ts';
-import type { KeptValue, KeyChoice, LiveKey } from '../scratch/live-keys.ts';
+import type { KeptValue, KeySelection, LiveKey } from '../scratch/live-keys.ts';
 import {
   advance,
   ask,
@@ -38,7 +38,7 @@ import {
   writeIf,
 } from './cluster-writes.ts';
 import {
-  END_MS_MAX,
+  EXPIRY_TOLERANCE_MS,
   type PresentKey,
   type PresentVersion,
   type RestoreTarget,
@@ -52,14 +52,14 @@ export interface ClusterTargetOptions {
   readonly retrier: Retrier;
 }
 
-const NOTHING = new Uint8Array(0);
+const EMPTY = new Uint8Array(0);
 /** Origin of store-wide commands. The namespace is a placeholder, because every write must name one. */
-const OF_STORE = { ...ORIGIN, namespace: 'default' } as const;
+const STORE_ORIGIN = { ...ORIGIN, namespace: 'default' } as const;
 /**
  * The most revisions that a new store consumes without any user write: two for each gateway whose
  * etcd port is used, and one for an index.
  */
-const OWN_REVISIONS_MAX = 256;
+const INTERNAL_REVISIONS_MAX = 256;
 const PUT_TRIES_MAX = 10;
 /** A page of keys small enough for one transaction to compare and delete. */
 const REMOVAL_PAGE = { give: 'keys', limit: 500, bytesMax: 64 * 1024 } as const;
@@ -75,7 +75,7 @@ export class ClusterTarget implements RestoreTarget {
    * How far the cluster's clock is ahead of the local one, estimated from the timestamps of write
    * results.
    */
-  #aheadMs = 0;
+  #clockSkewMs = 0;
 
   constructor({ client, clock, retrier }: ClusterTargetOptions) {
     this.#client = client;
@@ -86,7 +86,9 @@ export class ClusterTarget implements RestoreTarget {
 
   async expectPrimary(): Promise<void> {
     const role = await this.#retrier.until(async () =>
-      this.#isBelow(MIRRORS_LEVEL) ? 'primary' : (await ask(this.#client, { kind: 'mirror' })).role,
+      this.#isBelowLevel(MIRRORS_LEVEL)
+        ? 'primary'
+        : (await ask(this.#client, { kind: 'mirror' })).role,
     );
     if (role === 'primary') return;
     throw new BackupError(
@@ -97,33 +99,37 @@ export class ClusterTarget implements RestoreTarget {
   }
 
   async detachMirrors(): Promise<void> {
-    const request = { kind: 'mirror-control', ...OF_STORE, action: { kind: 'restore' } } as const;
+    const request = {
+      kind: 'mirror-control',
+      ...STORE_ORIGIN,
+      action: { kind: 'restore' },
+    } as const;
     await this.#retrier.until(async () => {
-      if (!this.#isBelow(MIRRORS_LEVEL)) await write(this.#client, request, 'mirrored');
+      if (!this.#isBelowLevel(MIRRORS_LEVEL)) await write(this.#client, request, 'mirrored');
     });
   }
 
   async revision(): Promise<Revision> {
-    return (await this.#countIn('default', NOTHING)).revision;
+    return (await this.#countIn('default', EMPTY)).revision;
   }
 
   async isNew(): Promise<boolean> {
-    const present = await this.revision();
-    if (present === 0) return true;
-    if (present > OWN_REVISIONS_MAX) return false;
+    const current = await this.revision();
+    if (current === 0) return true;
+    if (current > INTERNAL_REVISIONS_MAX) return false;
     const changes = await this.#retrier.until(() => retainedChanges(this.#client));
-    const isOwn = ({ namespace }: Change): boolean => namespace === ETCD_PORT_NAMESPACE;
+    const isInternal = ({ namespace }: Change): boolean => namespace === ETCD_PORT_NAMESPACE;
     // Count the keys too, because older changes may have been dropped.
-    return changes?.every(isOwn) === true && (await this.count({})) === 0;
+    return changes?.every(isInternal) === true && (await this.count({})) === 0;
   }
 
-  async count({ namespace, prefix = NOTHING }: KeyChoice): Promise<number> {
+  async count({ namespace, prefix = EMPTY }: KeySelection): Promise<number> {
     if (namespace !== undefined) return (await this.#countIn(namespace, prefix)).keys;
     return (await this.#namespaces()).reduce((sum, { keys }) => sum + keys, 0);
   }
 
-  async remove(choice: KeyChoice, onRemoved: (keys: number) => void): Promise<number> {
-    const { namespace, prefix = NOTHING } = choice;
+  async remove(choice: KeySelection, onRemoved: (keys: number) => void): Promise<number> {
+    const { namespace, prefix = EMPTY } = choice;
     const names =
       namespace === undefined ? (await this.#namespaces()).map(({ name }) => name) : [namespace];
     let kept = 0;
@@ -144,9 +150,9 @@ export class ClusterTarget implements RestoreTarget {
   }
 
   skipAhead(to: Revision, idBase: number): Promise<boolean> {
-    const request = { kind: 'skip-ahead', ...OF_STORE, revision: to, idBase } as const;
+    const request = { kind: 'skip-ahead', ...STORE_ORIGIN, revision: to, idBase } as const;
     return this.#retrier.until(async () => {
-      if (this.#isBelow(ID_BASE_LEVEL)) return false;
+      if (this.#isBelowLevel(ID_BASE_LEVEL)) return false;
       await write(this.#client, request, 'retained');
       return true;
     });
@@ -167,17 +173,17 @@ export class ClusterTarget implements RestoreTarget {
   }
 
   setAccess(document: Uint8Array, replaces: number): Promise<boolean> {
-    const request = { kind: 'set-access', ...OF_STORE, replaces, document } as const;
+    const request = { kind: 'set-access', ...STORE_ORIGIN, replaces, document } as const;
     return this.#retrier.until(async () => {
       if (await writeIf(this.#client, request, 'access-set')) return true;
       // Why: an attempt that timed out may have succeeded.
-      const present = await ask(this.#client, { kind: 'access' });
-      return Buffer.compare(present.document, document) === 0;
+      const current = await ask(this.#client, { kind: 'access' });
+      return Buffer.compare(current.document, document) === 0;
     });
   }
 
   async setRetention(rule: RetentionRule): Promise<void> {
-    const request = { kind: 'set-retention', ...OF_STORE, ...rule } as const;
+    const request = { kind: 'set-retention', ...STORE_ORIGIN, ...rule } as const;
     await this.#retrier.until(() => write(this.#client, request, 'retained'));
   }
 
@@ -185,7 +191,7 @@ export class ClusterTarget implements RestoreTarget {
     return this.#retrier.until(async () => {
       const found = await this.#definitions.list(kind, TIMEOUT_MS);
       if (!isFailure(found)) return found;
-      if (this.#isBelow(this.#client.definitionKinds.of(kind).level(undefined))) return [];
+      if (this.#isBelowLevel(this.#client.definitionKinds.of(kind).level(undefined))) return [];
       throw unavailable(found);
     });
   }
@@ -220,7 +226,7 @@ export class ClusterTarget implements RestoreTarget {
       if (!isFailure(done) || done.code === 'CONDITION_FAILED') return undefined;
       const isFinal = done.code === 'QUOTA_EXCEEDED' || done.code === 'INVALID_ARGUMENT';
       const kind = this.#client.definitionKinds.of(id.kind);
-      if (isFinal || this.#isBelow(kind.level(body))) return done.detail;
+      if (isFinal || this.#isBelowLevel(kind.level(body))) return done.detail;
       throw unavailable(done);
     });
   }
@@ -236,15 +242,15 @@ export class ClusterTarget implements RestoreTarget {
   }
 
   read(key: LiveKey): Promise<KeptValue | undefined> {
-    return this.#retrier.until(() => presentReader(this.#client)(key));
+    return this.#retrier.until(() => latestReader(this.#client)(key));
   }
 
   async #pauseKind(kind: string, pause: RestorePause): Promise<void> {
     const definitions = await this.definitions(kind);
-    const claimEnds = await Promise.all(definitions.map(({ id }) => this.#pause(id, pause)));
+    const claimExpiries = await Promise.all(definitions.map(({ id }) => this.#pause(id, pause)));
     // A gateway notices the pause within a second, or at the latest when it fails to renew its
     // claim on the definition.
-    const waitMs = Math.min(Math.max(0, ...claimEnds) - this.#clock.wallMs(), pause.claimMs);
+    const waitMs = Math.min(Math.max(0, ...claimExpiries) - this.#clock.wallMs(), pause.claimMs);
     if (waitMs > 0) await sleep(waitMs);
   }
 
@@ -265,7 +271,7 @@ export class ClusterTarget implements RestoreTarget {
   }
 
   /** Whether older processes keep the cluster below this feature level. */
-  #isBelow(level: number): boolean {
+  #isBelowLevel(level: number): boolean {
     const { featureLevel, upgradePending } = this.#client;
     return featureLevel < level && upgradePending.length > 0;
   }
@@ -273,12 +279,12 @@ export class ClusterTarget implements RestoreTarget {
   /** Each write is conditional on the revision that it replaces, so that it never overwrites a leased key. */
   async #put(live: LiveKey): Promise<boolean> {
     const { namespace, key, value, bytes, contentType, contentEncoding, tags, expiresAt } = live;
-    const keepsMetadata = !this.#isBelow(RESTORED_METADATA_LEVEL);
+    const keepsMetadata = !this.#isBelowLevel(RESTORED_METADATA_LEVEL);
     this.hasResetMetadata ||= !keepsMetadata;
     let replaces: Revision | undefined;
     for (let tries = 1; tries <= PUT_TRIES_MAX; tries++) {
       const sentMs = this.#clock.wallMs();
-      const ttlMs = expiresAt && Math.max(1, Math.round(expiresAt - sentMs - this.#aheadMs));
+      const ttlMs = expiresAt && Math.max(1, Math.round(expiresAt - sentMs - this.#clockSkewMs));
       const request = {
         ...ORIGIN,
         namespace,
@@ -295,15 +301,15 @@ export class ClusterTarget implements RestoreTarget {
           ? await writeIf(this.#client, { kind: 'put', ...request, value }, 'put')
           : await this.#putChunks(request, value, bytes);
       if (done === undefined) {
-        const present = await entryOf(this.#client, live);
-        if (present?.lease !== undefined) return false;
-        if (present !== undefined && isWrittenBefore(present, live)) return true;
-        replaces = present?.modRevision;
+        const current = await entryOf(this.#client, live);
+        if (current?.lease !== undefined) return false;
+        if (current !== undefined && isAlreadyWritten(current, live)) return true;
+        replaces = current?.modRevision;
         continue;
       }
       if (keepsMetadata || expiresAt === undefined || done.expiresAt === undefined) return true;
-      this.#aheadMs = done.updatedAt - sentMs;
-      if (Math.abs(done.expiresAt - expiresAt) <= END_MS_MAX) return true;
+      this.#clockSkewMs = done.updatedAt - sentMs;
+      if (Math.abs(done.expiresAt - expiresAt) <= EXPIRY_TOLERANCE_MS) return true;
       replaces = done.revision;
     }
     // If the key differs from the backup, the final comparison reports it.
@@ -318,7 +324,7 @@ export class ClusterTarget implements RestoreTarget {
     const uploaded = await uploadValue(this.#client, request, parts, bytes);
     if (uploaded === undefined) return undefined;
     const { checksum, ...chunks } = uploaded;
-    const last = { kind: 'put-upload', ...request, value: NOTHING, chunks, checksum } as const;
+    const last = { kind: 'put-upload', ...request, value: EMPTY, chunks, checksum } as const;
     return writeIf(this.#client, last, 'put');
   }
 
@@ -353,9 +359,9 @@ export class ClusterTarget implements RestoreTarget {
  * Whether an earlier attempt wrote the key before it timed out or was interrupted. Another write
  * would raise the key's version.
  */
-function isWrittenBefore(present: KvEntry, { version, createdAt, updatedAt }: LiveKey): boolean {
+function isAlreadyWritten(current: KvEntry, { version, createdAt, updatedAt }: LiveKey): boolean {
   return (
-    present.version >= version && present.createdAt === createdAt && present.updatedAt === updatedAt
+    current.version >= version && current.createdAt === createdAt && current.updatedAt === updatedAt
   );
 }
 

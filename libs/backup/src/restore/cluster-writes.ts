@@ -32,14 +32,14 @@ export interface ClusterCalls extends Pick<
 }
 
 type OutcomeKind = Outcome['kind'];
-type Decided<Kind extends OutcomeKind> = Extract<Outcome, { kind: Kind }>;
+type OutcomeOfKind<Kind extends OutcomeKind> = Extract<Outcome, { kind: Kind }>;
 
 /** The principal that key histories show for these writes. */
 const PRINCIPAL = 'restore';
 export const TIMEOUT_MS = 10_000;
 const CHUNK_CONCURRENCY = 4;
 /** A chunked value is uploaded again if its upload has expired meanwhile. */
-const PASSING: readonly RejectCode[] = [RejectCode.uploadNotFound, RejectCode.uploadsFull];
+const TRANSIENT_CODES: readonly RejectCode[] = [RejectCode.uploadNotFound, RejectCode.uploadsFull];
 const VERSION_REMEDY =
   'Check that all cluster processes run the same version of kvstore as the restore.';
 /** Remedies for refusals that concern a single key, other than refusals caused by a definition. */
@@ -54,8 +54,8 @@ export async function write<Kind extends OutcomeKind>(
   client: ClusterCalls,
   request: WriteRequest,
   kind: Kind,
-): Promise<Decided<Kind>> {
-  return expected(client, await decide(client, request), kind);
+): Promise<OutcomeOfKind<Kind>> {
+  return expectOutcome(client, await submit(client, request), kind);
 }
 
 /** Returns undefined if a condition of the request does not hold. */
@@ -63,29 +63,30 @@ export async function writeIf<Kind extends OutcomeKind>(
   client: ClusterCalls,
   request: WriteRequest,
   kind: Kind,
-): Promise<Decided<Kind> | undefined> {
-  const outcome = await decide(client, request);
+): Promise<OutcomeOfKind<Kind> | undefined> {
+  const outcome = await submit(client, request);
   const isUnmet = outcome.kind === 'rejected' && outcome.code === RejectCode.conditionFailed;
-  return isUnmet ? undefined : expected(client, outcome, kind);
+  return isUnmet ? undefined : expectOutcome(client, outcome, kind);
 }
 
-async function decide(client: ClusterCalls, request: WriteRequest): Promise<Outcome> {
+async function submit(client: ClusterCalls, request: WriteRequest): Promise<Outcome> {
   const done = await client.write(request, TIMEOUT_MS);
   if (isFailure(done)) throw unavailable(done);
   return done.outcome;
 }
 
-function expected<Kind extends OutcomeKind>(
+function expectOutcome<Kind extends OutcomeKind>(
   client: ClusterCalls,
   outcome: Outcome,
   kind: Kind,
-): Decided<Kind> {
-  if (outcome.kind === kind) return outcome as Decided<Kind>;
-  const why = outcome.kind === 'rejected' ? outcome.detail : `unexpected outcome ${outcome.kind}`;
-  if (outcome.kind === 'rejected' && PASSING.includes(outcome.code)) {
-    throw new BackupError('NO_SOURCE', why, 'Restore again.');
+): OutcomeOfKind<Kind> {
+  if (outcome.kind === kind) return outcome as OutcomeOfKind<Kind>;
+  const reason =
+    outcome.kind === 'rejected' ? outcome.detail : `unexpected outcome ${outcome.kind}`;
+  if (outcome.kind === 'rejected' && TRANSIENT_CODES.includes(outcome.code)) {
+    throw new BackupError('NO_SOURCE', reason, 'Restore again.');
   }
-  const message = `the cluster refuses a write of the restore: ${why}`;
+  const message = `the cluster refuses a write of the restore: ${reason}`;
   const remedy =
     outcome.kind === 'rejected' ? remedyFor(outcome.code, client.definitionKinds) : undefined;
   if (remedy !== undefined) throw new KeyRefusedError('REFUSED', message, remedy);
@@ -136,13 +137,13 @@ export async function removeUnleased(
       compares: keys.map((key) => ({ key, target: 'lease', relation: 'equal', operand: 0 })),
       success: keys.map((key) => ({ kind: 'delete', key })),
     };
-    const outcome = await decide(client, request);
+    const outcome = await submit(client, request);
     if (outcome.kind === 'rejected' && outcome.code === RejectCode.workLimit && keys.length > 1) {
       const half = keys.length >> 1;
       const removed = await removeUnleased(client, namespace, keys.slice(0, half));
       return removed + (await removeUnleased(client, namespace, keys.slice(half)));
     }
-    const { succeeded, failed } = expected(client, outcome, 'transaction');
+    const { succeeded, failed } = expectOutcome(client, outcome, 'transaction');
     if (succeeded) break;
     const leased = new Set(failed.map(({ place }) => place));
     keys = keys.filter((_, place) => !leased.has(place));
@@ -192,14 +193,14 @@ export async function uploadValue(
   if (begun === undefined) return undefined;
   const { upload } = begun;
   /** Chunks in flight, in order. */
-  const sent: Promise<void>[] = [];
+  const inFlight: Promise<void>[] = [];
   const send = async (n: number, piece: Uint8Array): Promise<void> => {
     const chunk = { kind: 'upload-chunk', ...origin, upload, n, bytes: piece } as const;
     const { chunks } = await write(client, chunk, 'upload');
     // An earlier chunk was late, e.g. after a leader change. The whole value is sent again.
     if (chunks <= n) {
-      const why = 'the cluster received the chunks of a value out of order';
-      throw new BackupError('NO_SOURCE', why, 'Restore again.');
+      const reason = 'the cluster received the chunks of a value out of order';
+      throw new BackupError('NO_SOURCE', reason, 'Restore again.');
     }
   };
   let [n, checksum] = [0, 0];
@@ -207,17 +208,17 @@ export async function uploadValue(
     for await (const part of parts) {
       checksum = crc32c(part, checksum);
       for (let at = 0; at < part.length; at += CHUNK_BYTES_MAX) {
-        if (sent.length === CHUNK_CONCURRENCY) await sent.shift();
+        if (inFlight.length === CHUNK_CONCURRENCY) await inFlight.shift();
         const done = send(n, part.subarray(at, at + CHUNK_BYTES_MAX));
         // Why: the promise may reject before it is awaited.
         done.catch(() => undefined);
-        sent.push(done);
+        inFlight.push(done);
         n += 1;
       }
     }
-    for (const done of sent) await done;
+    for (const done of inFlight) await done;
   } finally {
-    await Promise.allSettled(sent);
+    await Promise.allSettled(inFlight);
   }
   return { upload, count: n, bytes, checksum };
 }

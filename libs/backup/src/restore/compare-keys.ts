@@ -3,7 +3,7 @@ import { differenceOf } from '../scratch/compare.ts';
 import type { KeptValue, LiveKey } from '../scratch/live-keys.ts';
 import { hasEnded, idOf } from './copy-keys.ts';
 import { inOrder } from './in-order.ts';
-import { END_MS_MAX, type RestoreTarget } from './restore-target.ts';
+import { EXPIRY_TOLERANCE_MS, type RestoreTarget } from './restore-target.ts';
 
 export interface Compared {
   readonly equal: number;
@@ -29,8 +29,9 @@ export async function compareKeys(
   const compare = async (key: LiveKey): Promise<LiveKey | undefined> => {
     if (hasEnded(key, nowMs()) || (held.size > 0 && held.has(idOf(key)))) return undefined;
     const found = await target.read(key);
-    const isEqual = (await differenceOf(key, found && withEndOf(key, found))) === undefined;
-    return isEqual || (found === undefined && hasEnded(key, nowMs() + END_MS_MAX))
+    const isEqual =
+      (await differenceOf(key, found && withExpiryTolerance(key, found))) === undefined;
+    return isEqual || (found === undefined && hasEnded(key, nowMs() + EXPIRY_TOLERANCE_MS))
       ? undefined
       : key;
   };
@@ -46,7 +47,7 @@ export async function compareKeys(
 }
 
 /** Expiry times that are close enough count as equal. */
-function withEndOf({ expiresAt }: LiveKey, found: KeptValue): KeptValue {
-  const isSame = Math.abs((found.expiresAt ?? 0) - (expiresAt ?? 0)) <= END_MS_MAX;
+function withExpiryTolerance({ expiresAt }: LiveKey, found: KeptValue): KeptValue {
+  const isSame = Math.abs((found.expiresAt ?? 0) - (expiresAt ?? 0)) <= EXPIRY_TOLERANCE_MS;
   return isSame ? { ...found, expiresAt } : found;
 }

@@ -48,7 +48,7 @@ export async function copyKeys(
   ];
   let copied = before;
   const done = before.restored + before.expired + (before.refused?.count ?? 0) + held.size;
-  for await (const [key, outcome] of inOrder(without(keys, done), copy)) {
+  for await (const [key, outcome] of inOrder(skipFirst(keys, done), copy)) {
     if (outcome === 'held') held.add(idOf(key));
     else if (typeof outcome === 'string') copied = { ...copied, [outcome]: copied[outcome] + 1 };
     else copied = { ...copied, refused: withRefusal(copied.refused, key, outcome) };
@@ -85,7 +85,7 @@ export function hasEnded({ expiresAt }: Pick<LiveKey, 'expiresAt'>, nowMs: numbe
   return expiresAt !== undefined && expiresAt <= nowMs;
 }
 
-async function* without(
+async function* skipFirst(
   keys: AsyncIterable<LiveKey>,
   first: number,
 ): AsyncGenerator<LiveKey, void, undefined> {

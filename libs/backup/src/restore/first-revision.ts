@@ -12,8 +12,8 @@ const SPREAD = 2 ** 42;
 const REVISION_MAX = 2 ** 52;
 
 export function firstRevisionAfter(known: number): number {
-  const least = known + REVISIONS_AHEAD;
+  const lowest = known + REVISIONS_AHEAD;
   // Use only a fraction of the remaining range, to leave room for later restores.
-  const spread = Math.min(SPREAD, Math.floor((REVISION_MAX - least) / 1_000));
-  return least + randomInt(Math.max(1, spread));
+  const spread = Math.min(SPREAD, Math.floor((REVISION_MAX - lowest) / 1_000));
+  return lowest + randomInt(Math.max(1, spread));
 }

@@ -9,7 +9,7 @@ const KEYS_MAX = 256;
  */
 const BYTES_MAX = 3 * 1024 * 1024;
 
-interface Working<Result> {
+interface Task<Result> {
   readonly bytes: number;
   readonly result: Promise<Result>;
 }
@@ -19,28 +19,31 @@ export async function* inOrder<Result>(
   keys: AsyncIterable<LiveKey>,
   work: (key: LiveKey) => Promise<Result>,
 ): AsyncGenerator<Result, void, undefined> {
-  const working: Working<Result>[] = [];
+  const inFlight: Task<Result>[] = [];
   let bytes = 0;
-  const first = async (): Promise<Result> => {
-    const { result, bytes: own } = working[0] as Working<Result>;
+  const awaitOldest = async (): Promise<Result> => {
+    const { result, bytes: taskBytes } = inFlight[0] as Task<Result>;
     const done = await result;
-    working.shift();
-    bytes -= own;
+    inFlight.shift();
+    bytes -= taskBytes;
     return done;
   };
   try {
     for await (const key of keys) {
-      while (working.length >= KEYS_MAX || (working.length > 0 && bytes + key.bytes > BYTES_MAX)) {
-        yield await first();
+      while (
+        inFlight.length >= KEYS_MAX ||
+        (inFlight.length > 0 && bytes + key.bytes > BYTES_MAX)
+      ) {
+        yield await awaitOldest();
       }
       const result = work(key);
       // Why: the promise may reject before its turn to be awaited.
       result.catch(() => undefined);
-      working.push({ bytes: key.bytes, result });
+      inFlight.push({ bytes: key.bytes, result });
       bytes += key.bytes;
     }
-    while (working.length > 0) yield await first();
+    while (inFlight.length > 0) yield await awaitOldest();
   } finally {
-    await Promise.allSettled(working.map(({ result }) => result));
+    await Promise.allSettled(inFlight.map(({ result }) => result));
   }
 }

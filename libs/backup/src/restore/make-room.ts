@@ -8,13 +8,13 @@ import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { idBaseAfter } from '@kvstore/state-machine';
 import { revision, type Revision } from '@kvstore/std';
-import type { KeyChoice } from '../scratch/live-keys.ts';
+import type { KeySelection } from '../scratch/live-keys.ts';
 import { firstRevisionAfter } from './first-revision.ts';
 import type { LastIssued } from './last-issued.ts';
 import type { RestoreProgress } from './restore-progress.ts';
 import type { RestoreTarget } from './restore-target.ts';
 
-export interface RoomOptions {
+export interface PrepareOptions {
   readonly cluster: RestoreTarget;
   /** Id of the target cluster's current history. */
   readonly clusterId: string;
@@ -31,22 +31,22 @@ const IDS_WARNING =
  * comes from this cluster's own history.
  */
 export async function makeRoom(
-  options: RoomOptions,
-  range: KeyChoice,
+  options: PrepareOptions,
+  range: KeySelection,
   foreign: LastIssued | undefined,
 ): Promise<void> {
   const { cluster, clusterId, progress } = options;
-  const isWhole = range.namespace === undefined;
-  const present = await cluster.revision();
-  const old = foreign?.revision ?? present;
+  const isFullRestore = range.namespace === undefined;
+  const current = await cluster.revision();
+  const old = foreign?.revision ?? current;
   // A cluster that is in use keeps its revisions and its history, unless everything is restored.
-  const startsOver = isWhole || (await cluster.isNew());
-  const first = startsOver ? firstRevisionAfter(Math.max(old, present)) : undefined;
-  const { base = first, undo = { history: clusterId, revision: present } } = progress.note;
+  const startsOver = isFullRestore || (await cluster.isNew());
+  const first = startsOver ? firstRevisionAfter(Math.max(old, current)) : undefined;
+  const { base = first, undo = { history: clusterId, revision: current } } = progress.note;
   await progress.save({ isChanging: true, undo, base });
   // Detach and pause first. Otherwise sinks and mirrors would get the removal of every key, and
   // none of the restored ones.
-  if (isWhole) {
+  if (isFullRestore) {
     await cluster.detachMirrors();
     await cluster.pauseDefinitions();
   }
@@ -67,7 +67,10 @@ export async function makeRoom(
   await progress.save({ isEmptied: true });
 }
 
-async function removeKeys({ cluster, progress }: RoomOptions, range: KeyChoice): Promise<void> {
+async function removeKeys(
+  { cluster, progress }: PrepareOptions,
+  range: KeySelection,
+): Promise<void> {
   if (!progress.note.request.replace) return;
   progress.begin('removing', await cluster.count(range));
   const keptKeys = await cluster.remove(range, (keys) =>
@@ -78,8 +81,8 @@ async function removeKeys({ cluster, progress }: RoomOptions, range: KeyChoice):
 
 /** Fallback for clusters below feature level 18. If clients keep writing, the cluster keeps its revisions. */
 async function advanceWhenEmpty(
-  options: RoomOptions,
-  range: KeyChoice,
+  options: PrepareOptions,
+  range: KeySelection,
   to: Revision,
 ): Promise<void> {
   for (let tries = 1; tries < EMPTYING_TRIES_MAX; tries++) {
@@ -91,6 +94,6 @@ async function advanceWhenEmpty(
   await options.cluster.advanceRevision(to);
 }
 
-function revisionWarning(present: Revision, old: Revision): string {
-  return `This cluster is in use, so it keeps its revisions: it is at ${present}, and the old cluster had reached ${old}. Restart the clients that remember a revision of the old cluster, or their watches will miss writes.`;
+function revisionWarning(current: Revision, old: Revision): string {
+  return `This cluster is in use, so it keeps its revisions: it is at ${current}, and the old cluster had reached ${old}. Restart the clients that remember a revision of the old cluster, or their watches will miss writes.`;
 }

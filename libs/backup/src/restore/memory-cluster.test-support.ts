@@ -19,7 +19,7 @@ import {
   type TestHistory,
   wholeOf,
 } from '../scratch/history.test-support.ts';
-import type { KeptValue, KeyChoice, LiveKey } from '../scratch/live-keys.ts';
+import type { KeptValue, KeySelection, LiveKey } from '../scratch/live-keys.ts';
 import type { MemoryTarget } from '../target/memory-target.test-support.ts';
 import type { RestoreTarget } from './restore-target.ts';
 import type { Settings } from './settings-plan.ts';
@@ -47,11 +47,11 @@ export class MemoryCluster implements RestoreTarget {
     return this.present === 0;
   }
 
-  async count(range: KeyChoice): Promise<number> {
+  async count(range: KeySelection): Promise<number> {
     return this.#within(range).length;
   }
 
-  async remove(range: KeyChoice, onRemoved: (keys: number) => void): Promise<number> {
+  async remove(range: KeySelection, onRemoved: (keys: number) => void): Promise<number> {
     for (const id of this.#within(range).filter((each) => !this.leased.has(each))) {
       this.keys.delete(id);
       this.present += 1;
@@ -135,7 +135,7 @@ export class MemoryCluster implements RestoreTarget {
     );
   }
 
-  #within({ namespace = '', prefix = new Uint8Array(0) }: KeyChoice): string[] {
+  #within({ namespace = '', prefix = new Uint8Array(0) }: KeySelection): string[] {
     const begin = namespace === '' ? '' : `${namespace}\0${Buffer.from(prefix).toString()}`;
     return [...this.keys.keys()].filter((id) => id.startsWith(begin));
   }

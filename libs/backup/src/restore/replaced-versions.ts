@@ -12,7 +12,7 @@ import { createReadStream, existsSync } from 'node:fs';
 import { open, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ByteReader, ByteWriter, DiskError } from '@kvstore/std';
-import type { KeyChoice, LiveKey } from '../scratch/live-keys.ts';
+import type { KeySelection, LiveKey } from '../scratch/live-keys.ts';
 import { scratchFailure } from '../scratch/scratch-failure.ts';
 import type { PresentVersion, RestoreTarget } from './restore-target.ts';
 
@@ -26,7 +26,7 @@ export async function saveReplacedVersions(
   folder: string,
   keys: AsyncIterable<LiveKey>,
   cluster: Cluster,
-  range: KeyChoice,
+  range: KeySelection,
 ): Promise<void> {
   const path = join(folder, NAME);
   try {
@@ -45,10 +45,10 @@ export function withReplacedVersions(
   folder: string,
   keys: AsyncIterable<LiveKey>,
 ): AsyncIterable<LiveKey> {
-  return existsSync(join(folder, NAME)) ? raised(keys, savedVersions(folder)) : keys;
+  return existsSync(join(folder, NAME)) ? raiseVersions(keys, savedVersions(folder)) : keys;
 }
 
-async function* raised(
+async function* raiseVersions(
   keys: AsyncIterable<LiveKey>,
   versions: AsyncGenerator<number, undefined>,
 ): AsyncGenerator<LiveKey> {
@@ -66,7 +66,7 @@ async function* raised(
 async function* liveVersions(
   keys: AsyncIterable<LiveKey>,
   cluster: Cluster,
-  { prefix = new Uint8Array(0) }: KeyChoice,
+  { prefix = new Uint8Array(0) }: KeySelection,
 ): AsyncGenerator<number> {
   let scan: { namespace: string; rest: ReturnType<Cluster['versions']> } | undefined;
   let present: PresentVersion | undefined;
@@ -103,6 +103,6 @@ async function* savedVersions(folder: string): AsyncGenerator<number, undefined>
 }
 
 function fileFailure(folder: string, error: unknown): unknown {
-  const isOfDisk = error instanceof Error && 'syscall' in error;
-  return scratchFailure(folder, isOfDisk ? new DiskError('OTHER', error.message) : error);
+  const isDiskError = error instanceof Error && 'syscall' in error;
+  return scratchFailure(folder, isDiskError ? new DiskError('OTHER', error.message) : error);
 }

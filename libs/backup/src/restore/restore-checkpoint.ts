@@ -34,21 +34,24 @@ export interface RestoreCheckpoint {
 /** Returns undefined if the file is missing or damaged. */
 export async function readCheckpoint(path: string): Promise<RestoreCheckpoint | undefined> {
   try {
-    const note = JSON.parse(await readFile(path, 'utf8')) as Partial<RestoreCheckpoint> | null;
-    const isWhole = note?.request?.kind === 'restore' && typeof note.state?.since === 'string';
-    return isWhole ? (note as RestoreCheckpoint) : undefined;
+    const checkpoint = JSON.parse(
+      await readFile(path, 'utf8'),
+    ) as Partial<RestoreCheckpoint> | null;
+    const isValid =
+      checkpoint?.request?.kind === 'restore' && typeof checkpoint.state?.since === 'string';
+    return isValid ? (checkpoint as RestoreCheckpoint) : undefined;
   } catch {
     return undefined;
   }
 }
 
 /** Throws `BackupError`. */
-export async function writeCheckpoint(path: string, note: RestoreCheckpoint): Promise<void> {
-  const unfinished = `${path}.new`;
+export async function writeCheckpoint(path: string, checkpoint: RestoreCheckpoint): Promise<void> {
+  const temporaryPath = `${path}.new`;
   try {
     await mkdir(dirname(path), { recursive: true });
-    await writeFile(unfinished, JSON.stringify(note), { flush: true });
-    await rename(unfinished, path);
+    await writeFile(temporaryPath, JSON.stringify(checkpoint), { flush: true });
+    await rename(temporaryPath, path);
   } catch (error) {
     throw new BackupError(
       'SCRATCH_FAILED',

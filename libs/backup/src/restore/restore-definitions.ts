@@ -17,8 +17,8 @@ import { outcomeOf } from './settings-plan.ts';
 
 export type DefinitionOutcomes = Omit<RestoredSettings, 'users' | 'roles' | 'limits' | 'retention'>;
 
-const WRITES_AT_ONCE = 64;
-const NAMED_MAX = 20;
+const WRITE_CONCURRENCY = 64;
+const LISTED_MAX = 20;
 
 /**
  * Predicts the outcomes for the definitions, assuming that the cluster accepts every definition
@@ -27,16 +27,16 @@ const NAMED_MAX = 20;
 export async function planDefinitions(
   scratch: ScratchStore,
   cluster: Pick<RestoreTarget, 'definitions'>,
-  isWhole: boolean,
+  isFullRestore: boolean,
 ): Promise<DefinitionOutcomes> {
   const kinds = scratch.definitionKinds;
   const outcomes: Record<string, SettingOutcome> = {};
   for (const { name: kind, restore } of kinds.all) {
     if (restore.setting === undefined) continue;
-    const own = byId(await cluster.definitions(kind), kinds);
-    const old = [...pagesOf(scratch, [kind])].flat();
-    const added = old.filter(({ id }) => !own.has(kinds.describe(id)));
-    outcomes[restore.setting] = outcomeOf(added.length, own.size, isWhole);
+    const existing = byId(await cluster.definitions(kind), kinds);
+    const backedUp = [...pagesOf(scratch, [kind])].flat();
+    const added = backedUp.filter(({ id }) => !existing.has(kinds.describe(id)));
+    outcomes[restore.setting] = outcomeOf(added.length, existing.size, isFullRestore);
   }
   return outcomes;
 }
@@ -62,11 +62,11 @@ export async function copyDefinitions(
     if (restore.isEquivalent === undefined) continue;
     const present = byId(await cluster.definitions(kind), kinds);
     let same = 0;
-    for (const old of [...pagesOf(scratch, [kind])].flat()) {
-      const own = present.get(kinds.describe(old.id));
-      if (own === undefined) continue;
-      if (restore.isEquivalent(old.body, own.body)) same += 1;
-      else differing.push(old);
+    for (const backedUp of [...pagesOf(scratch, [kind])].flat()) {
+      const existing = present.get(kinds.describe(backedUp.id));
+      if (existing === undefined) continue;
+      if (restore.isEquivalent(backedUp.body, existing.body)) same += 1;
+      else differing.push(backedUp);
     }
     const isNoneRestored = same === 0 && refused.some(({ id }) => id.kind === kind);
     if (isNoneRestored && restore.setting !== undefined) {
@@ -85,8 +85,8 @@ export async function copyDefinitions(
 async function addAll(scratch: ScratchStore, cluster: RestoreTarget) {
   const refused: { readonly id: DefinitionId; readonly why: string }[] = [];
   for (const page of pagesOf(scratch, [])) {
-    for (let at = 0; at < page.length; at += WRITES_AT_ONCE) {
-      const adding = page.slice(at, at + WRITES_AT_ONCE).map(async (each) => {
+    for (let at = 0; at < page.length; at += WRITE_CONCURRENCY) {
+      const adding = page.slice(at, at + WRITE_CONCURRENCY).map(async (each) => {
         const why = await cluster.addDefinition(asRestored(each, scratch.definitionKinds));
         return why === undefined ? [] : [{ id: each.id, why }];
       });
@@ -104,8 +104,8 @@ function byId(
 }
 
 function listOf(all: readonly { readonly id: DefinitionId }[], kinds: DefinitionKinds): string {
-  const named = all.slice(0, NAMED_MAX).map(({ id }) => kinds.describe(id));
-  const more = all.length > NAMED_MAX ? `, and ${all.length - NAMED_MAX} more` : '';
+  const named = all.slice(0, LISTED_MAX).map(({ id }) => kinds.describe(id));
+  const more = all.length > LISTED_MAX ? `, and ${all.length - LISTED_MAX} more` : '';
   return `${named.join(', ')}${more}`;
 }
 

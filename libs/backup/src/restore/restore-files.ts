@@ -41,7 +41,7 @@ export interface RestoredFiles extends StartedOver {
   readonly logTime: LogTimeMs;
 }
 
-const OF_EMPTY_CLUSTER: Settings = {
+const EMPTY_CLUSTER_SETTINGS: Settings = {
   access: { revision: 0, document: new Uint8Array(0) },
   retention: DEFAULT_RETENTION,
 };
@@ -59,7 +59,7 @@ export async function restoreFiles(options: RestoreFilesOptions): Promise<Restor
     const { backup, revision: at } = rebuilt;
     expectNoWriteAfter(scratch, at);
     const definitions = await planDefinitions(scratch, { definitions: async () => [] }, true);
-    const { outcome } = planSettings(settingsOf(scratch), OF_EMPTY_CLUSTER, true);
+    const { outcome } = planSettings(settingsOf(scratch), EMPTY_CLUSTER_SETTINGS, true);
     const settings = { ...outcome, ...definitions };
     const paused = await pauseWarnings(definitionsIn(scratch), scratch.definitionKinds);
     const issued = await lastIssued(source, backup, scratch.machine, signal);

@@ -4,22 +4,22 @@ import type { Clock } from '@kvstore/std';
 import type { BackupError } from '../backup-error.ts';
 import { type RestoreCheckpoint, writeCheckpoint } from './restore-checkpoint.ts';
 
-const SAVE_MS = 1_000;
+const SAVE_INTERVAL_MS = 1_000;
 
 export class RestoreProgress {
   readonly #path: string;
   readonly #clock: Pick<Clock, 'wallMs'>;
-  #note: RestoreCheckpoint;
+  #checkpoint: RestoreCheckpoint;
   #failure: BackupError | undefined;
 
-  constructor(path: string, note: RestoreCheckpoint, clock: Pick<Clock, 'wallMs'>) {
+  constructor(path: string, checkpoint: RestoreCheckpoint, clock: Pick<Clock, 'wallMs'>) {
     this.#path = path;
-    this.#note = note;
+    this.#checkpoint = checkpoint;
     this.#clock = clock;
   }
 
   get note(): RestoreCheckpoint {
-    return this.#note;
+    return this.#checkpoint;
   }
 
   begin(phase: RestorePhase, of?: number): void {
@@ -28,12 +28,12 @@ export class RestoreProgress {
 
   /** Updates the state in memory, without saving a checkpoint. */
   update(state: Partial<RestoreState>): void {
-    this.#note = { ...this.#note, state: { ...this.#note.state, ...state } };
+    this.#checkpoint = { ...this.#checkpoint, state: { ...this.#checkpoint.state, ...state } };
   }
 
   fail(error: BackupError): void {
     const { code } = error;
-    const remedy = `${error.remedy}${undoAdvice(this.#note)}`;
+    const remedy = `${error.remedy}${undoAdvice(this.#checkpoint)}`;
     this.#failure = error;
     const message = `${this.refusal === undefined ? '' : 'Nothing was changed: '}${error.message}`;
     this.update({ phase: 'failed', trouble: { code, message, remedy } });
@@ -42,18 +42,18 @@ export class RestoreProgress {
 
   /** The restore's error, if it failed before changing anything. */
   get refusal(): BackupError | undefined {
-    return this.#note.isChanging === true ? undefined : this.#failure;
+    return this.#checkpoint.isChanging === true ? undefined : this.#failure;
   }
 
   /** Resolves when the checkpoint is durable. */
   async save(changes: Partial<Omit<RestoreCheckpoint, 'state' | 'savedMs'>> = {}): Promise<void> {
-    this.#note = { ...this.#note, ...changes, savedMs: this.#clock.wallMs() };
-    await writeCheckpoint(this.#path, this.#note);
+    this.#checkpoint = { ...this.#checkpoint, ...changes, savedMs: this.#clock.wallMs() };
+    await writeCheckpoint(this.#path, this.#checkpoint);
   }
 
   /** The checkpoint is more than a second old. */
   get isSaveDue(): boolean {
-    return Math.abs(this.#clock.wallMs() - this.#note.savedMs) >= SAVE_MS;
+    return Math.abs(this.#clock.wallMs() - this.#checkpoint.savedMs) >= SAVE_INTERVAL_MS;
   }
 }
 

@@ -10,7 +10,7 @@ import type { PreviewedKey, RestorePreview } from '@kvstore/state-machine';
 import { type Revision, sharesPrefix } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
 import { countLive } from '../scratch/count-live.ts';
-import { type KeyChoice, type LiveKey, LiveKeys } from '../scratch/live-keys.ts';
+import { type KeySelection, type LiveKey, LiveKeys } from '../scratch/live-keys.ts';
 import type { ScratchStore } from '../scratch/scratch-store.ts';
 import { hasEnded } from './copy-keys.ts';
 import type { PresentKey, RestoreTarget } from './restore-target.ts';
@@ -19,11 +19,11 @@ export interface PlannedRestore {
   readonly cluster: Pick<RestoreTarget, 'definitions' | 'entries'>;
   readonly scratch: ScratchStore;
   readonly at: Revision;
-  readonly range: KeyChoice;
+  readonly range: KeySelection;
   readonly nowMs: number;
 }
 
-const NOTHING = new Uint8Array(0);
+const EMPTY = new Uint8Array(0);
 
 /** Throws `BackupError` REFUSED. */
 export async function expectWithinRules(plan: PlannedRestore): Promise<void> {
@@ -43,12 +43,12 @@ export async function expectWithinRules(plan: PlannedRestore): Promise<void> {
 function previewOf(plan: PlannedRestore, namespace: string): RestorePreview {
   const { cluster, scratch, at, range } = plan;
   return {
-    prefix: range.prefix ?? NOTHING,
+    prefix: range.prefix ?? EMPTY,
     writtenKeys: (prefix) => writtenKeys(plan, namespace, prefix),
     writtenKeysMax: (prefix) => countLive(scratch, at, { namespace, prefix }),
     async *presentKeys(prefix) {
       for await (const present of cluster.entries(namespace, prefix)) {
-        yield { ...present, stays: stays(present, range) };
+        yield { ...present, stays: survivesRestore(present, range) };
       }
     },
   };
@@ -63,23 +63,23 @@ async function* writtenKeys(
   namespace: string,
   prefix: Uint8Array,
 ): AsyncGenerator<PreviewedKey> {
-  const held = new Set<string>();
+  const leased = new Set<string>();
   for await (const { key, record } of cluster.entries(namespace, prefix)) {
-    if (record.lease !== undefined) held.add(latin1(key));
+    if (record.lease !== undefined) leased.add(latin1(key));
   }
   for await (const live of new LiveKeys(scratch, at, { namespace, prefix })) {
-    if (hasEnded(live, nowMs) || held.has(latin1(live.key))) continue;
+    if (hasEnded(live, nowMs) || leased.has(latin1(live.key))) continue;
     yield { key: live.key, record: asStored(live) };
   }
 }
 
-function stays({ key, record }: PresentKey, { prefix = NOTHING }: KeyChoice): boolean {
+function survivesRestore({ key, record }: PresentKey, { prefix = EMPTY }: KeySelection): boolean {
   return record.lease !== undefined || !startsWith(key, prefix);
 }
 
 function asStored({ value, bytes, tags, contentEncoding }: LiveKey) {
   if (value instanceof Uint8Array) return { value, tags, contentEncoding };
-  return { value: NOTHING, tags, contentEncoding, chunks: { upload: 0, count: 0, bytes } };
+  return { value: EMPTY, tags, contentEncoding, chunks: { upload: 0, count: 0, bytes } };
 }
 
 function startsWith(bytes: Uint8Array, prefix: Uint8Array): boolean {

@@ -42,7 +42,7 @@ export async function restoreSettings(
   );
 }
 
-const OPEN = 'every client that can connect may read and write them';
+const UNPROTECTED_WARNING = 'every client that can connect may read and write them';
 
 /** A backup does not say whether a token or a certificate protected its keys, so every open store gets a warning. */
 export function accessWarnings(
@@ -51,12 +51,12 @@ export function accessWarnings(
 ): readonly string[] {
   if (users === 'skipped' && isProtected !== true) {
     return [
-      `These keys were protected by users, and this store has none: ${OPEN}. Create users with \`kvstore user set\`, or restore everything.`,
+      `These keys were protected by users, and this store has none: ${UNPROTECTED_WARNING}. Create users with \`kvstore user set\`, or restore everything.`,
     ];
   }
   if (users === 'none' && isProtected === false) {
     return [
-      `These keys are in a store without users, a token or a required client certificate: ${OPEN}. If they need protection, start the nodes with auth_token_file or tls.client_auth, which are not part of a backup, or create users.`,
+      `These keys are in a store without users, a token or a required client certificate: ${UNPROTECTED_WARNING}. If they need protection, start the nodes with auth_token_file or tls.client_auth, which are not part of a backup, or create users.`,
     ];
   }
   return [];

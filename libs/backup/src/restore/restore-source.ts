@@ -60,11 +60,12 @@ export async function sourceCluster(options: SourceOptions): Promise<SourceClust
   if (first !== undefined) {
     throw new BackupError(
       'SEVERAL_CLUSTERS',
-      `${target.name} has backups of ${wanted.length} clusters: ${shown(wanted, clusterId)}`,
+      `${target.name} has backups of ${wanted.length} clusters: ${describeClusters(wanted, clusterId)}`,
       'Specify the id of the cluster to restore: "From cluster" in the console, `--from` on the command line, or `from` in a request.',
     );
   }
-  const others = found.length === 0 ? '' : `. It has backups of ${shown(found, clusterId)}`;
+  const others =
+    found.length === 0 ? '' : `. It has backups of ${describeClusters(found, clusterId)}`;
   const what = from === undefined ? 'to restore here' : `of the cluster ${JSON.stringify(from)}`;
   throw new BackupError(
     'NOT_FOUND',
@@ -82,17 +83,17 @@ async function branchWarnings(
   source: SourceCluster,
   found: readonly SourceCluster[],
 ): Promise<readonly string[]> {
-  const namesakes = found.filter(({ name }) => name === source.name);
-  if (namesakes.length === 1) return [];
+  const sameName = found.filter(({ name }) => name === source.name);
+  if (sameName.length === 1) return [];
   const ids = new Set<string>();
-  for (const { id } of namesakes) {
+  for (const { id } of sameName) {
     const forks = await new Forks(target, id, keys).list();
     for (const fork of forks) if (fork.parent === source.id) ids.add(fork.id);
   }
-  const branches = namesakes.filter(({ id }) => ids.has(id));
+  const branches = sameName.filter(({ id }) => ids.has(id));
   if (branches.length === 0) return [];
   return [
-    `Later writes may be in a history that has branched from the restored one: ${shown(branches, clusterId)}. To restore that history, pass its id to \`--from\`.`,
+    `Later writes may be in a history that has branched from the restored one: ${describeClusters(branches, clusterId)}. To restore that history, pass its id to \`--from\`.`,
   ];
 }
 
@@ -111,7 +112,7 @@ async function clusterOf(
   return undefined;
 }
 
-function shown(clusters: readonly SourceCluster[], ownId: string): string {
+function describeClusters(clusters: readonly SourceCluster[], ownId: string): string {
   const lines = clusters.slice(0, LISTED_MAX).map(({ id, name, writer, backups: [newest] }) => {
     const own = id === ownId ? ', this cluster' : '';
     const at = writer === undefined ? '' : `, written at ${writer}`;

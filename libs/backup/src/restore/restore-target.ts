@@ -2,7 +2,7 @@
 import type { FoundDefinition, RetentionRule, ValueRecord } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
-import type { KeptValue, KeyChoice, LiveKey } from '../scratch/live-keys.ts';
+import type { KeptValue, KeySelection, LiveKey } from '../scratch/live-keys.ts';
 import type { Settings } from './settings-plan.ts';
 
 /** A key with its current record in the cluster. */
@@ -30,12 +30,12 @@ export interface RestoreTarget {
   /** Whether no user has ever written a key. */
   isNew(): Promise<boolean>;
   /** Number of live keys. */
-  count(range: KeyChoice): Promise<number>;
+  count(range: KeySelection): Promise<number>;
   /**
    * Removes the keys in the range, except those attached to live leases. Returns the number of keys
    * kept. `onRemoved` receives the number removed by each batch.
    */
-  remove(range: KeyChoice, onRemoved: (keys: number) => void): Promise<number>;
+  remove(range: KeySelection, onRemoved: (keys: number) => void): Promise<number>;
   /**
    * Advances the revision and the id base to at least these values. Returns false if older
    * processes prevent it.
@@ -76,4 +76,4 @@ export interface RestoreTarget {
 }
 
 /** Tolerance for expiry times, which below feature level 26 depend on the time of the write. */
-export const END_MS_MAX = 2_000;
+export const EXPIRY_TOLERANCE_MS = 2_000;

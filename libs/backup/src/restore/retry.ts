@@ -22,15 +22,15 @@ export class Retrier {
   /** Rejects with the last `BackupError` after ten minutes, or at once if it is not retryable. */
   async until<Result>(work: () => Promise<Result>): Promise<Result> {
     const { clock, timers, signal } = this.#options;
-    const endMs = clock.monotonicMs() + WAIT_MS_MAX;
+    const deadlineMs = clock.monotonicMs() + WAIT_MS_MAX;
     const backoff = new Backoff(RETRY);
     for (;;) {
       signal.throwIfAborted();
       try {
         return await work();
       } catch (error) {
-        const passes = error instanceof BackupError && error.retryable;
-        if (!passes || clock.monotonicMs() >= endMs) throw error;
+        const isTransient = error instanceof BackupError && error.retryable;
+        if (!isTransient || clock.monotonicMs() >= deadlineMs) throw error;
       }
       await new Promise<void>((resolve) => void timers.after(backoff.nextMs(), resolve));
     }

@@ -7,7 +7,7 @@ import type { RestoreRequest } from '@kvstore/contract';
 import { encodeUtf8, type Revision } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
 import { countLive } from '../scratch/count-live.ts';
-import { type KeyChoice, LiveKeys } from '../scratch/live-keys.ts';
+import { type KeySelection, LiveKeys } from '../scratch/live-keys.ts';
 import { ScratchStore, type ScratchStoreOptions } from '../scratch/scratch-store.ts';
 import { compareKeys } from './compare-keys.ts';
 import { copyKeys } from './copy-keys.ts';
@@ -134,7 +134,7 @@ export async function removeScratch(folder: string): Promise<void> {
   await rm(folder, { recursive: true, force: true });
 }
 
-function rangeOf({ namespace, prefix }: RestoreRequest): KeyChoice {
+function rangeOf({ namespace, prefix }: RestoreRequest): KeySelection {
   if (namespace === undefined) return {};
   return { namespace, ...(prefix !== undefined && { prefix: encodeUtf8(prefix) }) };
 }
@@ -158,7 +158,10 @@ async function sourceOf({ cluster, progress, ...options }: RestoreOptions, prefe
   });
 }
 
-async function expectEmpty({ cluster, progress }: RestoreOptions, range: KeyChoice): Promise<void> {
+async function expectEmpty(
+  { cluster, progress }: RestoreOptions,
+  range: KeySelection,
+): Promise<void> {
   const { namespace, prefix, replace } = progress.note.request;
   if (replace) return;
   const keys = await cluster.count(range);
@@ -181,7 +184,7 @@ async function copy(
   { cluster: target, progress, scratch: { clock, folder }, signal }: RestoreOptions,
   scratch: ScratchStore,
   at: Revision,
-  range: KeyChoice,
+  range: KeySelection,
 ): Promise<void> {
   const keys = new LiveKeys(scratch, at, range);
   const { keys: restored, expiredKeys: expired } = progress.note.state;
@@ -221,7 +224,7 @@ async function compare(
   { cluster: target, progress, scratch: { clock }, signal }: RestoreOptions,
   scratch: ScratchStore,
   at: Revision,
-  range: KeyChoice,
+  range: KeySelection,
 ): Promise<void> {
   const { keys, expiredKeys } = progress.note.state;
   const held = new Set(progress.note.held);

@@ -38,37 +38,45 @@ const rulesSchema = z.looseObject({
 type Rules = z.infer<typeof rulesSchema>;
 
 /** Throws `BackupError` REFUSED. */
-export function planSettings(backup: Settings, cluster: Settings, isWhole: boolean): SettingsPlan {
+export function planSettings(
+  backup: Settings,
+  cluster: Settings,
+  isFullRestore: boolean,
+): SettingsPlan {
   const [old, own] = [rulesOf(backup, 'backup'), rulesOf(cluster, 'cluster')];
-  const takesRules = isWhole && own.users.length === 0;
+  const restoresRules = isFullRestore && own.users.length === 0;
   // The backup's role wins, because restored users must keep their permissions.
   const ownRoles = own.roles.filter(({ name }) => !old.roles.some((role) => role.name === name));
   const oldLimits = old.limits.filter(
     ({ namespace }) => !own.limits.some((limit) => limit.namespace === namespace),
   );
   const [hasOldRetention, hasOwnRetention] = [hasRetention(backup), hasRetention(cluster)];
-  const takesRetention = isWhole && !hasOwnRetention && hasOldRetention;
-  const isChanged = takesRules && old.users.length + old.roles.length + oldLimits.length > 0;
+  const restoresRetention = isFullRestore && !hasOwnRetention && hasOldRetention;
+  const isChanged = restoresRules && old.users.length + old.roles.length + oldLimits.length > 0;
   const merged = { roles: [...old.roles, ...ownRoles], limits: [...own.limits, ...oldLimits] };
   const { ageMs, revisions } = backup.retention;
   return {
     outcome: {
-      users: outcomeOf(old.users.length, own.users.length, takesRules),
-      roles: outcomeOf(old.roles.length, (takesRules ? ownRoles : own.roles).length, takesRules),
-      limits: outcomeOf(oldLimits.length, own.limits.length, takesRules),
-      retention: outcomeOf(Number(hasOldRetention), Number(hasOwnRetention), takesRetention),
+      users: outcomeOf(old.users.length, own.users.length, restoresRules),
+      roles: outcomeOf(
+        old.roles.length,
+        (restoresRules ? ownRoles : own.roles).length,
+        restoresRules,
+      ),
+      limits: outcomeOf(oldLimits.length, own.limits.length, restoresRules),
+      retention: outcomeOf(Number(hasOldRetention), Number(hasOwnRetention), restoresRetention),
     },
     document: isChanged ? encodeRules({ ...own, ...old, ...merged }) : undefined,
-    retention: takesRetention ? { ageMs, revisions } : undefined,
+    retention: restoresRetention ? { ageMs, revisions } : undefined,
   };
 }
 
 /**
- * `old` is the number of items in the backup, and `isTaken` says whether they are restored. `own`
+ * `old` is the number of items in the backup, and `isRestored` says whether they are restored. `own`
  * is the number of existing items that the cluster keeps.
  */
-export function outcomeOf(old: number, own: number, isTaken: boolean): SettingOutcome {
-  if (old > 0 && isTaken) return own > 0 ? 'merged' : 'restored';
+export function outcomeOf(old: number, own: number, isRestored: boolean): SettingOutcome {
+  if (old > 0 && isRestored) return own > 0 ? 'merged' : 'restored';
   if (own > 0) return 'kept';
   return old > 0 ? 'skipped' : 'none';
 }
@@ -77,13 +85,13 @@ function hasRetention({ retention: { ageMs, revisions } }: Settings): boolean {
   return ageMs !== DEFAULT_RETENTION.ageMs || revisions !== DEFAULT_RETENTION.revisions;
 }
 
-function rulesOf({ access }: Settings, whose: string): Rules {
+function rulesOf({ access }: Settings, owner: string): Rules {
   if (access.revision === 0) return { users: [], roles: [], limits: [] };
   try {
     return rulesSchema.parse(JSON.parse(decodeUtf8(access.document)));
   } catch (error) {
-    const what = `the access rules of the ${whose} were written by a newer version`;
-    throw new BackupError('REFUSED', what, 'Upgrade the backup service.', error);
+    const message = `the access rules of the ${owner} were written by a newer version`;
+    throw new BackupError('REFUSED', message, 'Upgrade the backup service.', error);
   }
 }
 

@@ -42,9 +42,9 @@ export function keptBackups<Backup extends DatedBackup>(
     ['month', monthly],
   ];
   const seen = { day: new Set<string>(), week: new Set<string>(), month: new Set<string>() };
-  return backups.toSorted(newestFirst).filter((backup, place) => {
+  return backups.toSorted(newestFirst).filter((backup, index) => {
     const periods = calendar(timeOf(backup));
-    let isKept = place === 0;
+    let isKept = index === 0;
     for (const [period, limit] of limits) {
       const known = seen[period];
       if (known.size >= limit || known.has(periods[period])) continue;

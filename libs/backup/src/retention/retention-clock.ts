@@ -40,7 +40,7 @@ const DAY_MS = 86_400_000;
 const JUMPS_MAX = 1_000;
 const UNKNOWN: RetentionTime = { nowMs: 0, jumps: [] };
 
-const noteSchema = z.object({
+const stateSchema = z.object({
   nowMs: z.number(),
   jumps: z.array(z.object({ atMs: z.number(), ms: z.number() })),
 });
@@ -67,7 +67,7 @@ export class RetentionClock {
   async #read(): Promise<RetentionTime> {
     const { clock, notePath, onJump } = this.#options;
     if (!clock.isKnown) return UNKNOWN;
-    const last = this.#last ?? (await this.#atStart());
+    const last = this.#last ?? (await this.#readBaseline());
     if (last === undefined) return UNKNOWN;
     const [nowMs, readAtMs] = [clock.wallMs(), clock.monotonicMs()];
     const ms = Math.round(nowMs - last.nowMs - (readAtMs - this.#readAtMs));
@@ -86,12 +86,12 @@ export class RetentionClock {
    * Returns the baseline for the first reading: the latest time known to have been reached before
    * the service started. Returns undefined if the target does not respond.
    */
-  async #atStart(): Promise<RetentionTime | undefined> {
+  async #readBaseline(): Promise<RetentionTime | undefined> {
     const { clock, notePath, isSingleNode, backups } = this.#options;
     const startMs = clock.wallMs() - (clock.monotonicMs() - this.#readAtMs);
-    const note = await readStateFile(notePath, noteSchema);
-    if (!isSingleNode()) return { nowMs: startMs, jumps: note?.jumps ?? [] };
-    if (note !== undefined) return note;
+    const saved = await readStateFile(notePath, stateSchema);
+    if (!isSingleNode()) return { nowMs: startMs, jumps: saved?.jumps ?? [] };
+    if (saved !== undefined) return saved;
     try {
       const times = (await backups()).map(({ time }) => Date.parse(time));
       const newestMs = times.find((ms) => ms < startMs - JUMP_MS_MIN) ?? startMs;

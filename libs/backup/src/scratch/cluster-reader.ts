@@ -17,17 +17,20 @@ export function clusterReader(client: ClusterReads, revision: Revision): ReadKey
 }
 
 /** Reads keys as they are now. */
-export function presentReader(client: ClusterReads): ReadKey {
+export function latestReader(client: ClusterReads): ReadKey {
   const consistency = { kind: 'linearizable' } as const;
   return readerOf(client, { consistency, minRevision: undefined, atRevision: undefined });
 }
 
-function readerOf(client: ClusterReads, how: Omit<GetRequest, 'namespace' | 'key'>): ReadKey {
+function readerOf(
+  client: ClusterReads,
+  readOptions: Omit<GetRequest, 'namespace' | 'key'>,
+): ReadKey {
   return async ({ namespace, key }) => {
-    const found = await client.get({ namespace, key, ...how }, TIMEOUT_MS);
+    const found = await client.get({ namespace, key, ...readOptions }, TIMEOUT_MS);
     if (found.kind === 'not-found') return undefined;
-    if (isFailure(found)) throw unreadable(found, how.atRevision);
-    return keptValue(found.entry, (chunks) => chunksOf(client, chunks, how));
+    if (isFailure(found)) throw unreadable(found, readOptions.atRevision);
+    return keptValue(found.entry, (chunks) => chunksOf(client, chunks, readOptions));
   };
 }
 

@@ -6,12 +6,12 @@
 import { createHash } from 'node:crypto';
 import type { Random, Revision } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
-import { type KeptValue, type KeyChoice, type LiveKey, LiveKeys } from './live-keys.ts';
+import { type KeptValue, type KeySelection, type LiveKey, LiveKeys } from './live-keys.ts';
 import type { ScratchStore } from './scratch-store.ts';
 
 export interface ComparisonOptions {
   readonly revision: Revision;
-  readonly choice?: KeyChoice;
+  readonly choice?: KeySelection;
   /** Fraction of the keys that is compared, from 0 to 1. */
   readonly rate: number;
   readonly random: Random;
@@ -52,7 +52,7 @@ const ATTRIBUTES = [
   'checksum',
 ] as const;
 const DIFFERENCES_MAX = 100;
-const STEPS = 2 ** 32;
+const RANDOM_RANGE = 2 ** 32;
 
 export async function compareWith(
   scratch: ScratchStore,
@@ -65,21 +65,22 @@ export async function compareWith(
     keys += 1;
     // Always compare the first key. Otherwise a store with few keys might pass without any
     // comparison.
-    const isChosen = random.below(STEPS) < rate * STEPS || keys === 1;
-    if (!isChosen || isFilesOnly) continue;
-    let place: Difference['in'] | undefined;
+    const isSampled = random.below(RANDOM_RANGE) < rate * RANDOM_RANGE || keys === 1;
+    if (!isSampled || isFilesOnly) continue;
+    let differingPart: Difference['in'] | undefined;
     try {
-      place = await differenceOf(live, await read(live));
+      differingPart = await differenceOf(live, await read(live));
     } catch (error) {
       if (!(error instanceof BackupError && error.code === 'OUT_OF_RANGE')) throw error;
       isFilesOnly = true;
       continue;
     }
     compared += 1;
-    if (place === undefined) continue;
+    if (differingPart === undefined) continue;
     differing += 1;
     const { namespace, key } = live;
-    if (differences.length < DIFFERENCES_MAX) differences.push({ namespace, key, in: place });
+    if (differences.length < DIFFERENCES_MAX)
+      differences.push({ namespace, key, in: differingPart });
   }
   return { keys, compared, differing, differences, isFilesOnly };
 }

@@ -1,10 +1,10 @@
 /** Counts the keys of a scratch store that were live at a revision, including leased keys. */
 import type { NamespacesPosition, RangeQuery } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
-import type { KeyChoice } from './live-keys.ts';
+import type { KeySelection } from './live-keys.ts';
 import type { ScratchStore } from './scratch-store.ts';
 
-const NOTHING = new Uint8Array(0);
+const EMPTY = new Uint8Array(0);
 
 /** Builds a query that counts the keys of a range. The result may span several pages. */
 export function countQuery(
@@ -17,7 +17,7 @@ export function countQuery(
     give: 'count',
     namespace,
     prefix,
-    from: NOTHING,
+    from: EMPTY,
     to: undefined,
     reverse: false,
     delimiter: undefined,
@@ -31,7 +31,7 @@ export function countQuery(
 export function countLive(
   scratch: ScratchStore,
   revision: Revision,
-  { namespace, prefix = NOTHING }: KeyChoice,
+  { namespace, prefix = EMPTY }: KeySelection,
 ): number {
   const at = { revision, logTime: undefined };
   let count = 0;

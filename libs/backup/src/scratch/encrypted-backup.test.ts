@@ -20,7 +20,7 @@ import {
 } from './history.test-support.ts';
 import { LiveKeys } from './live-keys.ts';
 import { replay } from './replay.ts';
-import { takeBackup, withRestored } from './restored-backup.ts';
+import { installBackup, withRestored } from './restored-backup.ts';
 import { ScratchStore } from './scratch-store.ts';
 
 const master = new MemoryKeyring('master');
@@ -97,7 +97,7 @@ test('an interrupted restore leaves no plain text, and resumes after a change of
     const scratch = await ScratchStore.open({ ...options, backupKeys });
     try {
       const { files } = repository;
-      await takeBackup(scratch, files, backup, (sha256, from) => files.getSegment(sha256, from));
+      await installBackup(scratch, files, backup, (sha256, from) => files.getSegment(sha256, from));
       await replay(scratch, history.log(snapshot.index), { kind: 'end' });
       return await keysIn(scratch);
     } finally {

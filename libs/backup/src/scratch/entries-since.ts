@@ -15,7 +15,7 @@ import { decodeEntries } from '../repository/log-entries.ts';
 import type { Repository } from '../repository/repository.ts';
 
 /** Limit on consecutive listings that yield no new entry. */
-const TRIES = 3;
+const TRIES_MAX = 3;
 
 /**
  * Yields entries at least up to the current end of the archive. Throws `BackupError` where entries
@@ -40,11 +40,11 @@ export async function* entriesSince(
         if (next <= step.last) throw damaged(pieceName(step), `does not have entry ${next}`);
       }
     } catch (error) {
-      if (tries >= TRIES || !mayBeJoined(error)) throw error;
+      if (tries >= TRIES_MAX || !mayBeCausedByMerge(error)) throw error;
     }
   }
 }
 
-function mayBeJoined(error: unknown): boolean {
+function mayBeCausedByMerge(error: unknown): boolean {
   return error instanceof BackupError && ['NOT_FOUND', 'OUT_OF_RANGE'].includes(error.code);
 }

@@ -35,7 +35,7 @@ export interface LiveKey
 }
 
 /** Which keys are wanted. Default: all. */
-export interface KeyChoice {
+export interface KeySelection {
   readonly namespace?: string;
   /** Requires `namespace`. */
   readonly prefix?: Uint8Array;
@@ -50,7 +50,7 @@ export interface LeftOut {
   readonly sessions: number;
 }
 
-const NOTHING = new Uint8Array(0);
+const EMPTY = new Uint8Array(0);
 const PAGE_KEYS = 1_000;
 /** Deliberately above the query's own page size limit. */
 const PAGE_BYTES = 1024 * 1024;
@@ -60,11 +60,11 @@ export class LiveKeys implements AsyncIterable<LiveKey> {
   readonly leftOut: LeftOut;
   readonly #scratch: ScratchStore;
   readonly #revision: Revision;
-  readonly #choice: KeyChoice;
+  readonly #choice: KeySelection;
 
-  constructor(scratch: ScratchStore, revision: Revision, choice: KeyChoice = {}) {
-    const isWhole = choice.prefix === undefined || choice.namespace !== undefined;
-    assert(isWhole, 'a prefix needs a namespace');
+  constructor(scratch: ScratchStore, revision: Revision, choice: KeySelection = {}) {
+    const isValid = choice.prefix === undefined || choice.namespace !== undefined;
+    assert(isValid, 'a prefix needs a namespace');
     this.#scratch = scratch;
     this.#revision = revision;
     this.#choice = choice;
@@ -99,8 +99,8 @@ export class LiveKeys implements AsyncIterable<LiveKey> {
     return {
       kind: 'range',
       namespace,
-      prefix: this.#choice.prefix ?? NOTHING,
-      from: NOTHING,
+      prefix: this.#choice.prefix ?? EMPTY,
+      from: EMPTY,
       to: undefined,
       reverse: false,
       give: 'entries',

@@ -35,8 +35,8 @@ export async function readOrigin(disk: Disk): Promise<Origin | undefined> {
 function parse(bytes: Uint8Array): Origin | undefined {
   try {
     const { manifest, revision, logTime } = JSON.parse(Buffer.from(bytes).toString()) as Origin;
-    const isWhole = Number.isSafeInteger(revision) && Number.isSafeInteger(logTime);
-    return isWhole ? { manifest, revision, logTime } : undefined;
+    const isValid = Number.isSafeInteger(revision) && Number.isSafeInteger(logTime);
+    return isValid ? { manifest, revision, logTime } : undefined;
   } catch {
     return undefined;
   }

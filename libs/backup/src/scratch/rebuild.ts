@@ -11,7 +11,7 @@ import type { BackupRecord } from '../repository/backup-record.ts';
 import { entriesSince } from './entries-since.ts';
 import { replay, type Replayed } from './replay.ts';
 import { expectNotBefore, type RestorePoint } from './restore-point.ts';
-import { takeBackup } from './restored-backup.ts';
+import { installBackup } from './restored-backup.ts';
 import type { ScratchStore } from './scratch-store.ts';
 import type { RestoreProgress } from '../restore/restore-progress.ts';
 import type { SourceCluster } from '../restore/restore-source.ts';
@@ -35,9 +35,9 @@ export interface RebuildOptions {
 }
 
 /** Maximum number of backups named in a warning or error. */
-const NAMED_MAX = 5;
+const LISTED_MAX = 5;
 /** Errors that may affect only one backup, so that an older backup is worth trying. */
-const OF_ONE_BACKUP = ['DAMAGED', 'NOT_FOUND', 'OUT_OF_RANGE'];
+const BACKUP_SPECIFIC_CODES = ['DAMAGED', 'NOT_FOUND', 'OUT_OF_RANGE'];
 
 /** Throws `BackupError`. */
 export async function rebuild(scratch: ScratchStore, options: RebuildOptions): Promise<Rebuilt> {
@@ -52,11 +52,12 @@ export async function rebuild(scratch: ScratchStore, options: RebuildOptions): P
   const skipped: Skipped[] = [];
   for (const backup of backups) {
     try {
-      await take(scratch, backup, options);
+      await loadBackup(scratch, backup, options);
       expectNotBefore(scratch, point);
     } catch (error) {
-      const isOfThis = error instanceof BackupError && OF_ONE_BACKUP.includes(error.code);
-      if (!isOfThis) throw error;
+      const isBackupSpecific =
+        error instanceof BackupError && BACKUP_SPECIFIC_CODES.includes(error.code);
+      if (!isBackupSpecific) throw error;
       failure ??= error;
       // OUT_OF_RANGE does not count as a bad backup: the record of an empty cluster that skipped
       // revisions understates its revision.
@@ -65,11 +66,11 @@ export async function rebuild(scratch: ScratchStore, options: RebuildOptions): P
     }
     const entries = request.backup === undefined ? entriesAfter(backup, options) : NO_ENTRIES;
     const replayed = await replay(scratch, await entries, point);
-    const unreadable = request.backup === undefined ? source.unreadable.slice(0, NAMED_MAX) : [];
+    const unreadable = request.backup === undefined ? source.unreadable.slice(0, LISTED_MAX) : [];
     const warnings = [
-      ...skipped.slice(0, NAMED_MAX).map((each) => skippedWarning(each, replayed)),
+      ...skipped.slice(0, LISTED_MAX).map((each) => skippedWarning(each, replayed)),
       ...unreadable.map(({ message }) => `A backup that cannot be read was skipped: ${message}.`),
-      ...lostEndWarnings(proven, replayed),
+      ...truncatedLogWarnings(proven, replayed),
     ];
     return { backup, warnings, ...replayed };
   }
@@ -88,7 +89,10 @@ function skippedWarning({ backup, error }: Skipped, { revision: reached }: Repla
  * A log that has lost its last pieces looks complete. Only the last check of the destination
  * reveals the loss.
  */
-function lostEndWarnings(proven: ProvenPoint | undefined, replayed: Replayed): readonly string[] {
+function truncatedLogWarnings(
+  proven: ProvenPoint | undefined,
+  replayed: Replayed,
+): readonly string[] {
   if (proven === undefined || proven.position.index <= replayed.index) return [];
   const [reached, known] = [replayed.logTime, proven.timeMs].map((ms) =>
     new Date(ms).toISOString(),
@@ -112,7 +116,9 @@ async function backupsBefore(
   if (backup !== undefined) {
     const wanted = backups.find(({ id }) => id === backup);
     // A backup that is not listed may have a damaged record. Read it to get the right error.
-    return [wanted ?? (await repository.backups.read(backup).catch(notThere(backup, backups)))];
+    return [
+      wanted ?? (await repository.backups.read(backup).catch(explainNotFound(backup, backups))),
+    ];
   }
   const found = backups.filter(
     (each) =>
@@ -134,34 +140,37 @@ async function backupsBefore(
   );
 }
 
-function notThere(wanted: string, backups: readonly BackupRecord[]): (error: unknown) => never {
+function explainNotFound(
+  wanted: string,
+  backups: readonly BackupRecord[],
+): (error: unknown) => never {
   return (error) => {
     if (!(error instanceof BackupError && error.code === 'NOT_FOUND')) throw error;
-    const ids = backups.slice(0, NAMED_MAX).map(({ id }) => id);
+    const ids = backups.slice(0, LISTED_MAX).map(({ id }) => id);
     const { cluster } = backups[0] as BackupRecord;
     const what = `the cluster ${cluster.name} (${cluster.id}) has no complete backup ${wanted}`;
     throw new BackupError('NOT_FOUND', what, `The newest backups are ${ids.join(', ')}.`, error);
   };
 }
 
-async function take(
+async function loadBackup(
   scratch: ScratchStore,
   backup: BackupRecord,
   { source: { repository }, progress, signal }: RebuildOptions,
 ): Promise<void> {
   const sizes = new Map(backup.files.map(({ sha256, bytes }) => [sha256, bytes]));
-  const all = backup.files.reduce((sum, { bytes }) => sum + bytes, 0);
-  progress.begin('reading', all);
-  let before = 0;
-  await takeBackup(scratch, repository.files, backup, async function* (sha256, from) {
+  const totalBytes = backup.files.reduce((sum, { bytes }) => sum + bytes, 0);
+  progress.begin('reading', totalBytes);
+  let completedBytes = 0;
+  await installBackup(scratch, repository.files, backup, async function* (sha256, from) {
     let done = from;
     for await (const part of repository.files.getSegment(sha256, from)) {
       signal.throwIfAborted();
       yield part;
       done += part.length;
-      progress.update({ done: before + done });
+      progress.update({ done: completedBytes + done });
     }
-    before += sizes.get(sha256) ?? 0;
+    completedBytes += sizes.get(sha256) ?? 0;
   });
 }
 

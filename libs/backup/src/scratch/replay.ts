@@ -13,7 +13,7 @@ import { DivergedError } from '@kvstore/replica';
 import { type LogIndex, type LogTimeMs, nextChain, type Revision } from '@kvstore/std';
 import { BackupError, ArchiveGapError } from '../backup-error.ts';
 import {
-  afterTheEnd,
+  pastEndError,
   expectNotBefore,
   expectNotSkipped,
   type RestorePoint,
@@ -44,7 +44,7 @@ export async function replay(
   point: RestorePoint,
 ): Promise<Replayed> {
   expectNotBefore(scratch, point);
-  let revision = reached(scratch, point);
+  let revision = alreadyReached(scratch, point);
   revision ??= await applyUpTo(scratch, entries, point).catch((error: unknown) => {
     throw withLastIntactRevision(error, scratch);
   });
@@ -59,7 +59,7 @@ async function applyUpTo(
   point: RestorePoint,
 ): Promise<Revision> {
   const { machine } = scratch;
-  let taken = 0;
+  let appliedCount = 0;
   for await (const entry of entries) {
     if (!isNext(scratch, entry)) continue;
     if (point.kind === 'time' && decodeEntryHeader(entry.body).stamp > point.time) {
@@ -72,11 +72,11 @@ async function applyUpTo(
       expectNotSkipped(scratch, before, point.revision);
       return point.revision;
     }
-    if (++taken % ENTRIES_PER_TURN === 0) await setImmediate();
+    if (++appliedCount % ENTRIES_PER_TURN === 0) await setImmediate();
   }
   if (point.kind === 'end') return machine.revision;
   if (point.kind === 'time' && machine.logTime === point.time) return machine.revision;
-  throw afterTheEnd(scratch, point);
+  throw pastEndError(scratch, point);
 }
 
 function withLastIntactRevision(error: unknown, { machine }: ScratchStore): unknown {
@@ -87,7 +87,7 @@ function withLastIntactRevision(error: unknown, { machine }: ScratchStore): unkn
 }
 
 /** The revision of the point, if the store has passed it in an earlier attempt. */
-function reached(scratch: ScratchStore, point: RestorePoint): Revision | undefined {
+function alreadyReached(scratch: ScratchStore, point: RestorePoint): Revision | undefined {
   const { revision, logTime } = scratch.machine;
   if (point.kind === 'revision' && point.revision <= revision) return point.revision;
   return point.kind === 'time' && point.time < logTime
@@ -97,7 +97,7 @@ function reached(scratch: ScratchStore, point: RestorePoint): Revision | undefin
 
 /** Returns false if the store has the entry already. */
 function isNext({ applied }: ScratchStore, { index, chain }: LogEntry): boolean {
-  if (index === applied.index && chain !== applied.chain) throw foreign(index);
+  if (index === applied.index && chain !== applied.chain) throw foreignLogError(index);
   if (index <= applied.index) return false;
   if (index === applied.index + 1) return true;
   throw new ArchiveGapError('the archived log', applied.index + 1, index - 1);
@@ -107,17 +107,17 @@ async function apply(scratch: ScratchStore, entry: LogEntry): Promise<void> {
   try {
     await scratch.apply(entry);
   } catch (error) {
-    throw error instanceof DivergedError ? foreign(entry.index, error) : error;
+    throw error instanceof DivergedError ? foreignLogError(entry.index, error) : error;
   }
 }
 
 /** Checks the chain of the entry that ends a replay without being applied. */
 function expectChained({ applied }: ScratchStore, entry: LogEntry): void {
   const { index, term, kind, body, chain } = entry;
-  if (nextChain(applied.chain, index, term, kind, body) !== chain) throw foreign(index);
+  if (nextChain(applied.chain, index, term, kind, body) !== chain) throw foreignLogError(index);
 }
 
-function foreign(index: LogIndex, cause?: unknown): BackupError {
+function foreignLogError(index: LogIndex, cause?: unknown): BackupError {
   return new BackupError(
     'FOREIGN_LOG',
     `entry ${index} of the archived log does not follow this backup`,

@@ -48,7 +48,7 @@ export function expectNotSkipped(
  * The error for a point after the end of the log. The cluster may have been idle since, or its
  * writes may be lost, so the operator must explicitly choose the last state.
  */
-export function afterTheEnd(
+export function pastEndError(
   { machine }: ScratchStore,
   point: Exclude<RestorePoint, { kind: 'end' }>,
 ): BackupError {
@@ -76,14 +76,14 @@ export function revisionAt(scratch: ScratchStore, time: LogTimeMs): Revision {
       'Restore into another folder.',
     );
   }
-  let known: number = Math.max(oldest, origin.revision);
-  let later = machine.revision + 1;
-  while (later - known > 1) {
-    const middle = Math.floor((known + later) / 2);
-    if (changeTime(scratch, middle as Revision) > time) later = middle;
-    else known = middle;
+  let low: number = Math.max(oldest, origin.revision);
+  let high = machine.revision + 1;
+  while (high - low > 1) {
+    const middle = Math.floor((low + high) / 2);
+    if (changeTime(scratch, middle as Revision) > time) high = middle;
+    else low = middle;
   }
-  return known as Revision;
+  return low as Revision;
 }
 
 /**

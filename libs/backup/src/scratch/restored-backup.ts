@@ -21,7 +21,7 @@ export async function withRestored<Result>(
   await rm(options.folder, { recursive: true, force: true }).catch(() => undefined);
   const scratch = await ScratchStore.open({ ...options, backupKeys: folder.keys });
   try {
-    await takeBackup(scratch, files, options.backup, (sha256, from) =>
+    await installBackup(scratch, files, options.backup, (sha256, from) =>
       files.getSegment(sha256, from),
     );
     return await use(scratch);
@@ -31,7 +31,7 @@ export async function withRestored<Result>(
   }
 }
 
-export async function takeBackup(
+export async function installBackup(
   scratch: ScratchStore,
   files: Repository['files'],
   { manifest }: Pick<BackupRecord, 'manifest'>,

@@ -62,7 +62,7 @@ export async function whileFlushing(
 ): Promise<void> {
   let failingMs = 0;
   let timer: NodeJS.Timeout | undefined;
-  const givenUp = new Promise<never>((_, reject) => {
+  const timedOut = new Promise<never>((_, reject) => {
     // Uses `setInterval`, because `Timers` do not keep the process alive, and nothing else runs
     // between attempts.
     timer = setInterval(() => {
@@ -72,7 +72,7 @@ export async function whileFlushing(
     }, POLL_MS);
   });
   try {
-    await Promise.race([step, givenUp]);
+    await Promise.race([step, timedOut]);
   } finally {
     clearInterval(timer);
   }

@@ -13,12 +13,12 @@ const MIB = 1024 ** 2;
  */
 const SIZE_MAX = 32 * MIB;
 const SIZE_MIN = 2 * MIB;
-const MEMORY_PER_SIZE = 128;
+const MEMORY_DIVISOR = 128;
 /**
  * An entry that needs this multiple of the work limit would run the process out of memory. The work
  * limit itself is lower, to leave room for caches and requests.
  */
-const LIMITS_MAX = 3;
+const FATAL_LIMIT_FACTOR = 3;
 
 /** The container's memory limit in bytes, or Infinity if there is none. */
 export function containerMemory(): number {
@@ -26,7 +26,7 @@ export function containerMemory(): number {
 }
 
 export function scratchSizes(memoryBytes: number): Partial<LsmConfig> {
-  const size = Math.min(SIZE_MAX, Math.max(SIZE_MIN, Math.floor(memoryBytes / MEMORY_PER_SIZE)));
+  const size = Math.min(SIZE_MAX, Math.max(SIZE_MIN, Math.floor(memoryBytes / MEMORY_DIVISOR)));
   return {
     memtableBytes: size,
     numMemtables: 2,
@@ -49,7 +49,7 @@ export function replayGuard(
   const ownLimit = workLimitFor(memoryBytes);
   let index = 0;
   return {
-    threshold: ownLimit < WORK_LIMIT_MAX ? LIMITS_MAX * ownLimit : Infinity,
+    threshold: ownLimit < WORK_LIMIT_MAX ? FATAL_LIMIT_FACTOR * ownLimit : Infinity,
     begin(next) {
       index = next;
       return false;

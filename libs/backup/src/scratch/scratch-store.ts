@@ -137,12 +137,12 @@ export class ScratchStore {
 
   /** The snapshot that the store was built from. Available only after `take`. */
   get origin(): Origin {
-    return this.#taken.origin;
+    return this.#installed.origin;
   }
 
   /** The state after the last entry that was applied. Available only after `take`. */
   get machine(): StateMachine {
-    return this.#taken.machine;
+    return this.#installed.machine;
   }
 
   /** The last entry that was applied. */
@@ -179,8 +179,8 @@ export class ScratchStore {
   async #receive(manifest: Uint8Array): Promise<ReceivedSnapshot> {
     const { storage, backupKeys = [] } = this.#options;
     try {
-      const own = storage && (await storeManifest(manifest, storage.keyring, backupKeys));
-      return await this.#store.receive(own ?? manifest);
+      const rewrapped = storage && (await storeManifest(manifest, storage.keyring, backupKeys));
+      return await this.#store.receive(rewrapped ?? manifest);
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
       const what = `the backup's file list cannot be read: ${error.message}`;
@@ -194,8 +194,8 @@ export class ScratchStore {
    * continue the log.
    */
   async apply(entry: LogEntry): Promise<void> {
-    const { applier } = this.#taken;
-    if (this.#store.stalled) await this.#flushing(this.#store.whenWritable());
+    const { applier } = this.#installed;
+    if (this.#store.stalled) await this.#awaitFlush(this.#store.whenWritable());
     await this.#guarded(() => {
       try {
         applier.apply(entry);
@@ -209,7 +209,7 @@ export class ScratchStore {
 
   /** Makes all applied entries durable. */
   flush(): Promise<void> {
-    return this.#flushing(this.#store.flush());
+    return this.#awaitFlush(this.#store.flush());
   }
 
   /**
@@ -230,14 +230,14 @@ export class ScratchStore {
         const { term, chain, index: last } = store.applied;
         const index = logIndex(last + 1);
         store.endEntry({ index, term, chain: nextChain(chain, index, term, 0, body) }, 0);
-        if (store.stalled) await this.#flushing(store.whenWritable());
+        if (store.stalled) await this.#awaitFlush(store.whenWritable());
       }
       await this.flush();
       const keyring = this.#options.storage?.keyring;
       if (keyring && store.files.some(({ dataKey }) => dataKey === undefined)) {
-        await this.#flushing(new SealedStore(store, keyring, () => []).reseal());
+        await this.#awaitFlush(new SealedStore(store, keyring, () => []).reseal());
       }
-      this.#expectSound();
+      this.#throwIfFailed();
       return step.value;
     } catch (error) {
       this.#health.failure ??= error as Error;
@@ -250,8 +250,8 @@ export class ScratchStore {
    * cannot be read.
    */
   ask<Asked extends Query>(query: Asked, isTimeUp = (): boolean => false): ResultOf<Asked> {
-    this.#expectSound();
-    const { machine } = this.#taken;
+    this.#throwIfFailed();
+    const { machine } = this.#installed;
     try {
       const result = decodeResult<Asked>(query.kind, machine.query(query, isTimeUp));
       if (!('kind' in result)) return result;
@@ -278,12 +278,12 @@ export class ScratchStore {
     }
   }
 
-  get #taken(): Content {
+  get #installed(): Content {
     assert(this.#content !== undefined, 'a scratch store without a snapshot');
     return this.#content;
   }
 
-  async #flushing(step: Promise<void>): Promise<void> {
+  async #awaitFlush(step: Promise<void>): Promise<void> {
     const failure = (): string | undefined => {
       const { flushError, compactionError } = this.#store.statistics;
       return flushError ?? compactionError;
@@ -292,7 +292,7 @@ export class ScratchStore {
   }
 
   async #guarded(step: () => Promise<void> | void): Promise<void> {
-    this.#expectSound();
+    this.#throwIfFailed();
     try {
       await step();
     } catch (error) {
@@ -300,7 +300,7 @@ export class ScratchStore {
     }
   }
 
-  #expectSound(): void {
+  #throwIfFailed(): void {
     const { failure } = this.#health;
     if (failure !== undefined) throw scratchDamaged(this.#options.folder, failure);
   }

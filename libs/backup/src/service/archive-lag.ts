@@ -6,7 +6,7 @@
 import type { Mark } from '@kvstore/contract';
 import type { LogIndex } from '@kvstore/std';
 
-interface Heard {
+interface SeenCommit {
   readonly committed: number;
   readonly atMs: number;
 }
@@ -15,35 +15,35 @@ interface Heard {
  * Maximum number of tracked marks. Beyond it the lag is slightly underreported, until the archive
  * has caught up.
  */
-const HEARD_MAX = 1_000;
+const SEEN_COMMITS_MAX = 1_000;
 /**
  * How long a mark may be overdue, beyond the idle period that the previous mark announced. This is
  * longer than an election takes.
  */
-const SILENT_MS = 10_000;
+const SILENCE_MS_MAX = 10_000;
 
 export class ArchiveLag {
   /** The commit indexes received, in order. Only the first can already be archived. */
-  readonly #heard: Heard[] = [];
+  readonly #seenCommits: SeenCommit[] = [];
   #archived = 0;
   #committed = 0;
   #mark: Mark | undefined;
-  #markedMs: number;
+  #lastMarkAtMs: number;
 
   constructor(nowMs: number) {
-    this.#markedMs = nowMs;
+    this.#lastMarkAtMs = nowMs;
   }
 
   /** Records the leader's latest mark. */
   hear(mark: Mark, nowMs: number): void {
     if (mark === this.#mark) return;
-    [this.#mark, this.#markedMs] = [mark, nowMs];
+    [this.#mark, this.#lastMarkAtMs] = [mark, nowMs];
     const { commitIndex: committed } = mark;
     if (committed === this.#committed) return;
-    if (committed < this.#committed) this.#heard.length = 0;
+    if (committed < this.#committed) this.#seenCommits.length = 0;
     this.#committed = committed;
-    if (committed > this.#archived && this.#heard.length < HEARD_MAX) {
-      this.#heard.push({ committed, atMs: nowMs });
+    if (committed > this.#archived && this.#seenCommits.length < SEEN_COMMITS_MAX) {
+      this.#seenCommits.push({ committed, atMs: nowMs });
     }
   }
 
@@ -53,9 +53,10 @@ export class ArchiveLag {
    */
   archived(last: LogIndex, nowMs: number): void {
     this.#archived = last;
-    while (this.#heard[0] !== undefined && this.#heard[0].committed <= last) this.#heard.shift();
-    if (this.#heard.length === 0 && this.entries > 0) {
-      this.#heard.push({ committed: this.#committed, atMs: nowMs });
+    while (this.#seenCommits[0] !== undefined && this.#seenCommits[0].committed <= last)
+      this.#seenCommits.shift();
+    if (this.#seenCommits.length === 0 && this.entries > 0) {
+      this.#seenCommits.push({ committed: this.#committed, atMs: nowMs });
     }
   }
 
@@ -64,9 +65,9 @@ export class ArchiveLag {
   }
 
   ms(nowMs: number): number {
-    const waitsMs = this.entries === 0 ? 0 : nowMs - (this.#heard[0]?.atMs ?? nowMs);
-    const silentMs = nowMs - this.#markedMs;
-    const isSilent = silentMs > SILENT_MS + (this.#mark?.restMs ?? 0);
-    return isSilent ? Math.max(waitsMs, silentMs) : waitsMs;
+    const oldestAgeMs = this.entries === 0 ? 0 : nowMs - (this.#seenCommits[0]?.atMs ?? nowMs);
+    const silentMs = nowMs - this.#lastMarkAtMs;
+    const isSilent = silentMs > SILENCE_MS_MAX + (this.#mark?.restMs ?? 0);
+    return isSilent ? Math.max(oldestAgeMs, silentMs) : oldestAgeMs;
   }
 }

@@ -35,7 +35,7 @@ export class ArchiveProgress {
   }
 
   get lag(): BackupState['lag'] {
-    this.#hearMark();
+    this.#recordLatestMark();
     return { entries: this.#lag.entries, ms: this.#lag.ms(this.#options.clock.monotonicMs()) };
   }
 
@@ -63,19 +63,19 @@ export class ArchiveProgress {
   failed(error: Error): void {
     const { runner } = this.#options;
     this.#wasInterrupted = true;
-    const isOfTarget = error instanceof BackupError;
-    if (isOfTarget) runner.errors.failed('archive', error);
+    const isTargetError = error instanceof BackupError;
+    if (isTargetError) runner.errors.failed('archive', error);
     // Transient errors are not counted: nothing is lost yet, and if they persist, the lag grows.
-    if (!isOfTarget || !error.retryable) runner.count(error);
+    if (!isTargetError || !error.retryable) runner.count(error);
   }
 
   tick(): void {
-    this.#hearMark();
+    this.#recordLatestMark();
     if (this.error !== undefined) this.#wasInterrupted = true;
     else if (this.#lag.entries === 0) this.#resume();
   }
 
-  #hearMark(): void {
+  #recordLatestMark(): void {
     const { marked, clock } = this.#options;
     const mark = marked();
     if (mark !== undefined) this.#lag.hear(mark, clock.monotonicMs());

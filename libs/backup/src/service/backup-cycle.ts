@@ -68,7 +68,7 @@ export class BackupCycle {
   sentBytes = 0;
   readonly #options: CycleOptions;
   /** A queued backup that has not started yet. */
-  #waiting: Promise<BackupRecord> | undefined;
+  #queued: Promise<BackupRecord> | undefined;
   #unverified: Unverified | undefined;
 
   constructor(options: CycleOptions) {
@@ -92,11 +92,11 @@ export class BackupCycle {
   make(): Promise<BackupRecord> {
     // Callers share a backup only until it starts, because a running backup may miss a later
     // caller's writes.
-    this.#waiting ??= this.#options.runner.run('backup', () => {
-      this.#waiting = undefined;
+    this.#queued ??= this.#options.runner.run('backup', () => {
+      this.#queued = undefined;
       return this.#make();
     });
-    return this.#waiting;
+    return this.#queued;
   }
 
   /** Forgets the last backup, because another history has begun. */
@@ -112,10 +112,10 @@ export class BackupCycle {
     const isDue = this.last !== undefined && clock.wallMs() >= (this.nextAtMs ?? Infinity);
     // The job has already reported any error.
     if (isDue && jobs.isIdle) this.make().catch(() => undefined);
-    const again = this.#unverified;
-    if (again !== undefined && clock.monotonicMs() >= again.atMs && jobs.isIdle) {
+    const unverified = this.#unverified;
+    if (unverified !== undefined && clock.monotonicMs() >= unverified.atMs && jobs.isIdle) {
       this.#unverified = undefined;
-      this.#afterwards(again.backup, again.failures).catch(crash);
+      this.#verifyAndPrune(unverified.backup, unverified.failures).catch(crash);
     }
   }
 
@@ -131,12 +131,12 @@ export class BackupCycle {
     this.last = record;
     this.#unverified = undefined;
     onNotice({ kind: 'made', backup: record, sentBytes, ms: clock.monotonicMs() - beganMs });
-    this.followUp = this.#afterwards(record);
+    this.followUp = this.#verifyAndPrune(record);
     return record;
   }
 
   /** Runs in the background; failures are already reported. */
-  async #afterwards(backup: BackupRecord, failures = 0): Promise<void> {
+  async #verifyAndPrune(backup: BackupRecord, failures = 0): Promise<void> {
     if (this.#options.health !== undefined) {
       await this.#options.tryRestore(backup.id).catch((error: unknown) => {
         const code = error instanceof BackupError ? error.code : undefined;

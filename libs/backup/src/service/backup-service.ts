@@ -6,7 +6,7 @@
  * `clock.wallMs` returns log time (the cluster's clock).
  */
 import { crash, type LogIndex, type Timer, type Timers } from '@kvstore/std';
-import { BackupError, ifBackupError } from '../backup-error.ts';
+import { BackupError, ignoreBackupError } from '../backup-error.ts';
 import type { LogTailOptions } from '../capture/log-tail.ts';
 import { BackupCopier, type CopySettings, type CopySource } from '../copy/backup-copier.ts';
 import { DestinationHealth } from '../health/destination-health.ts';
@@ -48,12 +48,12 @@ const TICK_MS = 250;
  * How long `list` waits for a fresh scan of the restorable ranges. After that, the previous ranges
  * are used.
  */
-const SURVEY_MS = 1_500;
+const SURVEY_TIMEOUT_MS = 1_500;
 /** Timeout for stopping the service. It leaves the rest of the process time to stop. */
 const STOP_MS = 3_000;
 const STOP_COPY_MS = 1_000;
 /** Interval between scans for histories that copies of the cluster have begun. */
-const FORKS_MS = 30_000;
+const FORK_SCAN_MS = 30_000;
 
 export class BackupService {
   readonly #options: BackupServiceOptions;
@@ -61,8 +61,8 @@ export class BackupService {
   readonly #archive: ContinuousArchive;
   readonly #histories: Histories;
   readonly #copier: BackupCopier | undefined;
-  readonly #first: DestinationMonitor;
-  readonly #second: DestinationMonitor | undefined;
+  readonly #primaryMonitor: DestinationMonitor;
+  readonly #copyMonitor: DestinationMonitor | undefined;
   readonly #runner: JobRunner;
   readonly #cycle: BackupCycle;
   readonly #progress: ArchiveProgress;
@@ -93,11 +93,15 @@ export class BackupService {
     const historyId = async (): Promise<string> =>
       (await this.#histories.lastUsed()).folder.clusterId;
     const monitoring = { ...options, history: historyId };
-    this.#first = new DestinationMonitor(options.target, monitoring, () => this.#health?.state);
-    this.#second =
+    this.#primaryMonitor = new DestinationMonitor(
+      options.target,
+      monitoring,
+      () => this.#health?.state,
+    );
+    this.#copyMonitor =
       options.copy &&
       new DestinationMonitor(options.copy.target, monitoring, () => this.#copier?.state.health);
-    const guarded = { ...options, guard: this.#first.guard };
+    const guarded = { ...options, guard: this.#primaryMonitor.guard };
     this.#histories = new Histories(guarded, {
       chosen: (history, isEmpty) => this.#onChosen(history, isEmpty),
       lost: (error) => {
@@ -124,10 +128,10 @@ export class BackupService {
       },
       onFailure: (error, againInMs) => {
         this.#progress.failed(error);
-        const isOfTarget = error instanceof BackupError;
+        const isTargetError = error instanceof BackupError;
         // Record the outage here, because no health check runs until the backups have been listed.
-        if (isOfTarget && this.#cycle.last === undefined) this.#health?.fail(error);
-        if (isOfTarget && error.code === 'TARGET_INVALID') this.#cycle.wasAway = true;
+        if (isTargetError && this.#cycle.last === undefined) this.#health?.fail(error);
+        if (isTargetError && error.code === 'TARGET_INVALID') this.#cycle.wasAway = true;
         options.onNotice({ kind: 'archive-failed', error, againInMs });
       },
     });
@@ -154,7 +158,7 @@ export class BackupService {
       new BackupCopier({
         ...options,
         ...options.copy,
-        guard: this.#second?.guard,
+        guard: this.#copyMonitor?.guard,
         source: () => this.#copySource(),
         health: options.verify && new DestinationHealth(options),
         onNotice: (notice) => {
@@ -166,7 +170,7 @@ export class BackupService {
     this.#verifier = new Verifier({
       ...options,
       copier: this.#copier,
-      copy: this.#second,
+      copy: this.#copyMonitor,
       archive: {
         end: () => this.#progress.end ?? -1,
         error: () => this.#runner.errors.of('archive'),
@@ -182,7 +186,7 @@ export class BackupService {
     this.#copier?.start();
     this.#timers = [
       timers.every(TICK_MS, () => this.#tick()),
-      timers.every(FORKS_MS, () => void this.#forks.scan().catch(onFatal)),
+      timers.every(FORK_SCAN_MS, () => void this.#forks.scan().catch(onFatal)),
     ];
   }
 
@@ -207,16 +211,17 @@ export class BackupService {
       forkedAtMs: this.#forks.newestAtMs,
       running: this.#jobs.running,
       nextAtMs: this.#cycle.nextAtMs,
-      newest: this.#good,
+      newest: this.#newestIntact,
       archived: this.#progress.end,
       archiveError: this.#progress.error,
       lag: this.#progress.lag,
       made: this.#cycle.made,
-      failed: this.#runner.failed + this.#first.newGaps + (this.#second?.newGaps ?? 0),
-      ranges: this.#first.ranges,
+      failed:
+        this.#runner.failed + this.#primaryMonitor.newGaps + (this.#copyMonitor?.newGaps ?? 0),
+      ranges: this.#primaryMonitor.ranges,
       sentBytes: this.#cycle.sentBytes,
       error: this.#options.target.stall ?? this.#runner.errors.newest,
-      health: this.#health && this.#verifier.ofFirst(this.#health.state),
+      health: this.#health && this.#verifier.primaryHealth(this.#health.state),
       isVerifyingAll: this.#verifier.isRunning,
       copy: this.#copyState,
     };
@@ -233,17 +238,17 @@ export class BackupService {
    */
   async list(): Promise<BackupList> {
     const surveys = Promise.all([
-      this.#first.survey.refresh('request'),
-      this.#second?.survey.refresh('request'),
+      this.#primaryMonitor.survey.refresh('request'),
+      this.#copyMonitor?.survey.refresh('request'),
     ]);
-    const surveyed = withTimeout(surveys.catch(crash), SURVEY_MS, this.#options.timers);
+    const surveyed = withTimeout(surveys.catch(crash), SURVEY_TIMEOUT_MS, this.#options.timers);
     return this.#list.soon().finally(() => surveyed);
   }
 
   /** Id of the history that has the cluster's own backups. */
   async ownHistory(): Promise<string> {
     // Errors are ignored: the archive reports them, and a restore does not need write access.
-    await this.#histories.current().catch(ifBackupError);
+    await this.#histories.current().catch(ignoreBackupError);
     return (await this.#histories.lastUsed()).folder.clusterId;
   }
 
@@ -295,10 +300,10 @@ export class BackupService {
   async #prove(): Promise<void> {
     await this.#jobs.ended;
     // Errors are ignored here, because the repairer's check hits the same error and stores it.
-    const [newest] = (await this.#backups().catch(ifBackupError)) ?? [];
-    if (newest !== undefined) await this.verify(newest.id).catch(ifBackupError);
+    const [newest] = (await this.#backups().catch(ignoreBackupError)) ?? [];
+    if (newest !== undefined) await this.verify(newest.id).catch(ignoreBackupError);
     await this.#repairer?.run();
-    await this.#first.survey.repeat();
+    await this.#primaryMonitor.survey.repeat();
   }
 
   /** Throws `BackupError`. Starts a repair if it finds a fault. */
@@ -316,11 +321,11 @@ export class BackupService {
   }
 
   #recheck(): Promise<void> {
-    return this.#check({ isFull: true }).catch(ifBackupError).catch(this.#options.onFatal);
+    return this.#check({ isFull: true }).catch(ignoreBackupError).catch(this.#options.onFatal);
   }
 
   /** The newest backup that is not known to be damaged. */
-  get #good(): BackupRecord | undefined {
+  get #newestIntact(): BackupRecord | undefined {
     if (this.#cycle.last === undefined) return undefined;
     const damaged = this.#health?.state.damagedBackups ?? [];
     return [this.#cycle.last, ...(this.#list.last?.backups ?? [])].find(
@@ -329,10 +334,10 @@ export class BackupService {
   }
 
   get #copyState(): BackupState['copy'] {
-    if (this.#copier === undefined || this.#second === undefined) return undefined;
+    if (this.#copier === undefined || this.#copyMonitor === undefined) return undefined;
     const { health, ...state } = this.#copier.state;
-    const { target, ranges } = this.#second;
-    return { ...state, ranges, health: health && this.#verifier.ofCopy(health, target) };
+    const { target, ranges } = this.#copyMonitor;
+    return { ...state, ranges, health: health && this.#verifier.copyHealth(health, target) };
   }
 
   #copySource(): CopySource | undefined {
@@ -344,10 +349,10 @@ export class BackupService {
   }
 
   #onChosen(history: History, isEmpty: boolean): void {
-    const isOther = isEmpty || history.id !== this.#history?.id;
+    const isNewHistory = isEmpty || history.id !== this.#history?.id;
     this.#history = history;
     this.#progress.endMax = 0;
-    if (!isOther) return;
+    if (!isNewHistory) return;
     this.#verifier.forgetGoal();
     this.#cycle.reset();
     this.#progress.reset();
@@ -367,8 +372,8 @@ export class BackupService {
 
   #tick(): void {
     this.#cycle.tick();
-    this.#first.tick(this.#cycle.last);
-    this.#second?.tick(this.#copier?.state.newest);
+    this.#primaryMonitor.tick(this.#cycle.last);
+    this.#copyMonitor?.tick(this.#copier?.state.newest);
     this.#progress.tick();
     const mayRetry = this.#jobs.isIdle && !this.#cycle.awaitsVerification && !this.#progress.error;
     if (mayRetry && this.#verifier.isRetryDue) this.#verifier.run().catch(this.#options.onFatal);

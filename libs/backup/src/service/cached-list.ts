@@ -5,19 +5,19 @@ import type { BackupList } from '../repository/backup-records.ts';
 import { withTimeout } from './with-timeout.ts';
 
 /** Shorter than the timeout of requests. */
-const ANSWER_MS = 2_500;
+const LIST_TIMEOUT_MS = 2_500;
 
 export class CachedList {
   readonly #read: () => Promise<BackupList>;
-  readonly #place: string;
+  readonly #targetName: string;
   readonly #timers: Timers;
   /** A listing that timed out. Later calls share it, so there is at most one. */
-  #late: Promise<BackupList> | undefined;
+  #overdueListing: Promise<BackupList> | undefined;
   #last: BackupList | undefined;
 
-  constructor(read: () => Promise<BackupList>, place: string, timers: Timers) {
+  constructor(read: () => Promise<BackupList>, targetName: string, timers: Timers) {
     this.#read = read;
-    this.#place = place;
+    this.#targetName = targetName;
     this.#timers = timers;
   }
 
@@ -31,19 +31,19 @@ export class CachedList {
     return (this.#last = await this.#read());
   }
 
-  /** Lists the backups within `ANSWER_MS`. Throws `BackupError`. */
+  /** Lists the backups within `LIST_TIMEOUT_MS`. Throws `BackupError`. */
   async soon(): Promise<BackupList> {
-    const listing = this.#late ?? this.whole();
-    const list = await withTimeout(listing, ANSWER_MS, this.#timers);
+    const listing = this.#overdueListing ?? this.whole();
+    const list = await withTimeout(listing, LIST_TIMEOUT_MS, this.#timers);
     if (list !== undefined) return list;
-    if (this.#late === undefined) {
-      this.#late = listing;
-      const forget = (): void => void (this.#late = undefined);
+    if (this.#overdueListing === undefined) {
+      this.#overdueListing = listing;
+      const forget = (): void => void (this.#overdueListing = undefined);
       listing.then(forget, forget);
     }
     throw new BackupError(
       'TARGET_UNREACHABLE',
-      `${this.#place} did not respond in time, so its backups cannot be listed now`,
+      `${this.#targetName} did not respond in time, so its backups cannot be listed now`,
       'Check that it is running and reachable from this machine. Backups resume automatically.',
     );
   }

@@ -41,9 +41,9 @@ export class ContinuousArchive {
   readonly #options: ContinuousArchiveOptions;
   readonly #hold: LogHold;
   #tail: LogTail | undefined;
-  #checks: Timer | undefined;
+  #checkTimer: Timer | undefined;
   /** Holds the log if the target neither answers nor fails. */
-  #slowStart: Timer | undefined;
+  #slowStartTimer: Timer | undefined;
   /** The last entry that could not be read from the cluster, and whether a backup has it. */
   #lost: { history: string; index: number; isBackedUp: boolean } | undefined;
   #isStopped = false;
@@ -58,7 +58,7 @@ export class ContinuousArchive {
   /** Resolves after `stop`, when everything that was read is in the target. Rejects only on a bug. */
   async run(): Promise<void> {
     if (this.#isStopped) return;
-    this.#slowStart = this.#options.timers.after(SLOW_START_MS, () => this.#hold.keep());
+    this.#slowStartTimer = this.#options.timers.after(SLOW_START_MS, () => this.#hold.keep());
     while (!this.#isStopped) {
       try {
         await this.#archive();
@@ -72,7 +72,8 @@ export class ContinuousArchive {
         const againInMs = backoffMs(JOB_RETRY, this.#failures++);
         this.#options.onFailure(error, againInMs);
         await this.#pause(againInMs);
-        if (!(error instanceof BackupError) && !this.#lost?.isBackedUp) await this.#renew();
+        if (!(error instanceof BackupError) && !this.#lost?.isBackedUp)
+          await this.#backUpAfterGap();
       }
     }
   }
@@ -80,8 +81,8 @@ export class ContinuousArchive {
   stop(): void {
     this.#isStopped = true;
     this.#hold.stop();
-    this.#slowStart?.cancel();
-    this.#checks?.cancel();
+    this.#slowStartTimer?.cancel();
+    this.#checkTimer?.cancel();
     this.#tail?.stop();
     this.#endPause();
   }
@@ -100,7 +101,7 @@ export class ContinuousArchive {
     const { histories, timers } = this.#options;
     const history = await histories.checked();
     const { repository } = history;
-    const [newest = await this.#makeBase(), ...older] = await this.#options.backups();
+    const [newest = await this.#makeBaseBackup(), ...older] = await this.#options.backups();
     if ((await histories.current()) !== history) return;
     const lost = this.#lost?.history === history.id ? this.#lost.index : 0;
     const usable = older.filter(({ position }) => position.index >= lost);
@@ -124,7 +125,7 @@ export class ContinuousArchive {
       }
       throw error;
     } finally {
-      this.#checks?.cancel();
+      this.#checkTimer?.cancel();
     }
     if (monitor.failure !== undefined) throw monitor.failure;
   }
@@ -143,7 +144,7 @@ export class ContinuousArchive {
       histories.forget(history);
       tail.stop();
     };
-    this.#checks = timers.every(CHECK_MS, () => {
+    this.#checkTimer = timers.every(CHECK_MS, () => {
       if (isChecking) return;
       isChecking = true;
       check().then(
@@ -163,16 +164,16 @@ export class ContinuousArchive {
   }
 
   /** Holds the log first, because the backup takes a while and the entries after it are needed. */
-  #makeBase(): Promise<BackupRecord> {
+  #makeBaseBackup(): Promise<BackupRecord> {
     const mark = this.#options.marked();
     if (mark !== undefined) this.#hold.from(logIndex(mark.commitIndex + 1));
     return this.#options.makeBackup();
   }
 
-  async #renew(): Promise<void> {
+  async #backUpAfterGap(): Promise<void> {
     if (this.#isStopped) return;
     // An error is ignored here: the service reports it, and the next round finds the gap again.
-    await this.#makeBase().catch(() => undefined);
+    await this.#makeBaseBackup().catch(() => undefined);
   }
 
   #pause(ms: number): Promise<void> {

@@ -2,7 +2,7 @@
  * Reports forks: backup histories that a copy of the cluster has started in the same target. Each
  * fork is reported once.
  */
-import { ifBackupError } from '../backup-error.ts';
+import { ignoreBackupError } from '../backup-error.ts';
 import type { BackupNotice } from './backup-notice.ts';
 import type { Histories } from './histories.ts';
 
@@ -32,7 +32,7 @@ export class ForkMonitor {
     if (ownId() === undefined || this.#isScanning) return;
     this.#isScanning = true;
     // Errors are ignored, because the archive already reports a failing target.
-    const forks = await histories.readForks().catch(ifBackupError);
+    const forks = await histories.readForks().catch(ignoreBackupError);
     this.#isScanning = false;
     for (const { id, parent } of forks ?? []) {
       if (this.#reported.has(id) || parent !== ownId()) continue;

@@ -58,21 +58,21 @@ interface Candidate {
   readonly end: { readonly index: number; readonly ancestry: Ancestry } | undefined;
 }
 
-const noteSchema = z.object({
+const savedClaimSchema = z.object({
   place: z.string(),
   /** Absent in files written by version 0.3 or earlier. */
   clusterId: z.string().optional(),
   history: z.string().refine(isClusterId),
   token: z.string(),
 });
-type Note = z.infer<typeof noteSchema>;
+type SavedClaim = z.infer<typeof savedClaimSchema>;
 
 export class Histories {
   readonly #options: HistoriesOptions;
   readonly #listener: HistoryListener;
   readonly #writer: Writer;
   readonly #index: Forks;
-  #note: Promise<Note | undefined> | undefined;
+  #savedClaim: Promise<SavedClaim | undefined> | undefined;
   #choice: Promise<History> | undefined;
   #current: History | undefined;
   /** Why the last claim of this run was lost. */
@@ -124,7 +124,7 @@ export class Histories {
 
   /** The history that was last in use, for reading. Works without the cluster and without write access. */
   async lastUsed(): Promise<Repository> {
-    return this.#open((await this.#readNote())?.history ?? this.#options.clusterId);
+    return this.#open((await this.#readSavedClaim())?.history ?? this.#options.clusterId);
   }
 
   /** The next call of `current` compares the histories with the log again. */
@@ -138,23 +138,23 @@ export class Histories {
     const wasTaken = this.#lost?.code === 'SECOND_WRITER';
     if (wasTaken && (await this.#options.confirmedCommit()) === undefined) throw this.#lost;
     await this.#options.guard?.admit();
-    const note = await this.#readNote();
+    const saved = await this.#readSavedClaim();
     const candidates: Candidate[] = [];
     for (const id of [clusterId, ...(await this.readForks()).map((fork) => fork.id)]) {
       candidates.push(await this.#examine(id));
     }
-    const noted = candidates.find(({ id }) => id === note?.history);
-    if (note !== undefined && noted?.writer === undefined && noted?.end === undefined) {
-      this.#lost ??= this.#report(archiveLost(target.name, note.history));
+    const previous = candidates.find(({ id }) => id === saved?.history);
+    if (saved !== undefined && previous?.writer === undefined && previous?.end === undefined) {
+      this.#lost ??= this.#report(archiveLost(target.name, saved.history));
     }
-    this.wasTakenOver ??= noted?.writer !== undefined && noted.writer.token !== note?.token;
-    const best = this.#bestOf(candidates, note);
+    this.wasTakenOver ??= previous?.writer !== undefined && previous.writer.token !== saved?.token;
+    const best = this.#bestOf(candidates, saved);
     const history = await this.#claim(best?.id ?? randomUUID());
-    if (best === undefined) await this.#fork(history, parentAmong(candidates, noted));
+    if (best === undefined) await this.#fork(history, parentAmong(candidates, previous));
     else await this.#expectUnchanged(best);
     const next = { place: target.name, clusterId, history: history.id, token: this.#writer.token };
     await writeStateFile(notePath, next);
-    [this.#note, this.#current, this.#lost] = [Promise.resolve(next), history, undefined];
+    [this.#savedClaim, this.#current, this.#lost] = [Promise.resolve(next), history, undefined];
     this.#listener.chosen(history, best?.end === undefined);
     return history;
   }
@@ -168,9 +168,9 @@ export class Histories {
   }
 
   /** Returns undefined if no candidate can be continued. */
-  #bestOf(candidates: readonly Candidate[], note: Note | undefined): Candidate | undefined {
+  #bestOf(candidates: readonly Candidate[], saved: SavedClaim | undefined): Candidate | undefined {
     const isUnclaimed = ({ writer }: Candidate): boolean =>
-      writer === undefined || writer.token === note?.token || writer.token === this.#writer.token;
+      writer === undefined || writer.token === saved?.token || writer.token === this.#writer.token;
     const [furthest] = candidates
       .filter((each) => {
         const ancestry = each.end?.ancestry;
@@ -180,7 +180,7 @@ export class Histories {
     if (furthest !== undefined) return furthest;
     // Why: two services that take an empty history from each other would never finish a backup.
     if (this.#lost?.code === 'SECOND_WRITER') return undefined;
-    const begun = candidates.find(({ id, writer, end }) => id === note?.history && writer && !end);
+    const begun = candidates.find(({ id, writer, end }) => id === saved?.history && writer && !end);
     return begun ?? (candidates.some(({ end }) => end) ? undefined : candidates[0]);
   }
 
@@ -240,18 +240,18 @@ export class Histories {
    * Returns the saved claim, or undefined if it is for another target or cluster: a data directory
    * can outlive both.
    */
-  async #readNote(): Promise<Note | undefined> {
+  async #readSavedClaim(): Promise<SavedClaim | undefined> {
     const { notePath, target, clusterId } = this.#options;
-    const note = await (this.#note ??= readStateFile(notePath, noteSchema));
-    if (note?.place !== target.name) return undefined;
-    if (note.clusterId !== undefined) return note.clusterId === clusterId ? note : undefined;
-    if (note.history === clusterId) return note;
-    return (await this.readForks()).some(({ id }) => id === note.history) ? note : undefined;
+    const saved = await (this.#savedClaim ??= readStateFile(notePath, savedClaimSchema));
+    if (saved?.place !== target.name) return undefined;
+    if (saved.clusterId !== undefined) return saved.clusterId === clusterId ? saved : undefined;
+    if (saved.history === clusterId) return saved;
+    return (await this.readForks()).some(({ id }) => id === saved.history) ? saved : undefined;
   }
 }
 
 /** Prefers the history that this data directory last wrote to, if it is still there. */
-function parentAmong(candidates: readonly Candidate[], noted: Candidate | undefined): Candidate {
-  if (noted?.writer !== undefined) return noted;
+function parentAmong(candidates: readonly Candidate[], previous: Candidate | undefined): Candidate {
+  if (previous?.writer !== undefined) return previous;
   return candidates.find(({ end }) => end) ?? (candidates[0] as Candidate);
 }

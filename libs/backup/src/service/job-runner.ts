@@ -28,7 +28,7 @@ export class JobRunner {
   retryAtMs = 0;
   readonly #options: JobRunnerOptions;
   readonly #counted = new WeakSet<Error>();
-  #failuresInRow = 0;
+  #consecutiveFailures = 0;
 
   constructor(options: JobRunnerOptions) {
     this.#options = options;
@@ -43,7 +43,7 @@ export class JobRunner {
         return work();
       });
       this.errors.succeeded(kind);
-      if (kind === 'backup') this.#failuresInRow = 0;
+      if (kind === 'backup') this.#consecutiveFailures = 0;
       return result;
     } catch (error) {
       if (!(error instanceof BackupError)) {
@@ -68,7 +68,7 @@ export class JobRunner {
   #delayBackup(): number | undefined {
     const { clock, nextTryAtMs } = this.#options;
     const nowMs = clock.wallMs();
-    this.retryAtMs = nowMs + backoffMs(JOB_RETRY, this.#failuresInRow++);
+    this.retryAtMs = nowMs + backoffMs(JOB_RETRY, this.#consecutiveFailures++);
     const atMs = nextTryAtMs(this.retryAtMs);
     return atMs && atMs - nowMs;
   }

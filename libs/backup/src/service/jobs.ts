@@ -11,8 +11,8 @@ export interface Job {
 
 export class Jobs {
   readonly #clock: Pick<Clock, 'wallMs'>;
-  #last: Promise<unknown> = Promise.resolve();
-  #waiting = 0;
+  #queueTail: Promise<unknown> = Promise.resolve();
+  #pendingCount = 0;
   running: Job | undefined;
 
   constructor(clock: Pick<Clock, 'wallMs'>) {
@@ -21,26 +21,26 @@ export class Jobs {
 
   /** Whether no job is running or queued. */
   get isIdle(): boolean {
-    return this.#waiting === 0;
+    return this.#pendingCount === 0;
   }
 
   /** Resolves when all currently running and queued jobs have finished. */
   get ended(): Promise<unknown> {
-    return this.#last;
+    return this.#queueTail;
   }
 
   run<Result>(kind: JobKind, work: () => Promise<Result>): Promise<Result> {
-    this.#waiting += 1;
-    const done = this.#last.then(async () => {
+    this.#pendingCount += 1;
+    const done = this.#queueTail.then(async () => {
       this.running = { kind, sinceMs: this.#clock.wallMs() };
       try {
         return await work();
       } finally {
         this.running = undefined;
-        this.#waiting -= 1;
+        this.#pendingCount -= 1;
       }
     });
-    this.#last = done.catch(() => undefined);
+    this.#queueTail = done.catch(() => undefined);
     return done;
   }
 }

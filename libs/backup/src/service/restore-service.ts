@@ -61,7 +61,7 @@ const REFUSAL_MS = 2_000;
 const REFUSAL_POLL_MS = 20;
 /** Timeout for stopping: the target may hang, and the rest of the process also needs time to stop. */
 const STOP_MS = 3_000;
-const UNCHANGED: readonly RestorePhase[] = ['waiting', 'choosing', 'reading', 'replaying'];
+const READ_ONLY_PHASES: readonly RestorePhase[] = ['waiting', 'choosing', 'reading', 'replaying'];
 
 export class RestoreService {
   readonly #options: RestoreServiceOptions;
@@ -88,16 +88,16 @@ export class RestoreService {
   /** Resumes an interrupted restore. */
   async start(): Promise<void> {
     const { clock } = this.#options;
-    const note = await this.#readCheckpoint();
+    const saved = await this.#readCheckpoint();
     this.#loaded = undefined;
-    if (note === undefined || this.#progress !== undefined) return;
-    const progress = new RestoreProgress(this.#notePath, note, clock);
+    if (saved === undefined || this.#progress !== undefined) return;
+    const progress = new RestoreProgress(this.#checkpointPath, saved, clock);
     this.#progress = progress;
-    if (hasEnded(note)) return;
-    if (Math.abs(clock.wallMs() - note.savedMs) < RESUME_MS_MAX) {
+    if (hasEnded(saved)) return;
+    if (Math.abs(clock.wallMs() - saved.savedMs) < RESUME_MS_MAX) {
       this.#resumed = progress;
       this.#begin(progress);
-    } else await this.#end(progress, tooOld(note));
+    } else await this.#end(progress, tooOld(saved));
   }
 
   /** A running restore resumes after the next start. */
@@ -110,10 +110,11 @@ export class RestoreService {
 
   /** The state of the running restore, or else of the last one. */
   get state(): RestoreState | undefined {
-    const note = this.#progress?.note ?? this.#loaded;
-    if (note === undefined) return undefined;
-    const isOver = hasEnded(note) && this.#options.clock.wallMs() - note.savedMs > TICKET_MS;
-    return { ...note.state, ticketHash: isOver ? undefined : note.request.ticketHash };
+    const saved = this.#progress?.note ?? this.#loaded;
+    if (saved === undefined) return undefined;
+    const isTicketExpired =
+      hasEnded(saved) && this.#options.clock.wallMs() - saved.savedMs > TICKET_MS;
+    return { ...saved.state, ticketHash: isTicketExpired ? undefined : saved.request.ticketHash };
   }
 
   /**
@@ -131,23 +132,23 @@ export class RestoreService {
     const savedMs = clock.wallMs();
     const state = { ...WAITING, since: new Date(savedMs).toISOString() };
     const checkpoint = { clusterId, request, state, savedMs };
-    const progress = new RestoreProgress(this.#notePath, checkpoint, clock);
+    const progress = new RestoreProgress(this.#checkpointPath, checkpoint, clock);
     this.#progress = progress;
     this.#begin(progress, () => removeScratch(this.#scratch));
-    const endMs = clock.monotonicMs() + REFUSAL_MS;
-    const isOpen = (): boolean => UNCHANGED.includes(progress.note.state.phase);
-    while (isOpen() && clock.monotonicMs() < endMs) await this.#pause();
+    const deadlineMs = clock.monotonicMs() + REFUSAL_MS;
+    const isPreparing = (): boolean => READ_ONLY_PHASES.includes(progress.note.state.phase);
+    while (isPreparing() && clock.monotonicMs() < deadlineMs) await this.#pause();
     if (progress.refusal !== undefined) throw progress.refusal;
   }
 
   /** Undefined if the last restore went into another cluster. */
   async #readCheckpoint(): Promise<RestoreCheckpoint | undefined> {
     const { clusterId } = this.#options;
-    const note = await readCheckpoint(this.#notePath);
-    return (note?.clusterId ?? clusterId) === clusterId ? note : undefined;
+    const saved = await readCheckpoint(this.#checkpointPath);
+    return (saved?.clusterId ?? clusterId) === clusterId ? saved : undefined;
   }
 
-  get #notePath(): string {
+  get #checkpointPath(): string {
     return join(this.#options.folder, 'restore.json');
   }
 

@@ -7,7 +7,7 @@
  * destination can still be pruned.
  */
 import { backoffMs, type Clock, type Timers } from '@kvstore/std';
-import { BackupError, ifBackupError } from '../backup-error.ts';
+import { BackupError, ignoreBackupError } from '../backup-error.ts';
 import type { BackupCopier } from '../copy/backup-copier.ts';
 import type { HealthState } from '../health/destination-health.ts';
 import { isFault } from '../health/health-record.ts';
@@ -50,7 +50,7 @@ export class Verifier {
   /** The commit index at the time when the last completed verification was requested. */
   #goal = 0;
   /** The error that prevented a trial restore of the newest backup, or left `#goal` unknown. */
-  #obstacle: BackupError | undefined;
+  #blockingError: BackupError | undefined;
   #failures = 0;
   #retryAtMs = Infinity;
 
@@ -83,18 +83,18 @@ export class Verifier {
    */
   tried(error?: BackupError): void {
     if (error === undefined || isFault(error)) {
-      this.#obstacle = undefined;
+      this.#blockingError = undefined;
       this.#failures = 0;
       this.#retryAtMs = Infinity;
       return;
     }
-    this.#obstacle = error;
+    this.#blockingError = error;
     this.#retryAtMs = this.#options.clock.monotonicMs() + backoffMs(RETRY, this.#failures++);
   }
 
   /** The destination works again, so a failed trial is worth repeating. */
   retrySoon(): void {
-    if (this.#obstacle !== undefined) this.#retryAtMs = -Infinity;
+    if (this.#blockingError !== undefined) this.#retryAtMs = -Infinity;
   }
 
   /** Another history has begun, whose log may be shorter. */
@@ -102,18 +102,27 @@ export class Verifier {
     this.#goal = 0;
   }
 
-  ofFirst(health: HealthState): HealthState {
+  primaryHealth(health: HealthState): HealthState {
     const { target, archive } = this.#options;
-    return this.#judged(health, target, archive.error() ?? health.error ?? this.#obstacle);
+    return this.#reportedHealth(
+      health,
+      target,
+      archive.error() ?? health.error ?? this.#blockingError,
+    );
   }
 
-  ofCopy(health: HealthState, target: BackupTarget): HealthState {
-    return this.#judged(health, target, health.error);
+  copyHealth(health: HealthState, target: BackupTarget): HealthState {
+    return this.#reportedHealth(health, target, health.error);
   }
 
-  #judged(health: HealthState, target: BackupTarget, cause: BackupError | undefined): HealthState {
+  #reportedHealth(
+    health: HealthState,
+    target: BackupTarget,
+    cause: BackupError | undefined,
+  ): HealthState {
     const missing = this.#goal - provenTo(health);
-    const error = target.stall ?? cause ?? (missing > 0 ? behind(target, missing) : undefined);
+    const error =
+      target.stall ?? cause ?? (missing > 0 ? archiveBehind(target, missing) : undefined);
     return error === undefined ? health : { ...health, isRestorable: false, error };
   }
 
@@ -128,7 +137,7 @@ export class Verifier {
     const { target, copy, copier, prove } = this.#options;
     // Push back the next retry now, so that a run that fails before its trial restore is not
     // repeated immediately.
-    this.tried(this.#obstacle);
+    this.tried(this.#blockingError);
     const goal = await this.#commitIndex();
     await this.#untilArchived(goal ?? 0);
     await this.#unlessStalled([target], prove);
@@ -176,7 +185,7 @@ export class Verifier {
     let done: Promise<boolean> | undefined;
     while (!this.#isStopped && targets.every(({ stall }) => stall === undefined)) {
       done ??= work()
-        .catch(ifBackupError)
+        .catch(ignoreBackupError)
         .then(() => true);
       if (await withTimeout(done, POLL_MS, this.#options.timers)) return;
     }
@@ -191,7 +200,7 @@ function provenTo({ point }: HealthState): number {
   return point?.position.index ?? 0;
 }
 
-function behind({ name }: BackupTarget, entries: number): BackupError {
+function archiveBehind({ name }: BackupTarget, entries: number): BackupError {
   return new BackupError(
     'ARCHIVE_BEHIND',
     `${name} is not proven to have the last ${entries} log entries from before the verification`,

@@ -9,14 +9,14 @@ export async function withTimeout<Result>(
   ms: number,
   timers: Timers,
 ): Promise<Result | undefined> {
-  let end = (): void => undefined;
-  const late = new Promise<undefined>((resolve) => {
+  let cancelTimer = (): void => undefined;
+  const timedOut = new Promise<undefined>((resolve) => {
     const timer = timers.after(ms, () => resolve(undefined));
-    end = () => timer.cancel();
+    cancelTimer = () => timer.cancel();
   });
   try {
-    return await Promise.race([work, late]);
+    return await Promise.race([work, timedOut]);
   } finally {
-    end();
+    cancelTimer();
   }
 }

@@ -6,29 +6,29 @@
  * made until it returns.
  */
 import { crash } from '@kvstore/std';
-const LIMIT_MS = 5 * 60_000;
+const TIMEOUT_MS = 5 * 60_000;
 
 export class FileCalls {
-  readonly #limitMs: number;
+  readonly #timeoutMs: number;
   /** Resolves when the call settles, whatever its result. Rejects on timeout. */
   #current: Promise<void> | undefined;
 
-  constructor(limitMs = LIMIT_MS) {
-    this.#limitMs = limitMs;
+  constructor(timeoutMs = TIMEOUT_MS) {
+    this.#timeoutMs = timeoutMs;
   }
 
   /** `call` must make its file system calls sequentially. */
   async run<Result>(call: () => Promise<Result>): Promise<Result> {
     while (this.#current) await this.#current;
     const result = call();
-    const end = result.then(
+    const settled = result.then(
       () => undefined,
       () => undefined,
     );
-    const current = this.#withTimeout(end);
+    const current = this.#withTimeout(settled);
     current.catch(() => undefined);
     this.#current = current;
-    end
+    settled
       .then(() => {
         this.#current = undefined;
       })
@@ -37,12 +37,12 @@ export class FileCalls {
     return result;
   }
 
-  #withTimeout(end: Promise<void>): Promise<void> {
+  #withTimeout(settled: Promise<void>): Promise<void> {
     return new Promise((resolve, reject) => {
       const timer = setTimeout(() => {
-        reject(new Error(`the file system has not answered for ${this.#limitMs / 1000} s`));
-      }, this.#limitMs);
-      end
+        reject(new Error(`the file system has not answered for ${this.#timeoutMs / 1000} s`));
+      }, this.#timeoutMs);
+      settled
         .then(() => {
           clearTimeout(timer);
           resolve();

@@ -178,7 +178,7 @@ export class FolderTarget implements BackupTarget {
   /** False if the directory does not exist. `directory` is relative, `.` for the folder itself. */
   async #hasDirectory(directory: string): Promise<boolean> {
     await this.#checkRoot();
-    for (const path of this.#below(directory)) {
+    for (const path of this.#directoriesTo(directory)) {
       try {
         if (!(await this.#calls.run(() => lstat(path))).isDirectory()) throw linkError(path);
       } catch (error) {
@@ -191,7 +191,7 @@ export class FolderTarget implements BackupTarget {
 
   /** Returns the directories in sync order: from the deepest up to the folder itself. */
   async #makeDirectories(directory: string): Promise<readonly string[]> {
-    const paths = this.#below(directory);
+    const paths = this.#directoriesTo(directory);
     for (const path of paths) {
       await this.#try('write to', () => makeDirectory(path));
       if (!(await this.#try('use', () => lstat(path))).isDirectory()) throw linkError(path);
@@ -200,7 +200,7 @@ export class FolderTarget implements BackupTarget {
   }
 
   /** Every directory on the way to `directory`, from the first one below the folder. */
-  #below(directory: string): string[] {
+  #directoriesTo(directory: string): string[] {
     const names = directory.split('/').filter((name) => name !== '' && name !== '.');
     return names.map((_, index) => join(this.#root, ...names.slice(0, index + 1)));
   }
@@ -208,7 +208,7 @@ export class FolderTarget implements BackupTarget {
   async #write(file: FileHandle, parts: AsyncIterable<Uint8Array>): Promise<void> {
     let unsynced = 0;
     for await (const part of parts) {
-      await this.#try('write to', () => writeWhole(file, part));
+      await this.#try('write to', () => writeAll(file, part));
       unsynced += part.length;
       if (unsynced < SYNC_BYTES) continue;
       await this.#try('write to', () => file.datasync());
@@ -246,7 +246,7 @@ export class FolderTarget implements BackupTarget {
   }
 }
 
-async function writeWhole(file: FileHandle, bytes: Uint8Array): Promise<void> {
+async function writeAll(file: FileHandle, bytes: Uint8Array): Promise<void> {
   for (let done = 0; done < bytes.length;) {
     const { bytesWritten } = await file.write(bytes, done);
     if (bytesWritten === 0) throw new Error('nothing was written');

@@ -6,20 +6,20 @@
  */
 
 export const ABANDONED_AFTER_MS = 86_400_000;
-const SECOND_LOOK_MS = 3_600_000;
+const RESCAN_MS = 3_600_000;
 
 export class Leftovers {
   #suspects: ReadonlySet<string> = new Set();
-  #lookedMs = -Infinity;
+  #scannedAtMs = -Infinity;
 
   /**
    * Returns true, and records the time, if a scan is due: once a day, or an hour after a scan that
    * found suspects.
    */
-  beginLook(): boolean {
-    const pauseMs = this.#suspects.size === 0 ? ABANDONED_AFTER_MS : SECOND_LOOK_MS;
-    if (performance.now() - this.#lookedMs < pauseMs) return false;
-    this.#lookedMs = performance.now();
+  tryBeginScan(): boolean {
+    const pauseMs = this.#suspects.size === 0 ? ABANDONED_AFTER_MS : RESCAN_MS;
+    if (performance.now() - this.#scannedAtMs < pauseMs) return false;
+    this.#scannedAtMs = performance.now();
     return true;
   }
 

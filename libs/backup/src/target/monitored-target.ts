@@ -47,15 +47,15 @@ export class MonitoredTarget implements BackupTarget {
   }
 
   put(path: string, parts: AsyncIterable<Uint8Array>, bytes?: number): Promise<void> {
-    return this.#timed((call) => this.#target.put(path, this.#supplied(parts, call), bytes));
+    return this.#timed((call) => this.#target.put(path, this.#monitorUpload(parts, call), bytes));
   }
 
   get(path: string, offset?: number, buffer?: Uint8Array): AsyncIterable<Uint8Array> {
-    return this.#received(this.#target.get(path, offset, buffer));
+    return this.#monitorDownload(this.#target.get(path, offset, buffer));
   }
 
   list(prefix: string, after?: string): AsyncIterable<StoredObject> {
-    return this.#received(this.#target.list(prefix, after));
+    return this.#monitorDownload(this.#target.list(prefix, after));
   }
 
   remove(path: string): Promise<void> {
@@ -76,7 +76,7 @@ export class MonitoredTarget implements BackupTarget {
     }
   }
 
-  async *#supplied(parts: AsyncIterable<Uint8Array>, call: Call): AsyncGenerator<Uint8Array> {
+  async *#monitorUpload(parts: AsyncIterable<Uint8Array>, call: Call): AsyncGenerator<Uint8Array> {
     let bytes = 0;
     call.overdueAtMs = Infinity;
     try {
@@ -91,7 +91,7 @@ export class MonitoredTarget implements BackupTarget {
     }
   }
 
-  async *#received<Item>(items: AsyncIterable<Item>): AsyncGenerator<Item> {
+  async *#monitorDownload<Item>(items: AsyncIterable<Item>): AsyncGenerator<Item> {
     const call = { overdueAtMs: this.#deadline(0) };
     this.#calls.add(call);
     try {

@@ -20,7 +20,7 @@ export interface MountGuardOptions {
   readonly clusterId: string;
 }
 
-const noteSchema = z.object({ folder: z.string(), isMounted: z.boolean() });
+const stateSchema = z.object({ folder: z.string(), isMounted: z.boolean() });
 
 export class MountGuard {
   readonly #root: string;
@@ -44,8 +44,8 @@ export class MountGuard {
   async check(found: Stats): Promise<void> {
     if (found.dev === this.#inUse?.dev && found.ino === this.#inUse.ino) return;
     const { notePath, clusterId } = this.#options;
-    const note = await readStateFile(notePath, noteSchema);
-    const wasMounted = note?.folder === this.#root && note.isMounted;
+    const saved = await readStateFile(notePath, stateSchema);
+    const wasMounted = saved?.folder === this.#root && saved.isMounted;
     const isMounted = (await stat(dirname(await realpath(this.#root)))).dev !== found.dev;
     const isSuspect = !isMounted && (wasMounted || this.#inUse !== undefined);
     if (isSuspect && !(await readdir(this.#root)).some(isClusterId)) {

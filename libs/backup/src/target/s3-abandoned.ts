@@ -24,7 +24,7 @@ export class AbandonedUploads {
   async clean(folder: string): Promise<void> {
     if (folder !== this.#folder) this.#leftovers = new Leftovers();
     this.#folder = folder;
-    if (!this.#leftovers.beginLook()) return;
+    if (!this.#leftovers.tryBeginScan()) return;
     // Errors are ignored, because a failed cleanup must not block a backup. Some servers cannot
     // list uploads, and some users lack the permission.
     await this.#clean(folder).catch(() => undefined);
@@ -36,8 +36,8 @@ export class AbandonedUploads {
     const Bucket = this.#bucket;
     const listing = new sdk.ListMultipartUploadsCommand({ Bucket, Prefix: folder });
     const { Uploads = [] } = await client.send(listing);
-    const before = Date.now() - ABANDONED_AFTER_MS;
-    const old = Uploads.filter(({ Initiated }) => Initiated && Initiated.getTime() <= before);
+    const cutoffMs = Date.now() - ABANDONED_AFTER_MS;
+    const old = Uploads.filter(({ Initiated }) => Initiated && Initiated.getTime() <= cutoffMs);
     const abandoned = this.#leftovers.confirm(old.flatMap(({ UploadId }) => UploadId ?? []));
     for (const { Key, UploadId = '' } of old) {
       if (!abandoned.includes(UploadId)) continue;

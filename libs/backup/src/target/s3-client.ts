@@ -65,16 +65,16 @@ const AMAZON = /(^|\.)amazonaws\.com(\.cn)?$/;
 
 export async function s3Access(settings: S3Settings, limits: S3Limits): Promise<S3Access> {
   const { credentials } = settings;
-  const { endpoint, region: named } = await s3Location(settings, process.env);
-  const isForeign = endpoint !== undefined && !AMAZON.test(checkedUrl(endpoint).hostname);
-  const region = named ?? (isForeign ? 'us-east-1' : undefined);
+  const { endpoint, region: configuredRegion } = await s3Location(settings, process.env);
+  const isNonAws = endpoint !== undefined && !AMAZON.test(checkedUrl(endpoint).hostname);
+  const region = configuredRegion ?? (isNonAws ? 'us-east-1' : undefined);
   const { customUserAgent, requestHandler } = awsOptions();
   const config: S3.S3ClientConfig = {
     ...(endpoint !== undefined && { endpoint }),
     ...(region !== undefined && { region }),
     ...(credentials && { credentials }),
     // Non-AWS servers seldom have a host name for each bucket, and refuse newer checksums.
-    ...(isForeign && { forcePathStyle: true, requestChecksumCalculation: 'WHEN_REQUIRED' }),
+    ...(isNonAws && { forcePathStyle: true, requestChecksumCalculation: 'WHEN_REQUIRED' }),
     // Objects have checksums of their own, which also cover resumed downloads.
     responseChecksumValidation: 'WHEN_REQUIRED',
     maxAttempts: limits.attempts,
@@ -92,7 +92,7 @@ export async function s3Access(settings: S3Settings, limits: S3Limits): Promise<
     import('@aws-sdk/lib-storage'),
   ]);
   const client = new sdk.S3Client(config);
-  if (isForeign) sendContentMd5(client);
+  if (isNonAws) sendContentMd5(client);
   return { client, sdk, storage };
 }
 

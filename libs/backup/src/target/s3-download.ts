@@ -23,11 +23,11 @@ export async function* download(
   let IfMatch: string | undefined;
   let failure: unknown;
   // Progress resets the count. The loop still ends, because the object is finite.
-  for (let fruitless = 0; fruitless < attempts; fruitless++) {
-    if (fruitless > 0) await pause(backoffMs(RETRY, fruitless - 1));
-    let answer: GetObjectCommandOutput;
+  for (let failures = 0; failures < attempts; failures++) {
+    if (failures > 0) await pause(backoffMs(RETRY, failures - 1));
+    let response: GetObjectCommandOutput;
     try {
-      answer = await request({
+      response = await request({
         ...(at > 0 && { Range: `bytes=${at}-` }),
         ...(IfMatch && { IfMatch }),
       });
@@ -36,16 +36,16 @@ export async function* download(
       if (s3Status(error) === 416) return;
       throw error;
     }
-    if (at > 0 && answer.ContentRange?.startsWith(`bytes ${at}-`) !== true) {
-      (answer.Body as Readable).destroy();
+    if (at > 0 && response.ContentRange?.startsWith(`bytes ${at}-`) !== true) {
+      (response.Body as Readable).destroy();
       throw new Error('the server did not return the requested byte range');
     }
-    IfMatch = answer.ETag;
-    const end = at + (answer.ContentLength ?? Number.NaN);
+    IfMatch = response.ETag;
+    const end = at + (response.ContentLength ?? Number.NaN);
     try {
-      for await (const bytes of answer.Body as Readable as AsyncIterable<Uint8Array>) {
+      for await (const bytes of response.Body as Readable as AsyncIterable<Uint8Array>) {
         at += bytes.length;
-        fruitless = 0;
+        failures = 0;
         yield bytes;
       }
       failure = new Error(`the object ends at ${at} instead of ${end}`);

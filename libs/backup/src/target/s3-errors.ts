@@ -7,91 +7,91 @@
 import { systemCodeOf } from '@kvstore/std';
 import { BackupError, type BackupErrorCode } from '../backup-error.ts';
 
-type Meaning = readonly [code: BackupErrorCode, message: string, remedy: string];
+type Diagnosis = readonly [code: BackupErrorCode, message: string, remedy: string];
 
-const CREDENTIALS: Meaning = [
+const CREDENTIALS: Diagnosis = [
   'TARGET_DENIED',
   'the credentials are refused',
   'Correct the access key and its secret, or renew them.',
 ];
-const NO_CREDENTIALS: Meaning = [
+const NO_CREDENTIALS: Diagnosis = [
   'TARGET_DENIED',
   'there are no credentials',
   'Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or give the machine a role.',
 ];
-const PERMISSION: Meaning = [
+const PERMISSION: Diagnosis = [
   'TARGET_DENIED',
   'a permission is missing',
   'Allow s3:ListBucket, s3:GetObject, s3:PutObject, s3:DeleteObject and s3:AbortMultipartUpload.',
 ];
-const NO_BUCKET: Meaning = [
+const NO_BUCKET: Diagnosis = [
   'TARGET_INVALID',
   'there is no such bucket',
   'Create the bucket, or correct its name.',
 ];
-const REGION: Meaning = [
+const REGION: Diagnosis = [
   'TARGET_INVALID',
   'the bucket is in another region',
   'Set the region of the bucket.',
 ];
-const NO_REGION: Meaning = [
+const NO_REGION: Diagnosis = [
   'TARGET_INVALID',
   'no valid region is set',
   'Set the region of the bucket.',
 ];
-const NO_HOST: Meaning = [
+const NO_HOST: Diagnosis = [
   'TARGET_INVALID',
   'the host name cannot be resolved',
   'Correct the endpoint or the region.',
 ];
-const NOT_S3: Meaning = [
+const NOT_S3: Diagnosis = [
   'TARGET_INVALID',
   'the endpoint is not an S3 server',
   'Correct the endpoint: it must be the address of the S3 API, not of a web console.',
 ];
-const CERTIFICATE: Meaning = [
+const CERTIFICATE: Diagnosis = [
   'TARGET_INVALID',
   'the certificate of the server is not trusted',
   'Set NODE_EXTRA_CA_CERTS to the file that contains its CA certificate.',
 ];
-const CLOCK: Meaning = [
+const CLOCK: Diagnosis = [
   'TARGET_DENIED',
   'the clocks of this machine and of the server differ',
   'Set the clock of this machine.',
 ];
-const FULL: Meaning = [
+const FULL: Diagnosis = [
   'TARGET_FULL',
   'the server is full, or a quota is used up',
   'Free up space there, or keep fewer backups.',
 ];
-const REPLACED: Meaning = [
+const REPLACED: Diagnosis = [
   'TARGET_UNREACHABLE',
   'the object was replaced while it was being read',
   'Repeat it.',
 ];
-const UNREACHABLE: Meaning = [
+const UNREACHABLE: Diagnosis = [
   'TARGET_UNREACHABLE',
   'the server is not responding correctly',
   'Check that it is running and reachable from this machine.',
 ];
 /** Swift answers 503 when its disks are full, as it does when it is overloaded. */
-const FAILING: Meaning = [
+const FAILING: Diagnosis = [
   'TARGET_UNREACHABLE',
   'the server is not responding correctly',
   'Check its log: it may be overloaded, or out of space.',
 ];
-const ARCHIVED: Meaning = [
+const ARCHIVED: Diagnosis = [
   'TARGET_INVALID',
   'the object is in an archive',
   'Restore it from the archive first, and exclude backups from the rule that archives them.',
 ];
-const REFUSED: Meaning = [
+const REFUSED: Diagnosis = [
   'TARGET_INVALID',
   'the server refuses the request',
   'Check that the server supports the feature mentioned in its message.',
 ];
 
-const MEANINGS: ReadonlyMap<string, Meaning> = new Map([
+const DIAGNOSES: ReadonlyMap<string, Diagnosis> = new Map([
   ['InvalidAccessKeyId', CREDENTIALS],
   ['SignatureDoesNotMatch', CREDENTIALS],
   ['InvalidToken', CREDENTIALS],
@@ -134,7 +134,7 @@ const MESSAGE_LENGTH_MAX = 200;
 /** `target` is the target's name, for the message. */
 export function s3Error(error: unknown, target: string): BackupError {
   if (error instanceof BackupError) return error;
-  const [code, message, remedy] = meaningOf(error);
+  const [code, message, remedy] = diagnose(error);
   const detail = detailOf(error);
   return new BackupError(code, `${target}: ${message} (${detail})`, remedy, error);
 }
@@ -150,10 +150,10 @@ export function s3Status(error: unknown): number | undefined {
   return metadata?.httpStatusCode;
 }
 
-function meaningOf(error: unknown): Meaning {
+function diagnose(error: unknown): Diagnosis {
   const { name, code, message } = error as Partial<Record<'name' | 'code' | 'message', unknown>>;
   for (const word of [name, code, systemCodeOf(error)]) {
-    const known = typeof word === 'string' ? MEANINGS.get(word) : undefined;
+    const known = typeof word === 'string' ? DIAGNOSES.get(word) : undefined;
     if (known) return known;
   }
   if (/^(Region is missing|Invalid region)/.test(String(message))) return NO_REGION;

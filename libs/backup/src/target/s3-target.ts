@@ -18,8 +18,8 @@ import { notS3Error, s3Error, s3Status } from './s3-errors.ts';
 
 const PART_BYTES = 8 * 1024 * 1024;
 /** Below S3's limit of 10,000 parts, to leave room for an object that exceeds its estimated size. */
-const PARTS = 8000;
-const PARTS_AT_A_TIME = 2;
+const PARTS_MAX = 8000;
+const PART_CONCURRENCY = 2;
 
 export async function openS3Target(
   settings: S3Settings,
@@ -80,21 +80,21 @@ class S3Target implements BackupTarget {
     const upload = new this.#access.storage.Upload({
       client: this.#access.client,
       params: {
-        ...this.#at(path),
+        ...this.#locationOf(path),
         Body: Readable.from(source(), { highWaterMark: 1 }),
       },
-      partSize: Math.max(PART_BYTES, Math.ceil(bytes / PARTS)),
-      queueSize: PARTS_AT_A_TIME,
+      partSize: Math.max(PART_BYTES, Math.ceil(bytes / PARTS_MAX)),
+      queueSize: PART_CONCURRENCY,
     });
-    let tag: string | undefined;
+    let etag: string | undefined;
     try {
-      tag = (await upload.done()).ETag;
+      etag = (await upload.done()).ETag;
     } catch (error) {
       // Check where the error came from, because a failed upload also surfaces as an error in the
       // source.
       throw error === sourceFailure ? error : s3Error(error, this.name);
     }
-    if (tag === undefined) throw notS3Error(this.name);
+    if (etag === undefined) throw notS3Error(this.name);
   }
 
   async *get(path: string, offset = 0): AsyncGenerator<Uint8Array> {
@@ -102,7 +102,7 @@ class S3Target implements BackupTarget {
     const { client, sdk } = this.#access;
     try {
       yield* download(
-        (range) => client.send(new sdk.GetObjectCommand({ ...this.#at(path), ...range })),
+        (range) => client.send(new sdk.GetObjectCommand({ ...this.#locationOf(path), ...range })),
         offset,
         this.#attempts,
       );
@@ -132,13 +132,13 @@ class S3Target implements BackupTarget {
         const path = Key.slice(this.#prefix.length);
         // Skip unrelated objects, such as the empty folder markers that web consoles create.
         if (!isObjectPath(path)) continue;
-        if (path <= last) throw this.#listsBadly('its listing is not sorted');
+        if (path <= last) throw this.#badListingError('its listing is not sorted');
         last = path;
         if (path > after) yield { path, bytes: Size };
       }
       const { IsTruncated, NextContinuationToken: next } = page;
       if (IsTruncated && (!next || next === ContinuationToken)) {
-        throw this.#listsBadly('its listing does not advance to the next page');
+        throw this.#badListingError('its listing does not advance to the next page');
       }
       ContinuationToken = IsTruncated ? next : undefined;
     } while (ContinuationToken !== undefined);
@@ -148,7 +148,7 @@ class S3Target implements BackupTarget {
     checkObjectPath(path);
     const { client, sdk } = this.#access;
     try {
-      await client.send(new sdk.DeleteObjectCommand(this.#at(path)));
+      await client.send(new sdk.DeleteObjectCommand(this.#locationOf(path)));
     } catch (error) {
       // Amazon answers 204 for an object that is not there. Others answer 404, with or without a code.
       const isGone = s3Status(error) === 404 && (error as Error).name !== 'NoSuchBucket';
@@ -161,7 +161,7 @@ class S3Target implements BackupTarget {
     return Promise.resolve();
   }
 
-  #at(path: string): { readonly Bucket: string; readonly Key: string } {
+  #locationOf(path: string): { readonly Bucket: string; readonly Key: string } {
     return { Bucket: this.#bucket, Key: this.#prefix + path };
   }
 
@@ -174,8 +174,8 @@ class S3Target implements BackupTarget {
   }
 
   /** A bad listing is an error, because the files of a backup missing from it would be pruned. */
-  #listsBadly(how: string): BackupError {
+  #badListingError(reason: string): BackupError {
     const remedy = 'Use a general purpose bucket, and a server that lists as S3 does.';
-    return new BackupError('TARGET_INVALID', `${this.name}: ${how}`, remedy);
+    return new BackupError('TARGET_INVALID', `${this.name}: ${reason}`, remedy);
   }
 }

@@ -32,15 +32,15 @@ export class UnfinishedFiles {
     await makeDirectory(this.#directory);
     const path = join(this.#directory, randomUUID());
     const file = await open(path, 'wx', 0o600);
-    if (this.#leftovers.beginLook()) {
+    if (this.#leftovers.tryBeginScan()) {
       // Errors are ignored, because a failed cleanup must not block a backup.
       await this.#clean(file).catch(() => undefined);
     }
     return { path, file };
   }
 
-  async #clean(justMade: FileHandle): Promise<void> {
-    const { mtimeMs: nowMs } = await justMade.stat();
+  async #clean(newFile: FileHandle): Promise<void> {
+    const { mtimeMs: nowMs } = await newFile.stat();
     const old: string[] = [];
     for (const name of await readdir(this.#directory)) {
       const path = join(this.#directory, name);

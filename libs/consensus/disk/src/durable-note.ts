@@ -29,7 +29,7 @@ export class DurableNote {
   #written = 0;
   #writing: Promise<void> | undefined;
   /** Throttle timer, started with each write. No other write begins until it fires. */
-  #pause: Timer | undefined;
+  #throttle: Timer | undefined;
 
   private constructor(
     file: DiskFile | undefined,
@@ -69,7 +69,7 @@ export class DurableNote {
    */
   write(sequence: number): void {
     this.#wanted = sequence;
-    if (this.#pause === undefined) this.#writeOnce();
+    if (this.#throttle === undefined) this.#maybeWrite();
   }
 
   /**
@@ -82,17 +82,17 @@ export class DurableNote {
   }
 
   async close(): Promise<void> {
-    this.#pause?.cancel();
+    this.#throttle?.cancel();
     await this.#writing;
     await this.#file?.close();
   }
 
-  #writeOnce(): void {
+  #maybeWrite(): void {
     if (this.#file === undefined || this.#writing !== undefined) return;
     if (this.#written === this.#wanted) return;
-    this.#pause = this.#timers.after(PERIOD_MS, () => {
-      this.#pause = undefined;
-      this.#writeOnce();
+    this.#throttle = this.#timers.after(PERIOD_MS, () => {
+      this.#throttle = undefined;
+      this.#maybeWrite();
     });
     this.#writing = this.#write(this.#file, this.#wanted);
   }
@@ -101,12 +101,12 @@ export class DurableNote {
     try {
       await file.write(0, encodeNote(sequence));
     } catch (error) {
-      const isPassing = error instanceof DiskError && error.retryable;
-      if (!isPassing) this.#onError(error);
+      const isTransient = error instanceof DiskError && error.retryable;
+      if (!isTransient) this.#onError(error);
     }
     this.#written = sequence;
     this.#writing = undefined;
-    if (this.#pause === undefined) this.#writeOnce();
+    if (this.#throttle === undefined) this.#maybeWrite();
   }
 }
 

@@ -79,7 +79,7 @@ export class EntryIndex {
     assert(entry.index <= this.#last.index + 1, 'a gap in the log');
     segment.lowestIndex = Math.min(segment.lowestIndex, entry.index);
     const cuts = entry.index <= this.#last.index;
-    if (cuts) this.#cut(entry.index);
+    if (cuts) this.#truncateFrom(entry.index);
     this.#spans.extend(entry.index, entry.term);
     if (entry.kind === EntryKind.configuration) {
       this.#configurations.push({ ...entry, body: entry.body.slice() });
@@ -138,7 +138,7 @@ export class EntryIndex {
     this.#endSegment = undefined;
   }
 
-  #cut(index: LogIndex): void {
+  #truncateFrom(index: LogIndex): void {
     this.#cuts += 1;
     this.#spans.truncate(logIndex(index - 1));
     while ((this.#places.at(-1)?.index ?? 0) >= index) this.#places.pop();

@@ -89,7 +89,7 @@ export class HardStateFile implements HardStateStore {
   #failure: LogError | undefined;
   #closed = false;
   readonly #retry: SpaceRetry;
-  #last: Promise<void> = Promise.resolve();
+  #queueTail: Promise<void> = Promise.resolve();
 
   constructor(
     slots: SlotFile,
@@ -161,7 +161,7 @@ export class HardStateFile implements HardStateStore {
     if (this.#closed) return;
     this.#closed = true;
     this.#retry.stop();
-    await this.#last.catch(() => undefined);
+    await this.#queueTail.catch(() => undefined);
     await this.#slots.close();
   }
 
@@ -170,8 +170,8 @@ export class HardStateFile implements HardStateStore {
   }
 
   #enqueue(write: () => Promise<void>): Promise<void> {
-    const saved = this.#last.then(() => this.#write(write));
-    this.#last = saved.catch(() => undefined);
+    const saved = this.#queueTail.then(() => this.#write(write));
+    this.#queueTail = saved.catch(() => undefined);
     return saved;
   }
 

@@ -95,7 +95,10 @@ export class LogCipher {
     target.set(entry.body);
     target.set(new ByteWriter(CHAIN_BYTES).u64(entry.chain).view(), length);
     const plain = target.subarray(0, length + CHAIN_BYTES);
-    target.set(this.#cipher.seal(this.#nonce, plain, placeOf(entry, sequence)), NONCE_BYTES);
+    target.set(
+      this.#cipher.seal(this.#nonce, plain, associatedDataOf(entry, sequence)),
+      NONCE_BYTES,
+    );
     target.set(this.#nonce);
     const body = target.subarray(0, length + CIPHER_OVERHEAD_BYTES);
     return { index, term, kind, chain: NO_CHAIN, body };
@@ -106,7 +109,11 @@ export class LogCipher {
     const { index, term, kind, body } = stored;
     if (body.length < CIPHER_OVERHEAD_BYTES) return undefined;
     const nonce = body.subarray(0, NONCE_BYTES);
-    const plain = this.#cipher.open(nonce, body.subarray(NONCE_BYTES), placeOf(stored, sequence));
+    const plain = this.#cipher.open(
+      nonce,
+      body.subarray(NONCE_BYTES),
+      associatedDataOf(stored, sequence),
+    );
     if (plain === undefined) return undefined;
     const end = plain.length - CHAIN_BYTES;
     const entryChain = chain(new ByteReader(plain.subarray(end)).u64());
@@ -114,7 +121,7 @@ export class LogCipher {
   }
 }
 
-function placeOf({ index, term, kind }: Entry, sequence: number): Uint8Array {
+function associatedDataOf({ index, term, kind }: Entry, sequence: number): Uint8Array {
   return new ByteWriter(25).u64(sequence).u64(index).u64(term).u8(kind).view();
 }
 

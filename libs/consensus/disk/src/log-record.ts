@@ -36,7 +36,7 @@ const MAGIC = 0x4b56_5231;
 const CHECKED_FROM = 8;
 const BODY_LENGTH_MASK = 0xff_ffff;
 const TWO_32 = 0x1_0000_0000;
-const COUNTS_FROM = 16;
+const U64_FIELDS_OFFSET = 16;
 /** High word of 2^53-1. */
 const HIGH_WORD_MAX = 0x1f_ffff;
 
@@ -123,7 +123,7 @@ export function decodeRecord(
   if (view.getUint32(4) !== headerChecksum(header, fingerprint)) {
     return { kind: 'bad', reason: 'the checksum of the record header does not match' };
   }
-  if (!hasCounts(view)) {
+  if (!hasSafeIntegers(view)) {
     return { kind: 'bad', reason: 'a number in the record header is above 2^53-1' };
   }
   const kind = view.getUint8(8);
@@ -164,7 +164,7 @@ export function findHeader(
   const view = new DataView(header.buffer, header.byteOffset, RECORD_HEADER_BYTES);
   if (view.getUint32(0) !== MAGIC) return undefined;
   if (view.getUint32(4) !== headerChecksum(header, fingerprint)) return undefined;
-  return hasCounts(view) ? readHeader(view) : undefined;
+  return hasSafeIntegers(view) ? readHeader(view) : undefined;
 }
 
 function readHeader(view: DataView): RecordHeader {
@@ -177,8 +177,8 @@ function readHeader(view: DataView): RecordHeader {
 }
 
 /** Whether all numbers are at most 2^53-1, as in every header that was written. */
-function hasCounts(view: DataView): boolean {
-  for (let at = COUNTS_FROM; at < RECORD_HEADER_BYTES; at += 8) {
+function hasSafeIntegers(view: DataView): boolean {
+  for (let at = U64_FIELDS_OFFSET; at < RECORD_HEADER_BYTES; at += 8) {
     if (view.getUint32(at) > HIGH_WORD_MAX) return false;
   }
   return true;

@@ -79,8 +79,8 @@ export async function recoverSegments(
   const all = (await disk.list(directory)).filter(isSegmentName);
   const names = all.filter((name) => firstSequenceOf(name) >= stored.firstSequence);
   if (names.length < all.length) {
-    const left = all.slice(0, all.length - names.length);
-    for (const name of left) await disk.unlink(joinPath(directory, name));
+    const leftovers = all.slice(0, all.length - names.length);
+    for (const name of leftovers) await disk.unlink(joinPath(directory, name));
     await disk.syncDirectory(directory);
   }
   const recovery = new LogRecovery(files, durableSequence, stored, damage);
@@ -88,7 +88,7 @@ export async function recoverSegments(
     for (const [number, name] of names.entries()) {
       await recovery.readSegment(name, names[number + 1]);
     }
-    recovery.mustReachMark();
+    recovery.expectMarkReached();
   } catch (error) {
     await damage.accept(error);
     await recovery.cutOffDamage(names);
@@ -151,9 +151,9 @@ class LogRecovery {
     }
   }
 
-  mustReachMark(): void {
+  expectMarkReached(): void {
     if (this.#nextSequence <= this.#markSequence) {
-      throw this.#corrupt(this.#directory, this.#beyondMark());
+      throw this.#corrupt(this.#directory, this.#endsBeforeMarkMessage());
     }
   }
 
@@ -239,14 +239,16 @@ class LogRecovery {
       if (entry === undefined) throw this.#corrupt(segment.path, 'the record cannot be decrypted');
       const record = entry === decoded.record.entry ? decoded.record : { ...decoded.record, entry };
       const follows = entry.index === this.#index.last.index + 1;
-      const previous = follows ? this.#index.last : await this.#before(segment, entry.index);
+      const previous = follows
+        ? this.#index.last
+        : await this.#positionBefore(segment, entry.index);
       this.#check(segment, record, previous);
-      this.#take(record, segment);
+      this.#accept(record, segment);
     }
     return { kind: 'unused' };
   }
 
-  #take(record: LogRecord, segment: LogSegment): void {
+  #accept(record: LogRecord, segment: LogSegment): void {
     if (record.synced !== this.#synced) {
       this.#synced = record.synced;
       this.#groupOffset = this.#offset;
@@ -272,7 +274,7 @@ class LogRecovery {
   }
 
   /** The position before `index`, for an entry that replaces the end of the log from there on. */
-  async #before(segment: LogSegment, index: LogIndex): Promise<LogPosition | undefined> {
+  async #positionBefore(segment: LogSegment, index: LogIndex): Promise<LogPosition | undefined> {
     const { base, last } = this.#index;
     if (index === base.index + 1) return base;
     if (index <= base.index || index > last.index) return undefined;
@@ -302,7 +304,7 @@ class LogRecovery {
       throw this.#corrupt(segment.path, what);
     }
     if (this.#nextSequence <= this.#markSequence) {
-      throw this.#corrupt(segment.path, `${describe(end)}; ${this.#beyondMark()}`);
+      throw this.#corrupt(segment.path, `${describe(end)}; ${this.#endsBeforeMarkMessage()}`);
     }
     if (this.#acknowledged > this.#index.last.index) {
       const what = `${describe(end)}, but entry ${this.#acknowledged} had been acknowledged`;
@@ -329,7 +331,7 @@ class LogRecovery {
     }
   }
 
-  #beyondMark(): string {
+  #endsBeforeMarkMessage(): string {
     return (
       `the log ends after record ${this.#nextSequence - 1}, ` +
       `but record ${this.#markSequence} was durable`

@@ -35,7 +35,7 @@ export interface SpareFile {
  * directory. So a file with a segment's name always has a whole header. A crash before the rename
  * leaves a spare. An empty segment of the same name is replaced.
  *
- * `untilSpace` retries an operation that failed for lack of space or resources.
+ * `retryOnNoSpace` retries an operation that failed for lack of space or resources.
  */
 export async function beginSegment(
   disk: Disk,
@@ -47,7 +47,7 @@ export async function beginSegment(
     readonly previous: LogPosition;
     readonly key: DataKey | undefined;
   },
-  untilSpace: (operation: () => Promise<void>) => Promise<void>,
+  retryOnNoSpace: (operation: () => Promise<void>) => Promise<void>,
 ): Promise<LogSegment> {
   const { label, firstSequence, previous, key } = identity;
   const { bytes } = spare;
@@ -55,12 +55,12 @@ export async function beginSegment(
   const path = joinPath(directory, segmentName(firstSequence));
   const seal = cipher?.seal;
   const header = encodeHeader({ label, firstSequence, previous, segmentBytes: bytes, seal });
-  await untilSpace(async () => {
+  await retryOnNoSpace(async () => {
     await spare.file.write(0, header.bytes);
     await spare.file.sync();
   });
   let isRenamed = false;
-  await untilSpace(async () => {
+  await retryOnNoSpace(async () => {
     // Undo the rename before a retry: after a sync that failed for lack of space, another sync
     // alone does not prove that the new name is durable.
     if (isRenamed) await disk.rename(path, spare.path);

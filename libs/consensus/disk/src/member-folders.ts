@@ -17,24 +17,24 @@ const IDENTITY = 'identity.json';
 const PARTS = ['consensus', 'storage'];
 
 /** Copies the node's identity to both consensus and storage. The folder must not be in use. */
-export async function prepareMember(alone: string): Promise<void> {
-  const identity = readFileSync(join(alone, IDENTITY));
+export async function prepareMember(standaloneFolder: string): Promise<void> {
+  const identity = readFileSync(join(standaloneFolder, IDENTITY));
   for (const part of PARTS) {
-    const path = join(alone, part, IDENTITY);
+    const path = join(standaloneFolder, part, IDENTITY);
     replaceFileSync(path, identity, { mode: 0o600 });
-    await new NodeDisk(join(alone, part)).syncDirectory('');
+    await new NodeDisk(join(standaloneFolder, part)).syncDirectory('');
   }
 }
 
 /** `to` is the member's folder. Rejects with the system error if the move fails. */
-export async function moveMember(alone: string, to: string): Promise<void> {
-  renameSync(alone, to);
+export async function moveMember(standaloneFolder: string, to: string): Promise<void> {
+  renameSync(standaloneFolder, to);
   await new NodeDisk(dirname(to)).syncDirectory('');
 }
 
 /** Call only after the folder's lock is released, because releasing the lock accesses the lock files. */
 export function clearMember(folder: string): void {
-  for (const left of [IDENTITY, `${IDENTITY}.new`, 'lock', 'lock-journal']) {
-    rmSync(join(folder, left), { force: true });
+  for (const leftover of [IDENTITY, `${IDENTITY}.new`, 'lock', 'lock-journal']) {
+    rmSync(join(folder, leftover), { force: true });
   }
 }

@@ -126,9 +126,9 @@ export class NodeDisk implements Disk {
       this.#calls.open(absolute, 'r', done),
     );
     try {
-      await once(`sync directory ${absolute}`, (done) => this.#calls.fsync(descriptor, done));
+      await callOnce(`sync directory ${absolute}`, (done) => this.#calls.fsync(descriptor, done));
     } finally {
-      await once(`close directory ${absolute}`, (done) => this.#calls.close(descriptor, done));
+      await callOnce(`close directory ${absolute}`, (done) => this.#calls.close(descriptor, done));
     }
   }
 
@@ -237,7 +237,9 @@ class NodeFile implements DiskFile {
     this.#assertOpen();
     this.#assertSyncable();
     try {
-      await once(`sync ${this.#absolute}`, (done) => this.#calls.fdatasync(this.#descriptor, done));
+      await callOnce(`sync ${this.#absolute}`, (done) =>
+        this.#calls.fdatasync(this.#descriptor, done),
+      );
     } catch (error) {
       this.#syncFailed(error);
       throw error;
@@ -249,7 +251,7 @@ class NodeFile implements DiskFile {
     this.#closed = true;
     for (const descriptor of [await this.#durable, this.#descriptor]) {
       if (descriptor === undefined) continue;
-      await once(`close ${this.#absolute}`, (done) => this.#calls.close(descriptor, done));
+      await callOnce(`close ${this.#absolute}`, (done) => this.#calls.close(descriptor, done));
     }
   }
 
@@ -309,15 +311,15 @@ function call<Result = void>(
   pausesMs: readonly number[] = PAUSES_MS,
 ): Promise<Result> {
   return new Promise((resolve, reject) => {
-    let repeated = 0;
+    let retries = 0;
     const done: Callback<Result> = (error, result) => {
       if (error === null) {
         resolve(result as Result);
         return;
       }
       const failure = asDiskError(error, what);
-      const isShort = failure instanceof DiskError && failure.code === 'NO_RESOURCES';
-      const pauseMs = isShort ? pausesMs[repeated++] : undefined;
+      const isOutOfResources = failure instanceof DiskError && failure.code === 'NO_RESOURCES';
+      const pauseMs = isOutOfResources ? pausesMs[retries++] : undefined;
       if (pauseMs === undefined) reject(failure);
       else setTimeout(() => start(done), pauseMs);
     };
@@ -325,7 +327,7 @@ function call<Result = void>(
   });
 }
 
-function once(what: string, start: (done: Callback<void>) => void): Promise<void> {
+function callOnce(what: string, start: (done: Callback<void>) => void): Promise<void> {
   return call(what, start, []);
 }
 

@@ -81,7 +81,7 @@ async function openMark(
   if (names.includes(DURABLE_MARK_FILE)) {
     // Why: after a kill, the name of the file may have been only in the page cache.
     await disk.syncDirectory(directory);
-    const opened = await readable(openDurableMark(disk, directory, label), damage);
+    const opened = await unlessDamaged(openDurableMark(disk, directory, label), damage);
     if (opened !== undefined) return opened;
   } else if (mustExist === true || names.some(belongsToUsedLog)) {
     const what = `${path} is missing from a log that has been in use`;
@@ -97,7 +97,7 @@ async function openBase(
   damage: Damage,
 ): Promise<LogBaseFile> {
   const opened = names.includes(LOG_BASE_FILE)
-    ? await readable(openLogBase(disk, directory, label, keys), damage)
+    ? await unlessDamaged(openLogBase(disk, directory, label, keys), damage)
     : undefined;
   return opened ?? createLogBase(disk, directory, label);
 }
@@ -107,7 +107,10 @@ function belongsToUsedLog(name: string): boolean {
 }
 
 /** Undefined if the file is damaged and the caller accepts that. Then it is recreated. */
-async function readable<File>(opening: Promise<File>, damage: Damage): Promise<File | undefined> {
+async function unlessDamaged<File>(
+  opening: Promise<File>,
+  damage: Damage,
+): Promise<File | undefined> {
   try {
     return await opening;
   } catch (error) {

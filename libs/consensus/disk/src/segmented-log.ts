@@ -94,7 +94,7 @@ export class SegmentedLog implements LogStore {
   #nextSequence: number;
   #active: ActiveSegment | undefined;
   /** Size of the segment that is being begun: it is no longer the spare, and not yet active. */
-  #beginningBytes = 0;
+  #pendingSegmentBytes = 0;
   readonly #tailOffset: number;
   readonly #note: DurableNote;
   readonly #mark: DurableMark;
@@ -105,7 +105,7 @@ export class SegmentedLog implements LogStore {
   #rebasing: Promise<void> = Promise.resolve();
   #isEncrypting: boolean;
   /** Callers that wait for a new segment, although the active one has room. */
-  #awaitSegment: (() => void)[] = [];
+  #segmentWaiters: (() => void)[] = [];
   #failure: unknown;
   #closing: Promise<void> | undefined;
 
@@ -166,7 +166,7 @@ export class SegmentedLog implements LogStore {
    */
   get roomBytes(): number {
     const rest = this.#active === undefined ? 0 : this.#active.segment.bytes - this.#active.offset;
-    const next = this.#beginningBytes > 0 ? this.#beginningBytes : this.#spare.readyBytes;
+    const next = this.#pendingSegmentBytes > 0 ? this.#pendingSegmentBytes : this.#spare.readyBytes;
     const spare = Math.max(0, next - SEGMENT_HEADER_BYTES);
     const usable = spare === 0 ? rest : spare + Math.max(0, rest - RECORD_BYTES_MAX);
     return Math.max(0, usable - this.#queue.bytes);
@@ -209,7 +209,7 @@ export class SegmentedLog implements LogStore {
     await this.#rebase(async () => {
       await this.#files.encryptBase();
       if (this.#files.staleUpTo !== 'new-segment') return;
-      begun = new Promise((resolve) => this.#awaitSegment.push(resolve));
+      begun = new Promise((resolve) => this.#segmentWaiters.push(resolve));
       this.#pumping ??= this.#pump();
     });
     await begun;
@@ -388,13 +388,13 @@ export class SegmentedLog implements LogStore {
     // Why: appends of one event-loop turn share a group.
     await Promise.resolve();
     try {
-      while (!this.#queue.isEmpty || this.#awaitSegment.length > 0) {
-        await (this.#awaitSegment.length > 0 ? this.#beginSegmentEarly() : this.#writeGroup());
+      while (!this.#queue.isEmpty || this.#segmentWaiters.length > 0) {
+        await (this.#segmentWaiters.length > 0 ? this.#beginSegmentEarly() : this.#writeGroup());
       }
     } catch (error) {
       this.fail(error);
     }
-    for (const resolve of this.#awaitSegment.splice(0)) resolve();
+    for (const resolve of this.#segmentWaiters.splice(0)) resolve();
     this.#pumping = undefined;
   }
 
@@ -403,7 +403,7 @@ export class SegmentedLog implements LogStore {
     if (this.#failure !== undefined) throw this.#failure;
     const hasRoom = this.#spare.readyBytes >= SEGMENT_HEADER_BYTES + this.#queue.bytes;
     if (hasRoom && this.#files.staleUpTo === 'new-segment') await this.#beginSegment();
-    for (const resolve of this.#awaitSegment.splice(0)) resolve();
+    for (const resolve of this.#segmentWaiters.splice(0)) resolve();
   }
 
   async #writeGroup(): Promise<void> {
@@ -421,7 +421,7 @@ export class SegmentedLog implements LogStore {
     this.#queue.complete(group.records.length);
     group.clear();
     this.#note.write(this.#nextSequence - 1);
-    this.#markLater();
+    this.#scheduleMarkSave();
   }
 
   async #writeDurably({ file, offset }: ActiveSegment, bytes: Uint8Array): Promise<void> {
@@ -454,7 +454,7 @@ export class SegmentedLog implements LogStore {
   async #beginSegment(): Promise<ActiveSegment> {
     const { disk, directory, label } = this.#options;
     const spare = await this.#spare.take();
-    this.#beginningBytes = this.#options.segmentBytes;
+    this.#pendingSegmentBytes = this.#options.segmentBytes;
     const segment = await beginSegment(
       disk,
       directory,
@@ -467,7 +467,7 @@ export class SegmentedLog implements LogStore {
     await this.#active?.file.close();
     this.#files.add(segment);
     this.#active = { segment, file, offset: SEGMENT_HEADER_BYTES };
-    this.#beginningBytes = 0;
+    this.#pendingSegmentBytes = 0;
     this.#prepare().catch(crash);
     return this.#active;
   }
@@ -481,7 +481,7 @@ export class SegmentedLog implements LogStore {
     }
   }
 
-  #markLater(): void {
+  #scheduleMarkSave(): void {
     this.#markTimer ??= this.#options.timers.after(MARK_DELAY_MS, () => {
       this.#markTimer = undefined;
       this.#saveMark();

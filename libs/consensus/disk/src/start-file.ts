@@ -103,7 +103,7 @@ class StartFile implements StartStore {
   readonly #newToken: () => string;
   #stored: StoredStarts;
   #generation: number;
-  #last: Promise<void> = Promise.resolve();
+  #queueTail: Promise<void> = Promise.resolve();
 
   constructor(
     slots: SlotFile | undefined,
@@ -162,15 +162,15 @@ class StartFile implements StartStore {
     const [payload, generation] = [encodeStarts(this.#stored), this.#generation];
     // A full disk is ignored: a copy-on-write file system needs room even for an overwrite. A
     // forgotten start costs a repair at most.
-    const saved = this.#last
+    const saved = this.#queueTail
       .then(() => this.#slots?.writeBoth(generation, payload))
       .catch(undefinedWhenFull);
-    this.#last = saved.catch(() => undefined);
+    this.#queueTail = saved.catch(() => undefined);
     return saved;
   }
 
   async close(): Promise<void> {
-    await this.#last;
+    await this.#queueTail;
     await this.#slots?.close();
   }
 }
@@ -195,26 +195,26 @@ export function encodeStarts(stored: StoredStarts): Uint8Array {
 /** Throws `DecodeError`. */
 export function decodeStarts(payload: Uint8Array): StoredStarts {
   const reader = new ByteReader(payload);
-  const flags = smallOf(reader, 3);
-  const mark = markOf(reader);
-  const after = smallOf(reader, 1) === 0 ? undefined : markOf(reader);
+  const flags = readBoundedU8(reader, 3);
+  const mark = readMark(reader);
+  const after = readBoundedU8(reader, 1) === 0 ? undefined : readMark(reader);
   const others = new Map<NodeId, StartMark>();
-  const count = smallOf(reader, NODES_MAX);
+  const count = readBoundedU8(reader, NODES_MAX);
   while (others.size < count) {
     const node = decodeUtf8(reader.bytes8());
     if (!isNodeId(node) || others.has(node)) throw new DecodeError('invalid or duplicate node id');
-    others.set(node, markOf(reader));
+    others.set(node, readMark(reader));
   }
   reader.end();
   return { mark, after, tookPart: (flags & 1) !== 0, isDoubted: (flags & 2) !== 0, others };
 }
 
-function smallOf(reader: ByteReader, max: number): number {
+function readBoundedU8(reader: ByteReader, max: number): number {
   const value = reader.u8();
   if (value > max) throw new DecodeError(`${value} is above ${max}`);
   return value;
 }
 
-function markOf(reader: ByteReader): StartMark {
+function readMark(reader: ByteReader): StartMark {
   return { at: reader.u64(), token: decodeUtf8(reader.bytes8()) };
 }

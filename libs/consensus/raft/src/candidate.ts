@@ -16,7 +16,7 @@ export class Candidate {
   readonly #state: ReplicaState;
   readonly #forced: boolean;
   readonly #votes = new Map<NodeId, boolean>();
-  #hasAsked = false;
+  #hasRequestedVotes = false;
 
   constructor(state: ReplicaState, kind: 'pre-candidate' | 'candidate', forced: boolean) {
     this.#state = state;
@@ -25,19 +25,19 @@ export class Candidate {
   }
 
   inspect(): readonly unknown[] {
-    return [this.#forced, this.#hasAsked, ...[...this.#votes].sort()];
+    return [this.#forced, this.#hasRequestedVotes, ...[...this.#votes].sort()];
   }
 
   /** Asks whether the others would vote for this replica in the term after its own. */
-  askBefore(): VoteResult {
+  startPreVote(): VoteResult {
     requestPreVotes(this.#state, otherVotersOf(this.#state));
     return this.count(this.#state.config.id, true);
   }
 
   /** Called when the candidate's own vote is durable. The first call requests the votes of the others. */
   ask(): VoteResult {
-    if (this.#hasAsked) return 'pending';
-    this.#hasAsked = true;
+    if (this.#hasRequestedVotes) return 'pending';
+    this.#hasRequestedVotes = true;
     const { log, outbox } = this.#state;
     const { index: lastIndex, term: lastTerm } = log.last;
     for (const to of otherVotersOf(this.#state)) {

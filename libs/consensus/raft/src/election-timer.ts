@@ -20,7 +20,7 @@ export class ElectionTimer {
   constructor(electionTicks: number, random: Random) {
     this.#ticksMin = electionTicks;
     this.#random = random;
-    this.#timeout = this.#draw();
+    this.#timeout = this.#randomTimeout();
   }
 
   tick(): void {
@@ -31,13 +31,13 @@ export class ElectionTimer {
   /** Starts again with a fresh timeout from [electionTicks, 2 × electionTicks). */
   reset(): void {
     this.#elapsed = 0;
-    this.#timeout = this.#draw();
+    this.#timeout = this.#randomTimeout();
   }
 
   /** Starts again with a timeout that is longer than that of any replica which does not hold back. */
   holdBack(): void {
     this.#elapsed = 0;
-    this.#timeout = 2 * this.#ticksMin + this.#draw();
+    this.#timeout = 2 * this.#ticksMin + this.#randomTimeout();
   }
 
   /** Called when a message arrives from the leader of this term. */
@@ -65,7 +65,7 @@ export class ElectionTimer {
     return this.isReluctant ? this.#timeout + 2 * this.#ticksMin : this.#timeout;
   }
 
-  #draw(): number {
+  #randomTimeout(): number {
     return this.#ticksMin + this.#random.below(this.#ticksMin);
   }
 }

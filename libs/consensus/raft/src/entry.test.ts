@@ -1,6 +1,12 @@
 import { LOG_START } from '@kvstore/std';
 import { entryAfter, logOf } from '../testdata/entries.ts';
-import { ENTRY_OVERHEAD_BYTES, entryBytes, fitting, positionOf, type Entry } from './entry.ts';
+import {
+  ENTRY_OVERHEAD_BYTES,
+  entryBytes,
+  entriesThatFit,
+  positionOf,
+  type Entry,
+} from './entry.ts';
 
 describe('the bytes of an entry', () => {
   test('are its body and a fixed overhead, so that empty bodies are bounded too', () => {
@@ -10,11 +16,11 @@ describe('the bytes of an entry', () => {
 
   test('that fit: at least one entry, then as many as the bound holds', () => {
     const entries = logOf(1, 1, 1);
-    expect(fitting(entries, 0)).toEqual(entries.slice(0, 1));
-    expect(fitting(entries, 2 * ENTRY_OVERHEAD_BYTES)).toEqual(entries.slice(0, 2));
-    expect(fitting(entries, 2 * ENTRY_OVERHEAD_BYTES - 1)).toEqual(entries.slice(0, 1));
-    expect(fitting(entries, 1_000)).toEqual(entries);
-    expect(fitting([], 1_000)).toEqual([]);
+    expect(entriesThatFit(entries, 0)).toEqual(entries.slice(0, 1));
+    expect(entriesThatFit(entries, 2 * ENTRY_OVERHEAD_BYTES)).toEqual(entries.slice(0, 2));
+    expect(entriesThatFit(entries, 2 * ENTRY_OVERHEAD_BYTES - 1)).toEqual(entries.slice(0, 1));
+    expect(entriesThatFit(entries, 1_000)).toEqual(entries);
+    expect(entriesThatFit([], 1_000)).toEqual([]);
   });
 });
 

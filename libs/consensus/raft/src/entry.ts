@@ -29,7 +29,7 @@ export function entryBytes(entry: Entry): number {
 }
 
 /** Returns the leading entries that fit in `bytesMax`, but always at least one. */
-export function fitting(entries: readonly Entry[], bytesMax: number): readonly Entry[] {
+export function entriesThatFit(entries: readonly Entry[], bytesMax: number): readonly Entry[] {
   let bytes = 0;
   for (const [at, entry] of entries.entries()) {
     bytes += entryBytes(entry);

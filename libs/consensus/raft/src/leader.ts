@@ -77,7 +77,7 @@ export class Leader {
     if (this.#transfer?.isOverAt(this.#tick) === true) this.#transfer = undefined;
     if (this.#transfer === undefined) {
       this.#steering.tick(this.#tick);
-      this.#yield();
+      this.#maybeTransfer();
     }
     if (this.#tick % config.heartbeatTicks === 0) this.#sendHeartbeats();
     return true;
@@ -133,7 +133,7 @@ export class Leader {
   }
 
   /** Called before a dismissed leader steps down: asks the most up-to-date voter to take over at once. */
-  nameSuccessor(): void {
+  handOverToSuccessor(): void {
     const { membership } = this.#state;
     let best: Progress | undefined;
     for (const voter of membership.configuration.voters) {
@@ -192,7 +192,7 @@ export class Leader {
 
   /** Returns false when the sender is not a member. */
   onAppendResponse({ from, result }: AppendResponse): boolean {
-    const progress = this.#heard(from);
+    const progress = this.#recordContact(from);
     if (progress === undefined) return false;
     const { log } = this.#state;
     if (result.kind === 'rejected') {
@@ -208,7 +208,7 @@ export class Leader {
   }
 
   onHeartbeatResponse({ from, round }: HeartbeatResponse): boolean {
-    const progress = this.#heard(from);
+    const progress = this.#recordContact(from);
     if (progress === undefined) return false;
     const sent = round <= this.#round ? round : 0;
     progress.answeredHeartbeat(sent, this.#state.log.last.index, this.#tick);
@@ -265,10 +265,12 @@ export class Leader {
     for (const progress of this.#tracker.followers) progress.check(last.index);
   }
 
-  #yield(): void {
+  #maybeTransfer(): void {
     const preferred = this.#preference.tick(this.#tick);
-    const relief = this.#steering.hasCommitted ? this.#preference.relief(this.#tick) : undefined;
-    const to = relief ?? preferred;
+    const handoverTarget = this.#steering.hasCommitted
+      ? this.#preference.relief(this.#tick)
+      : undefined;
+    const to = handoverTarget ?? preferred;
     if (to !== undefined) this.transferTo(to);
   }
 
@@ -318,7 +320,7 @@ export class Leader {
     return this.#reads.canStart && this.#steering.hasCommitted;
   }
 
-  #heard(follower: NodeId): Progress | undefined {
+  #recordContact(follower: NodeId): Progress | undefined {
     const progress = this.#tracker.of(follower);
     progress?.heard(this.#tick);
     return progress;

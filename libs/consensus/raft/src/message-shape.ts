@@ -14,9 +14,9 @@ export function isWellFormed(message: Message): boolean {
   switch (message.kind) {
     case 'vote-request':
       if (typeof message.forced !== 'boolean') return false;
-      return isPlace(message.lastIndex, message.lastTerm) && message.lastTerm < message.term;
+      return isPosition(message.lastIndex, message.lastTerm) && message.lastTerm < message.term;
     case 'pre-vote-request':
-      return isPlace(message.lastIndex, message.lastTerm) && message.lastTerm < message.term;
+      return isPosition(message.lastIndex, message.lastTerm) && message.lastTerm < message.term;
     case 'pre-vote-response':
     case 'vote-response':
       return typeof message.granted === 'boolean';
@@ -38,13 +38,13 @@ export function isWellFormed(message: Message): boolean {
 }
 
 /** Index and term are both 0 before the first entry, and both non-zero within the log. */
-function isPlace(index: number, term: number): boolean {
+function isPosition(index: number, term: number): boolean {
   return isCount(index) && isCount(term) && (index === 0) === (term === 0);
 }
 
 function isAppend(message: AppendRequest): boolean {
   const { previousIndex, previousTerm, previousChain, entries, commitIndex, term } = message;
-  if (!isPlace(previousIndex, previousTerm) || previousTerm > term) return false;
+  if (!isPosition(previousIndex, previousTerm) || previousTerm > term) return false;
   if (!isCount(previousChain) || (previousIndex === 0 && previousChain !== 0)) return false;
   if (!isCount(commitIndex) || !isList(entries)) return false;
   let index: number = previousIndex;
@@ -61,7 +61,7 @@ function isAppend(message: AppendRequest): boolean {
 /** A base that is sent is never LOG_START, and always has voters. */
 function isBase({ base, term }: BaseRequest): boolean {
   const { position, configuration, note } = base;
-  if (!isPlace(position.index, position.term) || position.index === 0) return false;
+  if (!isPosition(position.index, position.term) || position.index === 0) return false;
   if (position.term > term || !isCount(position.chain)) return false;
   if (!(note instanceof Uint8Array) || configuration.voters.length === 0) return false;
   return isValidConfiguration(configuration);
@@ -92,7 +92,7 @@ function isAppendResult(result: AppendResponse['result']): boolean {
     case 'rejected':
       return (
         isCount(result.rejectedIndex) &&
-        isPlace(result.hintIndex, result.hintTerm) &&
+        isPosition(result.hintIndex, result.hintTerm) &&
         result.hintIndex <= result.rejectedIndex
       );
     default:

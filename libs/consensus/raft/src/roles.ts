@@ -140,7 +140,7 @@ export class Roles {
   onLogDurable(): void {
     if (this.#role.kind === 'leader') this.#role.maybeCommit();
     if (this.#role.kind === 'follower') this.#role.sendOwed();
-    this.#leaveIfDismissed();
+    this.#stepDownIfDismissed();
   }
 
   /** Called when a hard state has become durable, which may not be the current one. */
@@ -151,7 +151,7 @@ export class Roles {
     }
     if (!hardState.isVoteDurable) return;
     this.#voter.sendOwed();
-    if (this.#role.kind === 'candidate') this.#decide(this.#role.ask());
+    if (this.#role.kind === 'candidate') this.#onVoteResult(this.#role.ask());
   }
 
   get #term(): Term {
@@ -212,7 +212,7 @@ export class Roles {
   #becomeFollower(term: Term, leader: NodeId | undefined): void {
     assert(term >= this.#term, 'a step back to an older term');
     if (term > this.#term) this.#state.hardState.enterTerm(term);
-    this.#take(new Follower(this.#state, leader));
+    this.#setRole(new Follower(this.#state, leader));
     this.#state.timer.reset();
   }
 
@@ -232,16 +232,16 @@ export class Roles {
    * needs to know where every log ends. Pre-vote requests carry that, and their responses are not
    * counted.
    */
-  #reportLogEnd(askers: readonly NodeId[]): void {
-    requestPreVotes(this.#state, new Set([...otherVotersOf(this.#state), ...askers]));
+  #reportLogEnd(requesters: readonly NodeId[]): void {
+    requestPreVotes(this.#state, new Set([...otherVotersOf(this.#state), ...requesters]));
     this.#state.timer.reset();
   }
 
   #becomePreCandidate(): void {
     const candidate = new Candidate(this.#state, 'pre-candidate', false);
-    this.#take(candidate);
+    this.#setRole(candidate);
     this.#state.timer.reset();
-    this.#decide(candidate.askBefore());
+    this.#onVoteResult(candidate.startPreVote());
   }
 
   /** Votes for itself. That vote counts once it is durable, and only then are the others asked. */
@@ -249,30 +249,30 @@ export class Roles {
     const { config, hardState, timer } = this.#state;
     hardState.enterTerm(asTerm(this.#term + 1));
     hardState.castVote(config.id);
-    this.#take(new Candidate(this.#state, 'candidate', forced));
+    this.#setRole(new Candidate(this.#state, 'candidate', forced));
     timer.reset();
   }
 
   #becomeLeader(): void {
     assert(this.#state.hardState.isVoteDurable, 'a leader whose own vote is not durable');
-    this.#take(new Leader(this.#state, this.#tickedAtMs));
+    this.#setRole(new Leader(this.#state, this.#tickedAtMs));
   }
 
-  #take(role: Follower | Candidate | Leader): void {
+  #setRole(role: Follower | Candidate | Leader): void {
     if (this.#role.kind === 'leader') this.#state.outbox.abandon(this.#role.abandonReads());
     this.#role = role;
   }
 
-  #decide(result: VoteResult): void {
+  #onVoteResult(result: VoteResult): void {
     if (result === 'lost') this.#becomeFollower(this.#term, undefined);
     if (result !== 'won') return;
     if (this.#role.kind === 'pre-candidate') this.#becomeCandidate(false);
     else this.#becomeLeader();
   }
 
-  #leaveIfDismissed(): void {
+  #stepDownIfDismissed(): void {
     if (this.#role.kind !== 'leader' || !this.#role.isDismissed) return;
-    this.#role.nameSuccessor();
+    this.#role.handOverToSuccessor();
     this.#becomeFollower(this.#term, undefined);
   }
 
@@ -298,7 +298,7 @@ export class Roles {
     const isGrant = response.granted && response.term === this.#term + 1;
     const isRefusal = !response.granted && this.#isForThisTerm(response);
     if (this.#role.kind !== 'pre-candidate' || !(isGrant || isRefusal)) return;
-    this.#decide(this.#role.count(response.from, isGrant));
+    this.#onVoteResult(this.#role.count(response.from, isGrant));
   }
 
   #onVoteRequest(request: VoteRequest): void {
@@ -310,7 +310,7 @@ export class Roles {
 
   #onVoteResponse(response: VoteResponse): void {
     if (!this.#isForThisTerm(response) || this.#role.kind !== 'candidate') return;
-    this.#decide(this.#role.count(response.from, response.granted));
+    this.#onVoteResult(this.#role.count(response.from, response.granted));
   }
 
   /** Only the leader of this term may ask for an election, and only of a replica that may lead. */
@@ -360,7 +360,7 @@ export class Roles {
   #onAppendResponse(response: AppendResponse): void {
     if (!this.#isForThisTerm(response) || this.#role.kind !== 'leader') return;
     if (!this.#role.onAppendResponse(response)) this.#dropped.strangers++;
-    this.#leaveIfDismissed();
+    this.#stepDownIfDismissed();
   }
 
   #onHeartbeatResponse(response: HeartbeatResponse): void {

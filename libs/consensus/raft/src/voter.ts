@@ -11,7 +11,7 @@ import { addressTo, otherVotersOf, type ReplicaState } from './replica-state.ts'
 export class Voter {
   readonly #state: ReplicaState;
   /** A granted vote whose response is held until the vote is durable. Ignored once the term has changed. */
-  #owedGrant: { readonly to: NodeId; readonly term: Term } | undefined;
+  #pendingGrant: { readonly to: NodeId; readonly term: Term } | undefined;
 
   constructor(state: ReplicaState) {
     this.#state = state;
@@ -36,7 +36,7 @@ export class Voter {
     hardState.castVote(request.from);
     timer.reset();
     if (hardState.isVoteDurable) this.answer(request.from, true);
-    else this.#owedGrant = { to: request.from, term: hardState.term };
+    else this.#pendingGrant = { to: request.from, term: hardState.term };
   }
 
   answer(to: NodeId, granted: boolean): void {
@@ -46,13 +46,13 @@ export class Voter {
   /** Sends the pending grant. Called when the vote of this term has become durable. */
   sendOwed(): void {
     const { owed } = this;
-    this.#owedGrant = undefined;
+    this.#pendingGrant = undefined;
     if (owed !== undefined) this.answer(owed, true);
   }
 
   /** The candidate whose grant of this term waits for the disk. */
   get owed(): NodeId | undefined {
-    const grant = this.#owedGrant;
+    const grant = this.#pendingGrant;
     return grant?.term === this.#state.hardState.term ? grant.to : undefined;
   }
 

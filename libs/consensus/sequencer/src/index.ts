@@ -7,8 +7,8 @@ export type { BackupHoldStore } from './log/backup-needs.ts';
 export { ClusterClock } from './clock/cluster-clock.ts';
 export { answerStart } from './start/disk-starts.ts';
 export type { StartStore } from './start/disk-starts.ts';
-export { decideFounding, decideReturn } from './start/founding.ts';
-export type { Founding, Return } from './start/founding.ts';
+export { decideFounding, decideRejoin } from './start/founding.ts';
+export type { Founding, RejoinDecision } from './start/founding.ts';
 export { GatewayBoard } from './members/gateway-board.ts';
 export {
   decodeBaseNote,

@@ -74,7 +74,7 @@ import { Wire, type WireListener } from './wire/wire.ts';
 
 /** Election timeouts without a commit, or without an fsync, before the leader acts. */
 const STALL_TIMEOUTS = 2;
-const READ_AGAIN_MS = 1_000;
+const READ_RETRY_MS = 1_000;
 
 export class Sequencer {
   readonly counters: SequencerCounters = {
@@ -124,17 +124,17 @@ export class Sequencer {
   readonly #leases: LeaseKeeper | undefined;
   /** Id of the cluster that this member belongs to; known from `start` on. */
   #clusterId: string | undefined;
-  readonly #foreign = new Set<string>();
+  readonly #reportedForeign = new Set<string>();
   readonly #reads: ReadRequests;
   readonly #readBarrier: ReadBarrier<BarrierRequest & { readonly answer: ReadAnswer }>;
   readonly #ticker: Ticker;
   #ticks = 0;
-  #soft: SoftState;
+  #softState: SoftState;
   #commitIndex: LogIndex = logIndex(0);
   /** Marks ask the storages to flush up to this index. */
   #flushTo: LogIndex = logIndex(0);
   /** Callback of the archiver while it waits for new entries. */
-  #onNews: (() => void) | undefined;
+  #onCommit: (() => void) | undefined;
   #advancing = false;
   #isUnderRepair: boolean;
   #stopped = false;
@@ -142,7 +142,7 @@ export class Sequencer {
   constructor(options: SequencerOptions) {
     this.#options = options;
     this.#config = { ...defaultSequencerConfig, ...options.config };
-    this.#wire = new Wire(options, () => this.#soft.term);
+    this.#wire = new Wire(options, () => this.#softState.term);
     const clusterClock = new ClusterClock(options.clock, () => this.#majorityWallMs());
     this.#headers = new EntryHeaders(clusterClock);
     const { clock, timers, random } = options;
@@ -204,7 +204,7 @@ export class Sequencer {
       { onDurable: () => this.#onDurable(), onFatal: options.onFatal },
     );
     const { role, term, leader, isUnderRepair } = this.#raft.status();
-    this.#soft = { role, term, leader };
+    this.#softState = { role, term, leader };
     this.#isUnderRepair = isUnderRepair;
     this.counters.logRepairs = Number(isUnderRepair);
   }
@@ -240,7 +240,7 @@ export class Sequencer {
   /** While this node leads: log time, and the wall clocks of the cluster's processes. */
   get clocks():
     Pick<ClockMonitor, 'aheadMs' | 'wrongClocks' | 'exchangeTime' | 'time'> | undefined {
-    return this.#soft.role === Role.leader ? this.#clockMonitor : undefined;
+    return this.#softState.role === Role.leader ? this.#clockMonitor : undefined;
   }
 
   /** Whether this node is an idle leader, which sends heartbeats only once a second. */
@@ -461,7 +461,7 @@ export class Sequencer {
       config: this.#config,
       counters: this.counters,
       commitTimer: this.#commitTimer,
-      soft: () => this.#soft,
+      soft: () => this.#softState,
       commitIndex: () => this.#commitIndex,
       advance: () => this.#advance(),
     });
@@ -488,9 +488,9 @@ export class Sequencer {
 
   async #confirm(timeoutMs: number): Promise<boolean> {
     return new Promise((resolve) => {
-      const late = this.#options.timers.after(timeoutMs, () => resolve(false));
+      const timeout = this.#options.timers.after(timeoutMs, () => resolve(false));
       const answer: ReadAnswer = (reply) => {
-        late.cancel();
+        timeout.cancel();
         resolve(reply.kind === 'granted');
       };
       this.#requestReads([answer]);
@@ -514,16 +514,16 @@ export class Sequencer {
     this.#ticks += 1;
     this.#fullDisk.tick();
     this.#clusterMonitor.tick(this.#options.clock.monotonicMs());
-    this.#ticker.judge(this.#isCalm);
-    if (this.#soft.leader === undefined) this.#probeLanes();
+    this.#ticker.judge(this.#isIdle);
+    if (this.#softState.leader === undefined) this.#probeLanes();
     // A follower whose data lane is down does not tick: it could still win an election, and would
     // then lead without committing anything.
-    if (this.#soft.role === Role.leader || !this.#leaderMonitor.isCutOff) {
+    if (this.#softState.role === Role.leader || !this.#leaderMonitor.isCutOff) {
       const nowMs = this.#options.clock.monotonicMs();
       this.#leases?.ticks(nowMs);
       this.#raft.tick(nowMs);
     }
-    if (this.#soft.role === Role.leader) {
+    if (this.#softState.role === Role.leader) {
       this.#fullDisk.report();
       this.#leaderMonitor.tick();
       this.#clockMonitor.tick();
@@ -535,7 +535,8 @@ export class Sequencer {
     this.#advance();
     this.#outgoing.flush();
     this.#cutter.tick(this.#options.clock.monotonicMs(), this.#commitIndex);
-    if (this.#soft.role !== Role.leader || this.#ticks % this.#config.heartbeatTicks !== 0) return;
+    if (this.#softState.role !== Role.leader || this.#ticks % this.#config.heartbeatTicks !== 0)
+      return;
     if (this.#markPace.isDue(this.#commitIndex) || this.isResting) this.#publishMark();
     this.#ticker.rest();
   }
@@ -551,7 +552,7 @@ export class Sequencer {
   }
 
   /** Whether this node leads and has nothing to do during the next `REST_MS` except send heartbeats. */
-  get #isCalm(): boolean {
+  get #isIdle(): boolean {
     return (
       this.#raft.isQuiescent &&
       !this.#leaderMonitor.isCutOff &&
@@ -589,9 +590,9 @@ export class Sequencer {
     this.#leases?.publish();
     // Handle the role change first: the new entries may overwrite proposals of an earlier
     // leadership that are still pending, which must not be answered as committed.
-    if (ready.softState !== undefined) this.#become(ready.softState);
+    if (ready.softState !== undefined) this.#onSoftStateChange(ready.softState);
     if (ready.append.length > 0 || ready.softState !== undefined) this.#ticker.wake();
-    if (ready.install !== undefined) this.#basedOn(ready.install);
+    if (ready.install !== undefined) this.#onBaseInstalled(ready.install);
     for (const entry of ready.append) this.#headers.appended(entry);
     this.#writer.write(ready);
     for (const message of ready.messages) this.#outgoing.send(message);
@@ -608,14 +609,14 @@ export class Sequencer {
   }
 
   /** This replica was behind the base of its leader's log. The base replaces its own log. */
-  #basedOn({ position, note }: LogBase): void {
+  #onBaseInstalled({ position, note }: LogBase): void {
     this.#headers.based(decodeBaseNote(note));
     this.counters.basesInstalled += 1;
     this.#options.onNotice?.({ kind: 'base-installed', index: position.index });
   }
 
   #commit(commitIndex: LogIndex, entries: readonly Entry[]): void {
-    const { role, term } = this.#soft;
+    const { role, term } = this.#softState;
     const leads = role === Role.leader;
     const first = leads && this.#raft.termAt(this.#commitIndex) !== term;
     this.#commitIndex = commitIndex;
@@ -631,22 +632,22 @@ export class Sequencer {
     }
     if (first) this.#publishMark();
     if (!leads) return;
-    const tell = this.#onNews;
-    this.#onNews = undefined;
+    const tell = this.#onCommit;
+    this.#onCommit = undefined;
     tell?.();
   }
 
-  #become(soft: SoftState): void {
-    const led = this.#soft.role === Role.leader;
+  #onSoftStateChange(soft: SoftState): void {
+    const wasLeader = this.#softState.role === Role.leader;
     this.#outgoing.reset();
     this.#liveLane?.reset();
-    this.#soft = soft;
+    this.#softState = soft;
     this.#clusterMonitor.follow(soft, this.#options.clock.monotonicMs());
-    if ((soft.role === Role.leader) !== led) {
+    if ((soft.role === Role.leader) !== wasLeader) {
       this.#silenceMonitor.reset();
       this.#progress.reset();
     }
-    if (soft.role === Role.leader && !led) {
+    if (soft.role === Role.leader && !wasLeader) {
       this.counters.electionsWon += 1;
       this.#proposer.lead();
       this.#leaderMonitor.reset();
@@ -655,7 +656,7 @@ export class Sequencer {
       this.#succession.reset();
       this.#options.onNotice?.({ kind: 'leads', term: soft.term });
     }
-    if (soft.role !== Role.leader && led) this.#proposer.abandon();
+    if (soft.role !== Role.leader && wasLeader) this.#proposer.abandon();
   }
 
   async #load(to: NodeId, from: LogIndex, maxBytes: number): Promise<void> {
@@ -672,7 +673,7 @@ export class Sequencer {
       if (this.#readFailed(error) === 'final') return;
       // The core waits for an answer, so the read is retried until the machine has resources again.
       this.#options.timers.after(
-        READ_AGAIN_MS,
+        READ_RETRY_MS,
         () => void this.#load(to, from, maxBytes).catch(crash),
       );
     }
@@ -695,7 +696,7 @@ export class Sequencer {
    * in its own term.
    */
   #publishMark(): void {
-    if (this.#soft.role !== Role.leader || this.#commitIndex === 0) return;
+    if (this.#softState.role !== Role.leader || this.#commitIndex === 0) return;
     const chain = this.#raft.chainAt(this.#commitIndex);
     if (chain === undefined) return;
     this.#markPace.published(this.#commitIndex);
@@ -741,7 +742,7 @@ export class Sequencer {
       },
       beginEpoch: () => this.#beginEpoch(),
       onNews: (callback) => {
-        this.#onNews = callback;
+        this.#onCommit = callback;
       },
       archived: (from) => this.#cutter.archived(from),
     };
@@ -761,7 +762,7 @@ export class Sequencer {
    * committed.
    */
   #archiveState(): ArchiveState | undefined {
-    const { term, role } = this.#soft;
+    const { term, role } = this.#softState;
     if (role !== Role.leader || this.#raft.termAt(this.#commitIndex) !== term) return undefined;
     const firstIndex = logIndex(this.#raft.status().baseIndex + 1);
     return { term, epoch: this.#headers.epoch, commitIndex: this.#commitIndex, firstIndex };
@@ -792,7 +793,7 @@ export class Sequencer {
         this.#storages.hear(node, beacon, clock.monotonicMs());
         // The data of a storage that does not serve is damaged or being replaced, so it does not count.
         this.#raft.storageDurable(node, beacon.healthy ? beacon.durable : logIndex(0));
-        if (this.#soft.role === Role.leader) this.#proposer.heardStorage();
+        if (this.#softState.role === Role.leader) this.#proposer.onBeacon();
       },
       // The mark may be this node's own, or that of a deposed leader. A cut point stays valid for ever, because voters
       // change only if a majority of their storages holds every earlier cut point.
@@ -800,18 +801,18 @@ export class Sequencer {
       raft: (message, { wallMs, restMs, disk, feedsStorage }) => {
         // Record the clock first: this vote may make the node leader, which stamps its opening
         // entry at once.
-        this.#storages.hearWall(message.from, wallMs, clock.monotonicMs());
+        this.#storages.recordWallClock(message.from, wallMs, clock.monotonicMs());
         this.#clusterMonitor.heard(message.from, clock.monotonicMs());
         if (disk !== undefined) this.#disks.set(message.from, disk);
         if (feedsStorage !== undefined) this.#liveLane?.heard(message.from, feedsStorage);
-        if (message.term === this.#soft.term) this.#outgoing.heard(message);
+        if (message.term === this.#softState.term) this.#outgoing.heard(message);
         if (!this.#step(message)) return;
         this.#advance();
         // Only members count: a removed node may not know this leader, and would wake all others
         // again and again.
         const isMember = this.#members.all.includes(message.from);
         if (message.kind === 'pre-vote-request' && isMember) this.#missed();
-        if (restMs === 0 || message.from !== this.#soft.leader) return;
+        if (restMs === 0 || message.from !== this.#softState.leader) return;
         this.#ticker.restWithLeader(restMs);
         this.#cutter.tick(clock.monotonicMs(), this.#commitIndex);
       },
@@ -819,7 +820,7 @@ export class Sequencer {
         this.#feed.take(notice, leaderTerm);
         this.#advance();
       },
-      foreign: (name) => this.hearForeign(name),
+      foreign: (name) => this.reportForeign(name),
     };
   }
 
@@ -852,7 +853,7 @@ export class Sequencer {
   #requestReads(answers: readonly ReadAnswer[]): void {
     this.#ticker.wake();
     for (const answer of answers) {
-      if (this.#reads.add(this.#soft.leader, answer)) this.counters.readIndexRequests += 1;
+      if (this.#reads.add(this.#softState.leader, answer)) this.counters.readIndexRequests += 1;
     }
     this.#advance();
   }
@@ -875,10 +876,10 @@ export class Sequencer {
   }
 
   /** Called for a process of another cluster. Warns once for each that has a member's name. */
-  hearForeign(node: string): void {
+  reportForeign(node: string): void {
     this.#options.onOtherStore?.(node);
-    if (this.#foreign.has(node) || !this.#members.all.some((each) => each === node)) return;
-    this.#foreign.add(node);
+    if (this.#reportedForeign.has(node) || !this.#members.all.some((each) => each === node)) return;
+    this.#reportedForeign.add(node);
     this.#options.onNotice?.({ kind: 'foreign-member', node });
   }
 }

@@ -18,7 +18,7 @@ export const REST_MS = 1_000;
 /** How early a timer may fire (`Alarm`). */
 export const TICK_EARLY_MS = 1;
 /** The number of idle ticks before a leader rests, so that occasional writes find it awake. */
-const CALM_TICKS = 5;
+const IDLE_TICKS = 5;
 
 export interface TickerOptions {
   readonly clock: Clock;
@@ -30,10 +30,10 @@ export interface TickerOptions {
 
 export class Ticker {
   readonly #options: TickerOptions;
-  readonly #next: Alarm;
+  readonly #alarm: Alarm;
   #tickedAtMs = 0;
   /** Consecutive idle ticks as leader. */
-  #calmTicks = 0;
+  #idleTicks = 0;
   #restMs = 0;
   /** 0 when not resting. */
   #restsUntilMs = 0;
@@ -43,7 +43,7 @@ export class Ticker {
 
   constructor(options: TickerOptions) {
     this.#options = options;
-    this.#next = new Alarm(options.clock, options.timers, () => this.#due());
+    this.#alarm = new Alarm(options.clock, options.timers, () => this.#onAlarm());
   }
 
   /** The first tick runs immediately. */
@@ -53,7 +53,7 @@ export class Ticker {
 
   stop(): void {
     this.#stopped = true;
-    this.#next.cancel();
+    this.#alarm.cancel();
   }
 
   /** How long this leader will be silent, as announced in its heartbeats. 0 if it is not resting. */
@@ -62,12 +62,12 @@ export class Ticker {
   }
 
   /**
-   * Decides at the beginning of a tick whether to rest. `isCalm` is true if this replica is an idle
+   * Decides at the beginning of a tick whether to rest. `isIdle` is true if this replica is an idle
    * leader.
    */
-  judge(isCalm: boolean): void {
-    this.#calmTicks = isCalm ? this.#calmTicks + 1 : 0;
-    this.#restMs = this.#calmTicks > CALM_TICKS ? REST_MS : 0;
+  judge(isIdle: boolean): void {
+    this.#idleTicks = isIdle ? this.#idleTicks + 1 : 0;
+    this.#restMs = this.#idleTicks > IDLE_TICKS ? REST_MS : 0;
   }
 
   /** Called when the heartbeats that announce the rest have been sent. */
@@ -80,7 +80,7 @@ export class Ticker {
    * jitter, because they would otherwise all campaign at the same moment.
    */
   restWithLeader(restMs: number): void {
-    this.#restFor(restMs + this.#options.tickMs + this.#ownMs());
+    this.#restFor(restMs + this.#options.tickMs + this.#jitterMs());
   }
 
   /**
@@ -89,14 +89,14 @@ export class Ticker {
    */
   wake(): void {
     const leads = this.#restMs > 0;
-    this.#calmTicks = 0;
+    this.#idleTicks = 0;
     this.#restMs = 0;
     if (this.#restsUntilMs === 0) return;
     this.#restsUntilMs = 0;
-    this.#schedule(this.#options.clock.monotonicMs() + (leads ? 0 : this.#ownMs()));
+    this.#schedule(this.#options.clock.monotonicMs() + (leads ? 0 : this.#jitterMs()));
   }
 
-  #ownMs(): number {
+  #jitterMs(): number {
     return this.#options.random.below(this.#options.tickMs);
   }
 
@@ -107,14 +107,14 @@ export class Ticker {
 
   #schedule(earliestMs: number): void {
     if (this.#isTicking || this.#stopped) return;
-    this.#next.set(Math.max(this.#tickedAtMs + this.#options.tickMs, earliestMs));
+    this.#alarm.set(Math.max(this.#tickedAtMs + this.#options.tickMs, earliestMs));
   }
 
   /**
    * Defers the tick to the end of the event-loop turn. After a stall, received messages must be
    * processed before the election timeout is checked, because one of them may postpone this tick.
    */
-  #due(): void {
+  #onAlarm(): void {
     this.#isTicking = true;
     this.#restsUntilMs = 0;
     this.#options.timers.endOfTurn(() => {

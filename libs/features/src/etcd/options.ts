@@ -20,7 +20,7 @@ export const etcdOptions = {
 } as const;
 
 /** Returns the conflict between the options, or undefined if there is none. */
-export function etcdFault(
+export function etcdOptionConflict(
   config: Readonly<Record<keyof typeof etcdOptions, unknown>>,
 ): { message: string; remedy: string } | undefined {
   const needsPort = config.etcdNamespace !== undefined || config.etcdClientUrls !== undefined;

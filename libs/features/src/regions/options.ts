@@ -103,40 +103,43 @@ interface RegionConfig extends Readonly<Record<keyof typeof regionOptions, unkno
   readonly failoverWait: number;
 }
 
-interface Fault {
+interface OptionConflict {
   readonly message: string;
   readonly remedy: string;
 }
 
 /** Returns the conflict between the options, or undefined if there is none. */
-export function regionFault(config: RegionConfig): Fault | undefined {
-  return mirrorFault(config) ?? failoverFault(config);
+export function regionOptionConflict(config: RegionConfig): OptionConflict | undefined {
+  return mirrorConflict(config) ?? failoverConflict(config);
 }
 
-function mirrorFault(config: RegionConfig): Fault | undefined {
+function mirrorConflict(config: RegionConfig): OptionConflict | undefined {
   const { follow, followNamespace, prefix, mirrorPeer, mirrorTokenFile, mirrorUser } = config;
   const { mirrorPasswordFile, mirrorCaFile, mirrorCertFile, mirrorKeyFile } = config;
   if (follow && mirrorPeer) {
-    return fault(
+    return conflict(
       'follow makes this store an edge, but mirror.peer makes it a region',
       'Set only one of them.',
     );
   }
   if (!follow && (prefix ?? followNamespace) !== undefined) {
-    return fault('prefix and follow_namespace have no effect without follow', 'Add --follow URL.');
+    return conflict(
+      'prefix and follow_namespace have no effect without follow',
+      'Add --follow URL.',
+    );
   }
   const credentials = [mirrorTokenFile, mirrorUser, mirrorCaFile, mirrorCertFile];
   if (!follow && !mirrorPeer && credentials.some((each) => each !== undefined)) {
-    return fault('the options under mirror have no effect without mirror.peer or follow');
+    return conflict('the options under mirror have no effect without mirror.peer or follow');
   }
   if ((mirrorUser === undefined) !== (mirrorPasswordFile === undefined)) {
-    return fault('mirror.user and mirror.password_file must be set together');
+    return conflict('mirror.user and mirror.password_file must be set together');
   }
   if ((mirrorCertFile === undefined) !== (mirrorKeyFile === undefined)) {
-    return fault('mirror.cert_file and mirror.key_file must be set together');
+    return conflict('mirror.cert_file and mirror.key_file must be set together');
   }
   return mirrorUser !== undefined && mirrorTokenFile !== undefined
-    ? fault('mirror.token_file and mirror.user are two ways to log in', 'Set only one of them.')
+    ? conflict('mirror.token_file and mirror.user are two ways to log in', 'Set only one of them.')
     : undefined;
 }
 
@@ -146,7 +149,7 @@ function mirrorFault(config: RegionConfig): Fault | undefined {
  */
 const WAIT_PER_PROMISE_MIN = 1.25;
 
-function failoverFault(config: RegionConfig): Fault | undefined {
+function failoverConflict(config: RegionConfig): OptionConflict | undefined {
   const {
     failoverWitness: witness,
     mirrorPeer: peer,
@@ -157,24 +160,30 @@ function failoverFault(config: RegionConfig): Fault | undefined {
     const isUnused =
       (config.failoverTokenFile ?? config.failoverCaFile ?? cert ?? key) !== undefined;
     return isUnused
-      ? fault('the options under failover have no effect without failover.witness')
+      ? conflict('the options under failover have no effect without failover.witness')
       : undefined;
   }
-  if (peer === undefined) return fault('failover.witness needs mirror.peer, the other region');
+  if (peer === undefined) return conflict('failover.witness needs mirror.peer, the other region');
   if (witness.some((url) => peer.includes(url))) {
-    return fault('failover.witness names the other region', 'Use a third store, at a third site.');
+    return conflict(
+      'failover.witness names the other region',
+      'Use a third store, at a third site.',
+    );
   }
   if ((cert === undefined) !== (key === undefined)) {
-    return fault('failover.cert_file and failover.key_file must be set together');
+    return conflict('failover.cert_file and failover.key_file must be set together');
   }
   const waitMs = Math.ceil(config.failoverPromise * WAIT_PER_PROMISE_MIN);
   if (config.failoverWait >= waitMs) return undefined;
-  return fault(
+  return conflict(
     'failover.wait is too short: both regions could serve at once',
     `Set at least ${waitMs}ms, a quarter more than failover.promise.`,
   );
 }
 
-function fault(message: string, remedy = `See ${manualPage('operate/regions')}.`): Fault {
+function conflict(
+  message: string,
+  remedy = `See ${manualPage('operate/regions')}.`,
+): OptionConflict {
   return { message, remedy };
 }

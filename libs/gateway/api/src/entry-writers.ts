@@ -10,7 +10,7 @@ import { textOfBytes } from './json/encoding.ts';
 import type { JsonWriter } from './json/json-writer.ts';
 import { INT_BYTES_MAX, putInt, putTime, TIME_BYTES_MAX } from './json/json-numbers.ts';
 import {
-  KnownNames,
+  LiteralCache,
   type Literal,
   literal,
   LITERAL_SLACK_BYTES,
@@ -80,10 +80,10 @@ const JSON_END_BYTES_MAX = 3 * NAME_BYTES_MAX + INT_BYTES_MAX;
 /** Three integers and three times, each with its tag. */
 const PROTO_NUMBERS_BYTES_MAX = 15 * VARINT_BYTES_MAX;
 
-const jsonNamespaces = new KnownNames((name) => `,"namespace":${JSON.stringify(name)}`);
-const jsonTypes = new KnownNames((name) => `,"content_type":${JSON.stringify(name)}`);
-const protoNamespaces = new KnownNames((name) => name);
-const protoTypes = new KnownNames((name) => name);
+const jsonNamespaces = new LiteralCache((name) => `,"namespace":${JSON.stringify(name)}`);
+const jsonTypes = new LiteralCache((name) => `,"content_type":${JSON.stringify(name)}`);
+const protoNamespaces = new LiteralCache((name) => name);
+const protoTypes = new LiteralCache((name) => name);
 
 /** Writes an entry as a complete JSON object. */
 export function writeEntryJson(

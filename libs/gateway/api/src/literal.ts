@@ -50,8 +50,8 @@ export function putHex(view: DataView, at: number, value: number): number {
  * Caches the literals of frequently repeated names, such as namespaces and content types. Keeps the
  * first short names that it sees, and the most recent name.
  */
-export class KnownNames {
-  readonly #known = new Map<string, Literal>();
+export class LiteralCache {
+  readonly #cache = new Map<string, Literal>();
   readonly #encode: (name: string) => string;
   #lastName = '';
   #last: Literal;
@@ -63,16 +63,17 @@ export class KnownNames {
 
   get(name: string): Literal {
     if (name !== this.#lastName) {
-      this.#last = this.#known.get(name) ?? this.#add(name);
+      this.#last = this.#cache.get(name) ?? this.#add(name);
       this.#lastName = name;
     }
     return this.#last;
   }
 
   #add(name: string): Literal {
-    const made = literal(this.#encode(name));
-    if (this.#known.size < NAMES_MAX && name.length <= NAME_LENGTH_MAX) this.#known.set(name, made);
-    return made;
+    const encoded = literal(this.#encode(name));
+    if (this.#cache.size < NAMES_MAX && name.length <= NAME_LENGTH_MAX)
+      this.#cache.set(name, encoded);
+    return encoded;
   }
 }
 

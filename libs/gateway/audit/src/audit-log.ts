@@ -67,7 +67,7 @@ export class AuditLog {
 
   start(): void {
     this.record({ event: 'audit', operation: 'start', events: [...this.events] }, true);
-    this.#anchorIn(ANCHOR_RETRY_MS);
+    this.#scheduleAnchor(ANCHOR_RETRY_MS);
   }
 
   /**
@@ -101,7 +101,7 @@ export class AuditLog {
   /** Like `recordNow`, for an entry that is already encoded. */
   addNow(encoded: string): Promise<boolean> {
     const queued = this.#deliveries.filter((delivery) => delivery.add(encoded, true));
-    return this.#inTime((signal) => Promise.any(queued.map((each) => each.flush(signal))));
+    return this.#withTimeout((signal) => Promise.any(queued.map((each) => each.flush(signal))));
   }
 
   /** Must be called after the last request, while the store is still available. */
@@ -110,33 +110,33 @@ export class AuditLog {
     clearTimeout(this.#timer);
     const all = this.#deliveries;
     this.record({ event: 'audit', operation: 'stop' }, true);
-    await this.#inTime((signal) => Promise.allSettled(all.map((each) => each.flush(signal))));
-    await this.#inTime(async () => {
+    await this.#withTimeout((signal) => Promise.allSettled(all.map((each) => each.flush(signal))));
+    await this.#withTimeout(async () => {
       await this.#anchoring;
       await this.#anchor();
     });
-    await this.#inTime(() => Promise.allSettled(all.map((each) => each.close())));
+    await this.#withTimeout(() => Promise.allSettled(all.map((each) => each.close())));
   }
 
-  async #inTime(work: (signal: AbortSignal) => Promise<unknown>): Promise<boolean> {
-    const late = new AbortController();
-    const timer = setTimeout(() => late.abort(), this.#options.waitMs);
-    const done = work(late.signal).then(
+  async #withTimeout(work: (signal: AbortSignal) => Promise<unknown>): Promise<boolean> {
+    const timeout = new AbortController();
+    const timer = setTimeout(() => timeout.abort(), this.#options.waitMs);
+    const done = work(timeout.signal).then(
       () => true,
       () => false,
     );
-    const isDone = await Promise.race([done, once(late.signal, 'abort').then(() => false)]);
+    const isDone = await Promise.race([done, once(timeout.signal, 'abort').then(() => false)]);
     clearTimeout(timer);
-    late.abort();
+    timeout.abort();
     return isDone;
   }
 
-  #anchorIn(ms: number): void {
+  #scheduleAnchor(ms: number): void {
     if (this.#isClosed) return;
     const { anchorEveryMs } = this.#options;
     const anchor = async (): Promise<void> => {
       await (this.#anchoring = this.#anchor());
-      this.#anchorIn(this.#anchorFailure === undefined ? anchorEveryMs : ANCHOR_RETRY_MS);
+      this.#scheduleAnchor(this.#anchorFailure === undefined ? anchorEveryMs : ANCHOR_RETRY_MS);
     };
     this.#timer = setTimeout(() => void anchor().catch(crash), Math.min(ms, anchorEveryMs)).unref();
   }

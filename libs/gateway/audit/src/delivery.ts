@@ -19,7 +19,7 @@ import type { Destination } from './destinations/destination.ts';
 import { type AuditKey, type ChainName, encodeEntry, NO_RECORD } from './record.ts';
 
 /** Batching delay for entries. Skipped if a request is waiting for them. */
-const GATHER_MS = 25;
+const BATCH_DELAY_MS = 25;
 const BATCH_MAX = { entries: 8_192, bytes: 512 * 1024 } as const;
 /** Room beyond the limit of the queue, so that a flood of other records cannot displace administrative changes. */
 const RESERVE_BYTES = 256 * 1024;
@@ -43,7 +43,7 @@ export class Delivery {
   /** Maps each callback to the count of sent entries at which it is called. */
   readonly #waiters = new Map<() => void, number>();
   #head = NO_RECORD;
-  #droppedOnRecord = 0;
+  #droppedReported = 0;
   #timer: NodeJS.Timeout | undefined;
   readonly #batches = new BatchSender(BATCH_MAX.entries, systemTimers);
   #isSending = false;
@@ -57,7 +57,7 @@ export class Delivery {
     this.#log = log;
     this.#destination.onRefused?.(() => {
       this.#logState();
-      if (!this.#isSending) this.#sendIn(BATCH_RETRY.pauseMsMin);
+      if (!this.#isSending) this.#scheduleSend(BATCH_RETRY.pauseMsMin);
     });
   }
 
@@ -80,7 +80,7 @@ export class Delivery {
       return false;
     }
     this.#enqueue(entry);
-    if (!this.#isSending && this.#timer === undefined) this.#sendIn(GATHER_MS);
+    if (!this.#isSending && this.#timer === undefined) this.#scheduleSend(BATCH_DELAY_MS);
     return true;
   }
 
@@ -98,7 +98,7 @@ export class Delivery {
       const { promise, resolve, reject } = Promise.withResolvers<void>();
       signal.addEventListener('abort', () => reject(signal.reason));
       this.#waiters.set(resolve, this.#sent + this.#queue.length);
-      if (!this.#isSending) this.#sendIn(0);
+      if (!this.#isSending) this.#scheduleSend(0);
       await promise.finally(() => this.#waiters.delete(resolve));
     }
     await this.#destination.sync?.();
@@ -115,7 +115,7 @@ export class Delivery {
   async close(): Promise<void> {
     this.#isClosed = true;
     clearTimeout(this.#timer);
-    const lost = this.#queue.length + this.dropped - this.#droppedOnRecord;
+    const lost = this.#queue.length + this.dropped - this.#droppedReported;
     if (lost > 0) this.#log.event('error', `${lost} audit records did not reach ${this.#place}`);
     if (this.#destination.refusal !== undefined)
       this.#log.event('error', `audit records that ${this.#place} has refused may be lost`);
@@ -137,7 +137,7 @@ export class Delivery {
     this.#queueBytes += entry.length;
   }
 
-  #sendIn(ms: number): void {
+  #scheduleSend(ms: number): void {
     clearTimeout(this.#timer);
     if (!this.#isClosed) this.#timer = setTimeout(() => void this.#send().catch(crash), ms);
   }
@@ -151,14 +151,14 @@ export class Delivery {
     );
     this.#isSending = false;
     const isAwaited = this.#waiters.size > 0;
-    if (outcome.kind === 'split') return this.#sendIn(0);
+    if (outcome.kind === 'split') return this.#scheduleSend(0);
     this.#writeFailure = outcome.kind === 'failed' ? outcome.reason : undefined;
     this.#logState();
     if (outcome.kind === 'failed') {
-      return this.#sendIn(isAwaited ? BATCH_RETRY.pauseMsMin : outcome.pauseMs);
+      return this.#scheduleSend(isAwaited ? BATCH_RETRY.pauseMsMin : outcome.pauseMs);
     }
     const hasBacklog = outcome.count < queued || this.#queueBytes >= BATCH_MAX.bytes / 2;
-    if (this.#queue.length > 0) this.#sendIn(isAwaited || hasBacklog ? 0 : GATHER_MS);
+    if (this.#queue.length > 0) this.#scheduleSend(isAwaited || hasBacklog ? 0 : BATCH_DELAY_MS);
   }
 
   async #makeBatch(countMax: number, signal: AbortSignal): Promise<Batch> {
@@ -192,9 +192,9 @@ export class Delivery {
   }
 
   #recordDropped(): void {
-    const count = this.dropped - this.#droppedOnRecord;
+    const count = this.dropped - this.#droppedReported;
     if (count > 0) this.#enqueue(encodeEntry({ event: 'audit', operation: 'dropped', count }));
-    this.#droppedOnRecord = this.dropped;
+    this.#droppedReported = this.dropped;
   }
 
   #logLoss(how: string): void {

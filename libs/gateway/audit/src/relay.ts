@@ -23,7 +23,7 @@ interface Batch {
 const SETTINGS = 'audit settings';
 const BATCH = 'audit batch';
 const AWAITED = 'awaited audit entry';
-const GATHER_MS = 10;
+const BATCH_DELAY_MS = 10;
 const UNCONFIRMED_BYTES_MAX = 4 * 1024 * 1024;
 /** Extra buffer space beyond `UNCONFIRMED_BYTES_MAX`, reserved for administrative changes. */
 const RESERVE_BYTES = 256 * 1024;
@@ -49,7 +49,7 @@ export class AuditRelay implements AuditRecorder {
   readonly failing = undefined;
   readonly #batches: ThreadChannel<Batch>;
   readonly #awaited: ThreadChannel<string, boolean>;
-  readonly #gathered: string[] = [];
+  readonly #pending: string[] = [];
   #unconfirmedBytes = 0;
   #dropped = 0;
   #timer: NodeJS.Timeout | undefined;
@@ -72,14 +72,14 @@ export class AuditRelay implements AuditRecorder {
   record<Entry extends AuditEntry>(entry: Entry, isImportant = false): void {
     const encoded = encodeEntry(entry);
     const bytesMax = UNCONFIRMED_BYTES_MAX + (isImportant ? RESERVE_BYTES : 0);
-    this.#timer ??= setTimeout(() => void this.#flush().catch(crash), GATHER_MS);
+    this.#timer ??= setTimeout(() => void this.#flush().catch(crash), BATCH_DELAY_MS);
     if (this.#unconfirmedBytes + encoded.length > bytesMax) {
       this.#dropped += 1;
       return;
     }
     this.#unconfirmedBytes += encoded.length;
     if (isImportant) Promise.all([this.#flush(), this.#send([encoded], true)]).catch(crash);
-    else this.#gathered.push(encoded);
+    else this.#pending.push(encoded);
   }
 
   recordNow(entry: AuditEntry): Promise<boolean> {
@@ -95,7 +95,7 @@ export class AuditRelay implements AuditRecorder {
   #flush(): Promise<void> {
     clearTimeout(this.#timer);
     this.#timer = undefined;
-    return this.#send(this.#gathered.splice(0), false);
+    return this.#send(this.#pending.splice(0), false);
   }
 
   async #send(entries: readonly string[], isImportant: boolean): Promise<void> {

@@ -39,7 +39,7 @@ export interface Verdict {
   readonly notes: readonly string[];
 }
 
-interface Signed extends ChainName {
+interface SignedRecord extends ChainName {
   readonly time: string;
   readonly event: string;
   readonly operation: string;
@@ -56,8 +56,8 @@ interface Signed extends ChainName {
 interface Run {
   /** `file:line` */
   readonly place: string;
-  readonly first: Signed;
-  last: Signed;
+  readonly first: SignedRecord;
+  last: SignedRecord;
   /**
    * The sequence number of the record preceding this run in the file. Set only if the numbers do
    * not increase there.
@@ -100,7 +100,7 @@ class Verifier {
 
   async read({ name, lines }: AuditFile): Promise<void> {
     const runs = new Map<string, Run>();
-    let before: Signed | undefined;
+    let before: SignedRecord | undefined;
     /** A crash explains an incomplete line only at the end of what a gateway wrote. */
     let incomplete: string | undefined;
     let [number, nextOffset] = [0, 0];
@@ -110,14 +110,14 @@ class Verifier {
       const line = raw.replace(/^\xef\xbb\xbf|\r$/g, '');
       if (line.trim() === '') continue;
       const record = this.#parse(line, place);
-      if (incomplete !== undefined) this.#judgeIncomplete(incomplete, record);
+      if (incomplete !== undefined) this.#reportIncomplete(incomplete, record);
       incomplete = record === 'incomplete' ? place : undefined;
       if (typeof record !== 'object') continue;
-      if (isOfFile(record)) this.#checkPosition(record, before, offset, place);
+      if (isFileDestination(record)) this.#checkPosition(record, before, offset, place);
       this.#add(record, runs, place);
       before = record;
     }
-    if (incomplete !== undefined) this.#judgeIncomplete(incomplete, 'incomplete');
+    if (incomplete !== undefined) this.#reportIncomplete(incomplete, 'incomplete');
   }
 
   finish(gateways: readonly string[] | undefined): Verdict {
@@ -133,7 +133,7 @@ class Verifier {
   }
 
   /** Returns undefined for a faulty line. */
-  #parse(line: string, place: string): Signed | 'incomplete' | undefined {
+  #parse(line: string, place: string): SignedRecord | 'incomplete' | undefined {
     // A syslog server writes a header of its own in front.
     const text = line.slice(Math.max(line.indexOf(RECORD_START), 0));
     const [, chain = '', end = '', mac] = RECORD_END.exec(text) ?? [];
@@ -151,19 +151,24 @@ class Verifier {
       return this.#fault(`${place}: records need the key with the id ${id}; given: ${given}`);
     }
     const isSigned = key.mac(text.slice(0, -end.length)) === mac;
-    const record = isSigned ? (JSON.parse(text) as Signed) : undefined;
-    if (record !== undefined && (text === line || !isOfFile(record))) return record;
+    const record = isSigned ? (JSON.parse(text) as SignedRecord) : undefined;
+    if (record !== undefined && (text === line || !isFileDestination(record))) return record;
     return this.#fault(`${place}: the record was changed`);
   }
 
-  #judgeIncomplete(place: string, next: Signed | 'incomplete' | undefined): void {
+  #reportIncomplete(place: string, next: SignedRecord | 'incomplete' | undefined): void {
     const isAtEnd = next === 'incomplete' || next?.offset !== undefined;
     if (isAtEnd) this.#note(`${place}: an incomplete record, probably left by a crash`);
     else this.#fault(`${place}: the record was changed`);
   }
 
   /** Whenever a gateway opens a file, it first writes a record with the file's size. */
-  #checkPosition(record: Signed, before: Signed | undefined, offset: number, place: string): void {
+  #checkPosition(
+    record: SignedRecord,
+    before: SignedRecord | undefined,
+    offset: number,
+    place: string,
+  ): void {
     if (record.offset === undefined) {
       if (record.chain === before?.chain) return;
       this.#fault(`${place}: records before this one were removed or moved`);
@@ -174,10 +179,15 @@ class Verifier {
     }
   }
 
-  #add(record: Signed, runs: Map<string, Run>, place: string): void {
+  #add(record: SignedRecord, runs: Map<string, Run>, place: string): void {
     const { chain, seq, prev, mac } = record;
     const run = runs.get(chain);
-    if (run !== undefined && seq <= run.last.seq && seq >= run.first.seq && !isOfFile(record)) {
+    if (
+      run !== undefined &&
+      seq <= run.last.seq &&
+      seq >= run.first.seq &&
+      !isFileDestination(record)
+    ) {
       // A batch is sent again if its answer was lost. A chain has only one record of each number.
       return this.#note(`${place}: record ${seq} has arrived twice`);
     }
@@ -205,7 +215,8 @@ class Verifier {
    * up with the previous record.
    */
   #checkOrder({ place, first, last, stepsBackFrom }: Run): void {
-    if (stepsBackFrom === undefined || (!isOfFile(first) && last.seq >= stepsBackFrom)) return;
+    if (stepsBackFrom === undefined || (!isFileDestination(first) && last.seq >= stepsBackFrom))
+      return;
     this.#fault(
       `${place}: record ${first.seq} is out of order: it follows record ${stepsBackFrom}`,
     );
@@ -224,9 +235,9 @@ class Verifier {
         );
       } else if (first.seq <= end.seq) {
         const twice = `${place}: record ${first.seq} appears twice`;
-        if (isOfFile(first)) this.#fault(twice);
+        if (isFileDestination(first)) this.#fault(twice);
         else this.#note(twice);
-      } else if (isOfFile(first) && first.offset === undefined) {
+      } else if (isFileDestination(first) && first.offset === undefined) {
         this.#fault(`${place}: record ${first.seq} was moved here`);
       } else if (first.prev !== end.mac) {
         this.#fault(`${place}: the record does not continue its chain`);
@@ -312,7 +323,7 @@ class Verifier {
   }
 }
 
-function isOfFile({ destination }: ChainName): boolean {
+function isFileDestination({ destination }: ChainName): boolean {
   return destination.startsWith('file');
 }
 

@@ -13,15 +13,15 @@ const statusLines = new Map(
   ]),
 );
 
-/** Returns a response head without the last lines, which the connection adds from `AnswerEnds`. */
-export function answerText(status: number, fields: string, length: number | undefined): string {
+/** Returns a response head without the last lines, which the connection adds from `ResponseHeadEndings`. */
+export function responseHead(status: number, fields: string, length: number | undefined): string {
   const line = statusLines.get(status) ?? `HTTP/1.1 ${status} \r\n`;
   if (length === undefined) return line + fields;
   return `${line}${fields}content-length: ${length}\r\n`;
 }
 
 /** The last lines of every head: the date, and whether the connection stays open. */
-export class AnswerEnds {
+export class ResponseHeadEndings {
   readonly #keepAlive: string;
   #second = 0;
   #open = '';

@@ -74,22 +74,22 @@ export class Http1Connection implements AnswerSink {
   #scheduled = false;
   #draining = false;
   #peerEnded = false;
-  #heard = false;
+  #hasReceivedData = false;
   /** When the first bytes of the current request arrived. */
-  #readMs: number;
+  #requestStartMs: number;
   /** The time of the last activity. */
-  #quietMs: number;
+  #lastActivityMs: number;
   #stalledBytes = 0;
   /** Whether the response to the oldest request is being streamed in parts. */
-  #writesParts = false;
+  #isStreaming = false;
   /** Called when the socket has drained or closed. */
-  #onTaken: (() => void) | undefined;
+  #onWritable: (() => void) | undefined;
 
   constructor(socket: Socket, owner: ConnectionOwner, nowMs: number) {
     this.socket = socket;
     this.#owner = owner;
-    this.#readMs = nowMs;
-    this.#quietMs = nowMs;
+    this.#requestStartMs = nowMs;
+    this.#lastActivityMs = nowMs;
     socket.on('data', this.#onData).on('drain', this.#onDrain).on('end', this.#onEnd);
     socket.on('error', this.#onError).on('close', this.#onClose);
   }
@@ -108,7 +108,7 @@ export class Http1Connection implements AnswerSink {
   flush(nowMs: number): void {
     this.#scheduled = false;
     if (this.#state === 'gone') return;
-    this.#quietMs = nowMs;
+    this.#lastActivityMs = nowMs;
     if (this.#output !== '') {
       this.socket.write(this.#output, 'latin1');
       this.#output = '';
@@ -119,15 +119,15 @@ export class Http1Connection implements AnswerSink {
 
   tick(nowMs: number): void {
     const { idleMsMax, firstByteMsMax, tickMs } = this.#owner.limits;
-    const quietMs = nowMs - this.#quietMs;
-    if (this.#writesParts && quietMs > idleMsMax) this.destroy();
+    const quietMs = nowMs - this.#lastActivityMs;
+    if (this.#isStreaming && quietMs > idleMsMax) this.destroy();
     if (this.#unanswered > 0 || this.#scheduled) return;
     if (this.socket.writableLength > 0) this.#tickStalled(nowMs, quietMs > idleMsMax);
     else if (this.#state === 'ending') {
       if (quietMs > LINGER_MS) this.destroy();
     } else if (this.#partBytes > 0) {
-      if (nowMs - this.#readMs > tickMs) this.#leave(this.#takeParts());
-    } else if (!this.#heard) {
+      if (nowMs - this.#requestStartMs > tickMs) this.#startHandover(this.#takeParts());
+    } else if (!this.#hasReceivedData) {
       if (quietMs > firstByteMsMax) this.#refuse('ERR_HTTP_REQUEST_TIMEOUT');
     } else if (quietMs > idleMsMax + IDLE_MARGIN_MS) this.destroy();
   }
@@ -138,10 +138,10 @@ export class Http1Connection implements AnswerSink {
     if (this.#state === 'ending') return;
     assert(this.#state === 'open', 'a paused socket gave data');
     const nowMs = performance.now();
-    this.#heard = true;
-    this.#quietMs = nowMs;
+    this.#hasReceivedData = true;
+    this.#lastActivityMs = nowMs;
     if (this.#partBytes === 0) {
-      this.#readMs = nowMs;
+      this.#requestStartMs = nowMs;
       this.#read(chunk);
       return;
     }
@@ -149,7 +149,7 @@ export class Http1Connection implements AnswerSink {
     this.#partBytes += chunk.length;
     if (this.#partBytes >= this.#needBytes) this.#read(this.#takeParts());
     else if (this.#parts.length === this.#owner.limits.requestReadsMax) {
-      this.#leave(this.#takeParts());
+      this.#startHandover(this.#takeParts());
     }
   };
 
@@ -170,23 +170,24 @@ export class Http1Connection implements AnswerSink {
       const verdict = head.parse(bytes, at);
       if (verdict === 'partial') return this.#keepHead(bytes.subarray(at));
       if (verdict === 'unusual' || !this.#owner.serves(head.target, head)) {
-        return this.#leave(bytes.subarray(at));
+        return this.#startHandover(bytes.subarray(at));
       }
       const bodyAt = at + head.headBytes;
       const end = bodyAt + head.bodyBytes;
       if (end > bytes.length) return this.#keepPart(bytes.subarray(at), end - at);
-      if (this.#isOutOfTurn(head.method)) return this.#hold(bytes.subarray(at));
+      if (this.#mustWait(head.method)) return this.#hold(bytes.subarray(at));
       const body = head.bodyBytes === 0 ? NOTHING : bytes.subarray(bodyAt, end);
-      if (!this.#owner.servesBody(head.target, head, body)) return this.#leave(bytes.subarray(at));
+      if (!this.#owner.servesBody(head.target, head, body))
+        return this.#startHandover(bytes.subarray(at));
       this.#headReads = 0;
-      this.#take(body);
+      this.#dispatch(body);
       at = end;
     }
   }
 
   #keepHead(part: Buffer): void {
     this.#headReads++;
-    if (this.#headReads === this.#owner.limits.headReadsMax) this.#leave(part);
+    if (this.#headReads === this.#owner.limits.headReadsMax) this.#startHandover(part);
     else this.#keepPart(part, 0);
   }
 
@@ -196,9 +197,9 @@ export class Http1Connection implements AnswerSink {
     this.#needBytes = needBytes;
   }
 
-  #take(body: Buffer): void {
+  #dispatch(body: Buffer): void {
     const { method, target, fields } = this.#owner.head;
-    const request = new Http1Request(this, method, target, fields, body, this.#readMs);
+    const request = new Http1Request(this, method, target, fields, body, this.#requestStartMs);
     if (this.#last === undefined) this.#first = request;
     else this.#last.next = request;
     this.#last = request;
@@ -210,7 +211,7 @@ export class Http1Connection implements AnswerSink {
    * Whether a pipelined request must wait. A read waits for earlier writes, whose effects it must
    * see, and a write waits for earlier reads (RFC 9112, 9.3.2).
    */
-  #isOutOfTurn(method: string): boolean {
+  #mustWait(method: string): boolean {
     return this.#last !== undefined && isRead(this.#last.method) !== isRead(method);
   }
 
@@ -245,14 +246,14 @@ export class Http1Connection implements AnswerSink {
       if (request.parts !== undefined) this.#writeParts(request, request.parts).catch(crash);
       return;
     }
-    if (request === this.#first && !this.#writesParts) this.#writeAnswers();
+    if (request === this.#first && !this.#isStreaming) this.#writeAnswers();
   }
 
   #writeAnswers(): void {
     let first = this.#first;
     while (first?.answered === true) {
       if (first.parts !== undefined) {
-        this.#writesParts = true;
+        this.#isStreaming = true;
         this.#writeParts(first, first.parts).catch(crash);
         return;
       }
@@ -274,7 +275,7 @@ export class Http1Connection implements AnswerSink {
     const text = this.#output + head + this.#owner.ends(last);
     if (typeof payload === 'string') this.#output = text + payload;
     else if (payload.length <= JOINED_BYTES_MAX) this.#output = text + latin1(payload);
-    else this.#writeApart(text, payload);
+    else this.#writeSeparately(text, payload);
     this.#schedule();
   }
 
@@ -286,8 +287,9 @@ export class Http1Connection implements AnswerSink {
     try {
       for await (const part of parts) {
         if (this.#isGone) break;
-        this.#quietMs = performance.now();
-        if (!this.socket.write(part)) await new Promise<void>((taken) => (this.#onTaken = taken));
+        this.#lastActivityMs = performance.now();
+        if (!this.socket.write(part))
+          await new Promise<void>((resolve) => (this.#onWritable = resolve));
         if (this.#isGone) break;
       }
     } catch (error) {
@@ -305,8 +307,8 @@ export class Http1Connection implements AnswerSink {
   }
 
   #partsWritten(request: Http1Request): void {
-    this.#writesParts = false;
-    this.#quietMs = performance.now();
+    this.#isStreaming = false;
+    this.#lastActivityMs = performance.now();
     this.#first = request.next;
     request.next = undefined;
     this.#unanswered--;
@@ -322,7 +324,7 @@ export class Http1Connection implements AnswerSink {
     this.#owner.scheduleFlush(this);
   }
 
-  #writeApart(text: string, payload: Uint8Array): void {
+  #writeSeparately(text: string, payload: Uint8Array): void {
     this.#output = '';
     this.socket.cork();
     this.socket.write(text, 'latin1');
@@ -351,7 +353,7 @@ export class Http1Connection implements AnswerSink {
   }
 
   /** Starts the handover to the other server, which will read `unread` first. */
-  #leave(unread: Buffer): void {
+  #startHandover(unread: Buffer): void {
     this.#state = 'leaving';
     this.#hold(unread);
     this.#proceed();
@@ -374,7 +376,7 @@ export class Http1Connection implements AnswerSink {
 
   #refuse(code: RefusalCode): void {
     this.#state = 'ending';
-    this.#quietMs = performance.now();
+    this.#lastActivityMs = performance.now();
     this.#dropParts();
     this.#owner.refuse(code, this.socket);
   }
@@ -389,7 +391,7 @@ export class Http1Connection implements AnswerSink {
     const { writableLength } = this.socket;
     if (writableLength !== this.#stalledBytes) {
       this.#stalledBytes = writableLength;
-      this.#quietMs = nowMs;
+      this.#lastActivityMs = nowMs;
     } else if (tooLong) this.destroy();
   }
 
@@ -399,13 +401,13 @@ export class Http1Connection implements AnswerSink {
   }
 
   readonly #onDrain = (): void => {
-    this.#taken();
+    this.#notifyWritable();
     if (this.#state !== 'ending') this.#proceed();
   };
 
-  #taken(): void {
-    const onTaken = this.#onTaken;
-    this.#onTaken = undefined;
+  #notifyWritable(): void {
+    const onTaken = this.#onWritable;
+    this.#onWritable = undefined;
     onTaken?.();
   }
 
@@ -422,11 +424,11 @@ export class Http1Connection implements AnswerSink {
     this.#state = 'gone';
     this.#dropParts();
     // Streamed responses that are still queued must be ended too.
-    let waiting = this.#writesParts ? this.#first?.next : this.#first;
+    let waiting = this.#isStreaming ? this.#first?.next : this.#first;
     for (; waiting !== undefined; waiting = waiting.next) this.answered(waiting);
     this.#first = undefined;
     this.#last = undefined;
-    this.#taken();
+    this.#notifyWritable();
     this.#owner.closed(this);
   };
 }

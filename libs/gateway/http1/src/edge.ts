@@ -5,7 +5,7 @@
  * timer for their timeouts.
  */
 import type { Socket } from 'node:net';
-import { AnswerEnds } from './answer.ts';
+import { ResponseHeadEndings } from './answer.ts';
 import { Http1Connection, type ConnectionOwner, type RefusalCode } from './connection.ts';
 import { HeadParser, type HeadSyntax, type RequestHead } from './head-parser.ts';
 import { HTTP1_LIMITS, type Http1Limits } from './limits.ts';
@@ -42,7 +42,7 @@ export class Http1Edge implements ConnectionOwner {
   readonly handler: (request: Http1Request) => void;
   readonly refuse: (code: RefusalCode, socket: Socket) => void;
   readonly #handOver: (socket: Socket) => void;
-  readonly #ends: AnswerEnds;
+  readonly #ends: ResponseHeadEndings;
   readonly #connections = new Set<Http1Connection>();
   #toFlush: Http1Connection[] = [];
   /** Set only while there are connections, so that an idle server can sleep. */
@@ -57,7 +57,7 @@ export class Http1Edge implements ConnectionOwner {
     this.handler = options.handler;
     this.refuse = options.refuse;
     this.#handOver = options.handOver;
-    this.#ends = new AnswerEnds(this.limits.idleMsMax);
+    this.#ends = new ResponseHeadEndings(this.limits.idleMsMax);
   }
 
   /** The number of connections that have not been handed over. */

@@ -1,7 +1,7 @@
 /** A complete request, with the methods to respond to it. The handler may keep references to its members. */
 import type { Socket } from 'node:net';
 import { assert } from '@kvstore/std';
-import { answerText, type AnswerBody } from './answer.ts';
+import { responseHead, type AnswerBody } from './answer.ts';
 
 /** Receives the responses of one connection. */
 export interface AnswerSink {
@@ -82,7 +82,7 @@ export class Http1Request {
    */
   respond(status: number, fields: string, body: AnswerBody | undefined): void {
     assert(!this.answered, 'a request was answered twice');
-    this.head = answerText(status, fields + this.moreFields, body?.length);
+    this.head = responseHead(status, fields + this.moreFields, body?.length);
     if (body !== undefined && this.method !== 'HEAD') this.payload = body;
     this.#sink.answered(this);
   }
@@ -100,7 +100,7 @@ export class Http1Request {
     parts: AsyncIterable<Uint8Array>,
   ): Promise<void> {
     assert(!this.answered, 'a request was answered twice');
-    this.head = answerText(status, fields + this.moreFields, length);
+    this.head = responseHead(status, fields + this.moreFields, length);
     if (this.method === 'HEAD') {
       this.#sink.answered(this);
       return Promise.resolve();

@@ -14,8 +14,8 @@ export interface GuardedChecksOptions {
 }
 
 const WAITING_MAX = 64;
-const WRONG_MAX = 5;
-const WRONG_WITHIN_MS = 60_000;
+const FAILED_ATTEMPTS_MAX = 5;
+const ATTEMPT_WINDOW_MS = 60_000;
 const NAMES_MAX = 10_000;
 const NAME_LENGTH_MAX = 255;
 
@@ -27,7 +27,7 @@ export class GuardedChecks {
    * The start times of each username's failed and pending checks. The most recently checked
    * username comes last.
    */
-  readonly #wrong = new Map<string, readonly number[]>();
+  readonly #attempts = new Map<string, readonly number[]>();
 
   constructor({ atOnce, clock = systemClock }: GuardedChecksOptions) {
     this.#running = new Semaphore(atOnce);
@@ -36,34 +36,36 @@ export class GuardedChecks {
 
   /**
    * Concurrent checks with equal `credentials` share one result, as when a client opens many
-   * connections at once. `wasRight` means that the caller is revalidating credentials that it has
+   * connections at once. `isRevalidation` means that the caller is revalidating credentials that it has
    * cached as correct; failed attempts by others then do not block the check. The result `false`
    * means a wrong password.
    */
   check<Answer>(
     username: string,
     credentials: readonly (string | undefined)[],
-    ask: () => Promise<Answer>,
-    wasRight = false,
+    verify: () => Promise<Answer>,
+    isRevalidation = false,
   ): Promise<Answer | Failure> {
-    const key = JSON.stringify([username, ...credentials, wasRight]);
-    const same = this.#inFlight.get(key);
-    if (same !== undefined) return same as Promise<Answer | Failure>;
+    const key = JSON.stringify([username, ...credentials, isRevalidation]);
+    const pending = this.#inFlight.get(key);
+    if (pending !== undefined) return pending as Promise<Answer | Failure>;
     const name = username.slice(0, NAME_LENGTH_MAX);
-    const answer = this.#check(name, ask, wasRight).finally(() => this.#inFlight.delete(key));
+    const answer = this.#check(name, verify, isRevalidation).finally(() =>
+      this.#inFlight.delete(key),
+    );
     this.#inFlight.set(key, answer);
     return answer;
   }
 
   async #check<Answer>(
     name: string,
-    ask: () => Promise<Answer>,
-    wasRight: boolean,
+    verify: () => Promise<Answer>,
+    isRevalidation: boolean,
   ): Promise<Answer | Failure> {
     const nowMs = this.#clock.monotonicMs();
-    const wrong = this.#wrongOf(name, nowMs);
-    if (wrong.length >= WRONG_MAX && !wasRight) {
-      const retryAfterMs = Math.ceil((wrong[0] ?? nowMs) + WRONG_WITHIN_MS - nowMs);
+    const attempts = this.#recentAttempts(name, nowMs);
+    if (attempts.length >= FAILED_ATTEMPTS_MAX && !isRevalidation) {
+      const retryAfterMs = Math.ceil((attempts[0] ?? nowMs) + ATTEMPT_WINDOW_MS - nowMs);
       return failure('RATE_LIMITED', 'too many wrong passwords for this username', {
         retryAfterMs,
       });
@@ -73,10 +75,10 @@ export class GuardedChecks {
         retryAfterMs: 1_000,
       });
     }
-    this.#remember(name, [...wrong, nowMs], nowMs);
+    this.#remember(name, [...attempts, nowMs], nowMs);
     let isWrong = false;
     try {
-      const answer = await this.#running.run(ask);
+      const answer = await this.#running.run(verify);
       isWrong = answer === false;
       return answer;
     } finally {
@@ -84,27 +86,27 @@ export class GuardedChecks {
     }
   }
 
-  #wrongOf(name: string, nowMs: number): readonly number[] {
-    return (this.#wrong.get(name) ?? []).filter((atMs) => nowMs - atMs < WRONG_WITHIN_MS);
+  #recentAttempts(name: string, nowMs: number): readonly number[] {
+    return (this.#attempts.get(name) ?? []).filter((atMs) => nowMs - atMs < ATTEMPT_WINDOW_MS);
   }
 
   /**
    * Records a username's attempts. Evicts the oldest username if its attempts have expired or the
    * map is full.
    */
-  #remember(name: string, wrong: readonly number[], nowMs: number): void {
-    this.#wrong.delete(name);
-    this.#wrong.set(name, wrong);
-    const [oldest = name] = this.#wrong.keys();
-    const isOver = this.#wrongOf(oldest, nowMs).length === 0;
-    if (isOver || this.#wrong.size > NAMES_MAX) this.#wrong.delete(oldest);
+  #remember(name: string, attempts: readonly number[], nowMs: number): void {
+    this.#attempts.delete(name);
+    this.#attempts.set(name, attempts);
+    const [oldest = name] = this.#attempts.keys();
+    const hasExpired = this.#recentAttempts(oldest, nowMs).length === 0;
+    if (hasExpired || this.#attempts.size > NAMES_MAX) this.#attempts.delete(oldest);
   }
 
   #forget(name: string, atMs: number): void {
-    const wrong = [...(this.#wrong.get(name) ?? [])];
-    const at = wrong.indexOf(atMs);
-    if (at >= 0) wrong.splice(at, 1);
-    if (wrong.length === 0) this.#wrong.delete(name);
-    else this.#wrong.set(name, wrong);
+    const attempts = [...(this.#attempts.get(name) ?? [])];
+    const at = attempts.indexOf(atMs);
+    if (at >= 0) attempts.splice(at, 1);
+    if (attempts.length === 0) this.#attempts.delete(name);
+    else this.#attempts.set(name, attempts);
   }
 }

@@ -3,7 +3,7 @@
  * LDAP directory.
  */
 export { JwtVerifier } from './jwt-verifier.ts';
-export type { Proven } from './jwt-verifier.ts';
+export type { VerifiedIdentity } from './jwt-verifier.ts';
 export { LdapLogin } from './ldap-login.ts';
 export { PasswordChecks } from './password-checks.ts';
 export { hashPassword, invalidPassword } from './password-hash.ts';

@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { Shutdown } from '@kvstore/lifecycle';
 import { KvLogger } from '@kvstore/lifecycle/logs';
-import { followFiles } from '@kvstore/process';
+import { reloadOnChange } from '@kvstore/process';
 import { eventually, VirtualTime } from '@kvstore/testing';
 import { SignJWT, UnsecuredJWT } from 'jose';
 import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
@@ -63,7 +63,7 @@ const open = (more: Partial<JwtOptions> = {}, parts: Partial<JwtParts> = {}) =>
       clock: () => NOW_S * 1_000,
       ...more,
     },
-    { log, shutdown, follow: followFiles, lookMs: 5, ...parts },
+    { log, shutdown, follow: reloadOnChange, lookMs: 5, ...parts },
   );
 
 const signed = (

@@ -13,7 +13,7 @@ import type * as Jose from 'jose';
 import type { JWTPayload, JWTVerifyGetKey } from 'jose';
 import { fetchBytes } from './fetch-bytes.ts';
 import { type FollowKeyFile, readKeySet } from './key-file.ts';
-import { isSameKeySet, type KeySet, keySetIn } from './key-set.ts';
+import { isSameKeySet, type KeySet, parseKeySet } from './key-set.ts';
 import { ProviderKeys } from './provider-keys.ts';
 import { ALGORITHMS, refusalOf, refusedAt, refusedToken } from './refused-token.ts';
 import {
@@ -25,7 +25,7 @@ import {
 } from './token-claims.ts';
 
 /** The authenticated identity of a request. Groups are read only with the option `groupsClaim`. */
-export interface Proven extends Partial<TokenGroups> {
+export interface VerifiedIdentity extends Partial<TokenGroups> {
   readonly username: string;
   readonly claims?: Claims;
   /** The expiry in wall-clock time, or undefined if there is no fixed expiry. */
@@ -63,7 +63,7 @@ export interface JwtParts {
   readonly time?: Clock & Timers;
 }
 
-const CLOCKS_APART_S = 60;
+const CLOCK_TOLERANCE_S = 60;
 const SHOWN_AUDIENCE_LENGTH_MAX = 200;
 const KEYS_BYTES_MAX = 1 << 20;
 const KEYS_TIMEOUT_MS = 5_000;
@@ -90,39 +90,39 @@ export class JwtVerifier {
   static async open(options: JwtOptions, parts: JwtParts): Promise<JwtVerifier> {
     for (const name of ['issuer', 'audience', 'userClaim'] as const) {
       // jose treats an empty value as unset, and would skip that check.
-      if (options[name] === '') throw wrong(`the ${name} of tokens is empty`, 'Name it.');
+      if (options[name] === '') throw configError(`the ${name} of tokens is empty`, 'Name it.');
     }
     const verifier = new JwtVerifier(options, parts);
-    if (/^[a-z][a-z\d+.-]*:\/\//i.test(options.keys)) verifier.#askProvider();
+    if (/^[a-z][a-z\d+.-]*:\/\//i.test(options.keys)) verifier.#startFetchingKeys();
     else await verifier.#followFile();
     return verifier;
   }
 
   /** Never rejects. */
-  async verify(token: string): Promise<Proven | Failure> {
+  async verify(token: string): Promise<VerifiedIdentity | Failure> {
     if (this.#keys === undefined) await this.#provider?.renew();
     if (this.#keys === undefined) {
       const detail = 'tokens cannot be checked: the identity provider has not sent its keys yet';
       return failure('UNAVAILABLE', detail, { retryAfterMs: KEYS_TIMEOUT_MS });
     }
     try {
-      return this.#proven(await this.#payloadOf(token), claimsOfToken(token));
+      return this.#identityOf(await this.#payloadOf(token), claimsOfToken(token));
     } catch (error) {
       return refusalOf(error, this.#nowMs());
     }
   }
 
-  #askProvider(): void {
+  #startFetchingKeys(): void {
     const { keys, tls } = this.#options;
     const refused = refusedAddress(keys, ['https', 'http']);
     if (refused !== undefined) {
       const remedy = 'Specify the jwks_uri of the identity provider, which begins with https://.';
-      throw wrong(`the address of the keys for tokens ${refused}`, remedy);
+      throw configError(`the address of the keys for tokens ${refused}`, remedy);
     }
     const limits = { bytesMax: KEYS_BYTES_MAX, timeoutMs: KEYS_TIMEOUT_MS };
     this.#provider = new ProviderKeys({
-      fetch: async () => keySetIn(await fetchBytes({ url: keys, tls, ...limits })),
-      onChange: (keys) => this.#take(keys),
+      fetch: async () => parseKeySet(await fetchBytes({ url: keys, tls, ...limits })),
+      onChange: (keys) => this.#setKeys(keys),
       log: this.#parts.log,
       shutdown: this.#parts.shutdown,
       time: this.#parts.time ?? { ...systemClock, ...systemTimers },
@@ -133,13 +133,13 @@ export class JwtVerifier {
     const { keys: path } = this.#options;
     const { follow, log, shutdown, lookMs } = this.#parts;
     const first = await readKeySet(path);
-    this.#take(first);
+    this.#setKeys(first);
     follow({
       paths: [path],
       first,
       read: () => readKeySet(path),
       isSame: isSameKeySet,
-      onChange: (keys) => this.#take(keys),
+      onChange: (keys) => this.#setKeys(keys),
       unusable: 'the file with the keys for tokens cannot be used: the previous keys stay in use',
       log,
       shutdown,
@@ -147,7 +147,7 @@ export class JwtVerifier {
     });
   }
 
-  #take(keys: KeySet): void {
+  #setKeys(keys: KeySet): void {
     const isFirst = this.#keys === undefined;
     this.#keys = keys;
     this.#keyOf = undefined;
@@ -162,27 +162,27 @@ export class JwtVerifier {
     const jose = await import('jose');
     const keys = this.#keys;
     try {
-      return await this.#checked(jose, token);
+      return await this.#verifyWithKeys(jose, token);
     } catch (error) {
       // A bad signature may also mean that keys were rotated: not every provider gives a new key a
       // new id.
       const { JWKSNoMatchingKey, JWSSignatureVerificationFailed } = jose.errors;
-      const mayBeNew =
+      const mayBeRotated =
         error instanceof JWKSNoMatchingKey || error instanceof JWSSignatureVerificationFailed;
-      if (!mayBeNew) throw error;
+      if (!mayBeRotated) throw error;
       await this.#provider?.renew();
       if (this.#keys === keys) throw error;
-      return await this.#checked(jose, token);
+      return await this.#verifyWithKeys(jose, token);
     }
   }
 
-  async #checked(jose: typeof Jose, token: string): Promise<JWTPayload> {
+  async #verifyWithKeys(jose: typeof Jose, token: string): Promise<JWTPayload> {
     const { issuer } = this.#options;
     const options = {
       issuer,
       algorithms: ALGORITHMS,
       requiredClaims: ['exp'],
-      clockTolerance: CLOCKS_APART_S,
+      clockTolerance: CLOCK_TOLERANCE_S,
       currentDate: new Date(this.#nowMs()),
     };
     this.#keyOf ??= jose.createLocalJWKSet({ keys: [...(this.#keys?.keys ?? [])] });
@@ -202,11 +202,11 @@ export class JwtVerifier {
     }
   }
 
-  #proven(payload: JWTPayload, claims: Claims): Proven | Failure {
-    const foreign = audienceFault(payload, this.#options);
-    if (foreign !== undefined) return refusedToken(foreign);
+  #identityOf(payload: JWTPayload, claims: Claims): VerifiedIdentity | Failure {
+    const wrongAudience = audienceFault(payload, this.#options);
+    if (wrongAudience !== undefined) return refusedToken(wrongAudience);
     const { iat = 0, exp = 0 } = payload;
-    if (iat > this.#nowMs() / 1_000 + CLOCKS_APART_S) {
+    if (iat > this.#nowMs() / 1_000 + CLOCK_TOLERANCE_S) {
       return refusedAt(this.#nowMs(), 'the token was issued in the future');
     }
     const { userClaim, groupsClaim } = this.#options;
@@ -223,7 +223,7 @@ export class JwtVerifier {
       );
     }
     const groups = groupsClaim === undefined ? {} : groupsIn(payload, groupsClaim);
-    return { username, ...groups, claims, validUntilMs: (exp + CLOCKS_APART_S) * 1_000 };
+    return { username, ...groups, claims, validUntilMs: (exp + CLOCK_TOLERANCE_S) * 1_000 };
   }
 
   #nowMs(): number {
@@ -239,19 +239,19 @@ function audienceFault(
   { aud, client_id: client }: JWTPayload,
   { audience, audienceClaim = 'aud' }: JwtOptions,
 ): string | undefined {
-  const foreign = 'the token is for another audience';
+  const wrongAudience = 'the token is for another audience';
   if (aud !== undefined && ![aud].flat().includes(audience)) {
     const seen = JSON.stringify(aud).slice(0, SHOWN_AUDIENCE_LENGTH_MAX);
-    return `${foreign}: its aud is ${seen}, and jwt.audience is "${audience}". Have the provider add that audience`;
+    return `${wrongAudience}: its aud is ${seen}, and jwt.audience is "${audience}". Have the provider add that audience`;
   }
   if (audienceClaim === 'client_id') {
-    return client === audience ? undefined : `${foreign}: its client_id is not jwt.audience`;
+    return client === audience ? undefined : `${wrongAudience}: its client_id is not jwt.audience`;
   }
   if (aud !== undefined) return undefined;
   const remedy = client === undefined ? '' : '. Set jwt.audience_claim to client_id to accept it';
-  return `${foreign}: it has no claim aud${remedy}`;
+  return `${wrongAudience}: it has no claim aud${remedy}`;
 }
 
-function wrong(message: string, remedy: string): StartError {
+function configError(message: string, remedy: string): StartError {
   return new StartError('CONFIGURATION', message, remedy);
 }

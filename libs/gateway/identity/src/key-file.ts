@@ -3,10 +3,10 @@ import { readFile } from 'node:fs/promises';
 import { errorCode, type Shutdown, StartError } from '@kvstore/lifecycle';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import { DecodeError } from '@kvstore/std';
-import { type KeySet, keySetIn } from './key-set.ts';
+import { type KeySet, parseKeySet } from './key-set.ts';
 
 /**
- * The type of `followFiles` from `@kvstore/process`, which is in a higher layer and cannot be
+ * The type of `reloadOnChange` from `@kvstore/process`, which is in a higher layer and cannot be
  * imported here.
  */
 export type FollowKeyFile = (options: {
@@ -28,7 +28,7 @@ export async function readKeySet(path: string): Promise<KeySet> {
     throw unreadable(what, error);
   });
   try {
-    return keySetIn(bytes);
+    return parseKeySet(bytes);
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
     const remedy = 'Save the response from the identity provider’s jwks_uri to this file.';

@@ -11,7 +11,7 @@ export interface KeySet {
 const RSA_BITS_MIN = 2_048;
 
 /** Throws a `DecodeError` that explains why the bytes are not a usable JWKS. */
-export function keySetIn(bytes: Uint8Array): KeySet {
+export function parseKeySet(bytes: Uint8Array): KeySet {
   const text = decodeText(bytes);
   if (/^\s*-----BEGIN /.test(text)) {
     throw new DecodeError('it is a key or a certificate in PEM, not a JWKS');
@@ -55,9 +55,9 @@ function usableKey(jwk: unknown): readonly JWK[] {
     const hasTwoNames = jwk['alg'] === 'EdDSA' || jwk['alg'] === 'Ed25519';
     const kept =
       hasTwoNames && jwk['kty'] === 'OKP' ? ['kid', 'key_ops'] : ['kid', 'alg', 'key_ops'];
-    const about = kept.filter((name) => name in jwk);
-    const described = Object.fromEntries(about.map((name) => [name, jwk[name]]));
-    return [{ ...described, ...(key.export({ format: 'jwk' }) as JWK) }];
+    const metadataNames = kept.filter((name) => name in jwk);
+    const metadata = Object.fromEntries(metadataNames.map((name) => [name, jwk[name]]));
+    return [{ ...metadata, ...(key.export({ format: 'jwk' }) as JWK) }];
   } catch {
     return [];
   }

@@ -10,7 +10,7 @@
 import { once } from 'node:events';
 import { connect as connectPlain, type Socket } from 'node:net';
 import type { Client } from 'ldapts';
-import { connectTls, judgedDialOptions, type ReadTls } from '@kvstore/outbound';
+import { connectTls, checkedDialOptions, type ReadTls } from '@kvstore/outbound';
 
 export interface LdapServer {
   readonly host: string;
@@ -49,7 +49,7 @@ export async function withConnection<Result>(
   const plain = connectPlain({
     host,
     port,
-    ...judgedDialOptions({ isLocal: security === 'none' }),
+    ...checkedDialOptions({ isLocal: security === 'none' }),
   });
   let socket = plain.on('error', () => undefined);
   try {

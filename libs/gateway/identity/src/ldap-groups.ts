@@ -49,20 +49,20 @@ async function findGroups(
   });
   // Compare the name again here, because a server may also ignore accents. One person would then
   // have several usernames in the store.
-  const spelled =
+  const directoryName =
     entry && valuesOf(entry).find((each) => foldUsername(each) === foldUsername(value));
-  if (entry === undefined || spelled === undefined || others.length > 0) {
+  if (entry === undefined || directoryName === undefined || others.length > 0) {
     const detail = `The directory does not show exactly one entry with ${attribute}=${value} at ${base}, so the groups of this user are unknown.`;
     return failure('UNAUTHENTICATED', detail);
   }
   const filters = [has('member', entry.dn), has('uniqueMember', entry.dn)];
-  if (attribute.toLowerCase() === 'uid') filters.push(has('memberUid', spelled));
-  const asked = {
+  if (attribute.toLowerCase() === 'uid') filters.push(has('memberUid', directoryName));
+  const memberSearch = {
     scope: 'base',
     filter: new OrFilter({ filters }),
     attributes: [NO_ATTRIBUTES],
   } satisfies Search;
-  const found = await Promise.all(groups.map((group) => search(client, group, asked)));
+  const found = await Promise.all(groups.map((group) => search(client, group, memberSearch)));
   return groups.filter((_, i) => found[i]?.length === 1);
 }
 

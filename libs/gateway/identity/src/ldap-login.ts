@@ -46,7 +46,7 @@ interface Login {
 }
 
 const TIMEOUT_MS = 5_000;
-const AT_ONCE = 8;
+const CONCURRENCY = 8;
 const INVALID_DN_SYNTAX = 34;
 
 /** Result codes (RFC 4511) with which servers refuse a login: the user, its password, or both. */
@@ -63,7 +63,7 @@ export class LdapLogin {
   readonly #options: LdapOptions;
   readonly #server: LdapServer;
   readonly #names: BindNames;
-  readonly #checks = new GuardedChecks({ atOnce: AT_ONCE });
+  readonly #checks = new GuardedChecks({ atOnce: CONCURRENCY });
 
   private constructor(options: LdapOptions) {
     this.#server = serverOf(options);
@@ -83,7 +83,7 @@ export class LdapLogin {
    * `GuardedChecks`).
    */
   check(username: string, password: string, wasRight = false): Promise<boolean | Failure> {
-    return this.#bound({ username, password, wasRight }, 'check', async () => true);
+    return this.#withBind({ username, password, wasRight }, 'check', async () => true);
   }
 
   /** Like `check`, but for a correct password it returns the configured `groups` that the user belongs to. */
@@ -93,7 +93,7 @@ export class LdapLogin {
     wasRight = false,
   ): Promise<readonly string[] | false | Failure> {
     const { groups = [], userBase } = this.#options;
-    return this.#bound({ username, password, wasRight }, 'groups', (client, name) => {
+    return this.#withBind({ username, password, wasRight }, 'groups', (client, name) => {
       const where = {
         base: userBase ?? name,
         scope: userBase === undefined ? 'base' : 'sub',
@@ -106,7 +106,7 @@ export class LdapLogin {
    * Binds as the user, then runs `use`. Identical concurrent logins with the same `purpose` share
    * one result.
    */
-  async #bound<Answer>(
+  async #withBind<Answer>(
     { username, password, wasRight }: Login,
     purpose: string,
     use: (client: Client, name: string) => Promise<Answer>,
@@ -131,15 +131,21 @@ function checkGroupOptions({ groups = [], userBase }: LdapOptions, { isDn }: Bin
   const bare = groups.find((group) => !group.includes('='));
   if (bare !== undefined) {
     const remedy = `Write it as cn=${bare},ou=groups,dc=example,dc=org.`;
-    throw wrong(`the group ${bare} in ldap.group_roles is not a DN`, remedy);
+    throw configError(`the group ${bare} in ldap.group_roles is not a DN`, remedy);
   }
   const needsBase = groups.length > 0 && !isDn;
   if (needsBase && userBase === undefined) {
     const remedy = 'Set it to the entry that all users are below, such as dc=example,dc=org.';
-    throw wrong('ldap.group_roles needs ldap.user_base where ldap.user_dn is a logon name', remedy);
+    throw configError(
+      'ldap.group_roles needs ldap.user_base where ldap.user_dn is a logon name',
+      remedy,
+    );
   }
   if (!needsBase && userBase !== undefined) {
-    throw wrong('ldap.user_base is used only with ldap.group_roles and logon names', 'Remove it.');
+    throw configError(
+      'ldap.user_base is used only with ldap.group_roles and logon names',
+      'Remove it.',
+    );
   }
 }
 
@@ -148,13 +154,13 @@ function serverOf({ url, startTls, tls, timeoutMs = TIMEOUT_MS }: LdapOptions): 
   const target = targetOf(url);
   if (refused !== undefined || target === undefined) {
     const remedy = 'Specify it as ldaps://HOST, or as ldap://HOST with StartTLS.';
-    throw wrong(`the address of the LDAP server ${refused}`, remedy);
+    throw configError(`the address of the LDAP server ${refused}`, remedy);
   }
   const { scheme, host, port } = target;
   if (scheme === 'ldaps') {
     if (startTls === true) {
       const remedy = 'Remove ldap.start_tls, or begin ldap.url with ldap://.';
-      throw wrong('ldap.start_tls is set, but ldaps:// is encrypted from the start', remedy);
+      throw configError('ldap.start_tls is set, but ldaps:// is encrypted from the start', remedy);
     }
     return { host, port: Number(port || 636), security: 'ldaps', tls, timeoutMs };
   }
@@ -182,6 +188,6 @@ function causeOf(error: unknown): string {
   return `does not answer (${code === 'ABORT_ERR' ? 'no answer in time' : code})`;
 }
 
-function wrong(message: string, remedy: string): StartError {
+function configError(message: string, remedy: string): StartError {
   return new StartError('CONFIGURATION', message, remedy);
 }

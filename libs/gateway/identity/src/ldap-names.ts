@@ -1,13 +1,13 @@
 /** Builds the name with which a user binds to LDAP: a DN, or an Active Directory logon name. */
 import { StartError } from '@kvstore/lifecycle';
 
-const PLACE = '{username}';
+const PLACEHOLDER = '{username}';
 const PRINCIPAL_NAME = /^\{username\}@[\w.-]+$/;
 const DOWN_LEVEL_NAME = /^[\w.-]+\\\{username\}$/;
 /** Logon names have no escapes. With these characters, a username could name another domain or a DN. */
 const NOT_IN_LOGON_NAMES = /["/\\[\]:;|=,+*?<>@]/;
 
-const ATTRIBUTE_WITH_PLACE = /([\w-]+)=([^,+=]*\{username\}[^,+]*)/;
+const ATTRIBUTE_WITH_PLACEHOLDER = /([\w-]+)=([^,+=]*\{username\}[^,+]*)/;
 
 export interface NamingAttribute {
   readonly attribute: string;
@@ -24,21 +24,22 @@ export class BindNames {
     this.#template = template;
     // Only DNs and logon names are allowed, because ldapts mistakes some bare words for the names
     // of login methods.
-    this.isDn = template.includes(PLACE) && template.includes('=');
+    this.isDn = template.includes(PLACEHOLDER) && template.includes('=');
     if (!this.isDn && !PRINCIPAL_NAME.test(template) && !DOWN_LEVEL_NAME.test(template)) {
       throw new StartError(
         'CONFIGURATION',
-        `ldap.user_dn has no ${PLACE}, or is neither a DN nor a logon name`,
-        `Write it as uid=${PLACE},ou=people,dc=example,dc=org, as ${PLACE}@example.org, or as EXAMPLE\\${PLACE}.`,
+        `ldap.user_dn has no ${PLACEHOLDER}, or is neither a DN nor a logon name`,
+        `Write it as uid=${PLACEHOLDER},ou=people,dc=example,dc=org, as ${PLACEHOLDER}@example.org, or as EXAMPLE\\${PLACEHOLDER}.`,
       );
     }
   }
 
   /** Returns the attribute and value that distinguish this user's entry from its siblings. */
   attributeOf(username: string): NamingAttribute {
-    const filled = (template: string): string => template.replaceAll(PLACE, () => username);
+    const filled = (template: string): string => template.replaceAll(PLACEHOLDER, () => username);
     if (this.isDn) {
-      const [, attribute = 'uid', value = PLACE] = ATTRIBUTE_WITH_PLACE.exec(this.#template) ?? [];
+      const [, attribute = 'uid', value = PLACEHOLDER] =
+        ATTRIBUTE_WITH_PLACEHOLDER.exec(this.#template) ?? [];
       return { attribute, value: filled(value) };
     }
     return PRINCIPAL_NAME.test(this.#template)
@@ -49,7 +50,9 @@ export class BindNames {
   /** Returns the bind name, or undefined if no user of the directory can have this username. */
   of(username: string): string | undefined {
     if (!this.isDn && NOT_IN_LOGON_NAMES.test(username)) return undefined;
-    return this.#template.replaceAll(PLACE, () => (this.isDn ? escapeDn(username) : username));
+    return this.#template.replaceAll(PLACEHOLDER, () =>
+      this.isDn ? escapeDn(username) : username,
+    );
   }
 }
 

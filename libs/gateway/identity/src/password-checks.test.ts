@@ -5,7 +5,7 @@ import {
   hashPassword,
   invalidPassword,
   isPasswordHash,
-  NO_PASSWORD,
+  DUMMY_HASH,
   passwordFits,
 } from './password-hash.ts';
 
@@ -19,7 +19,7 @@ test('a password matches only its own hash, in any Unicode normalization form', 
   await expect(passwordFits('caf\u00e9 au lait', one)).resolves.toBe(true);
   await expect(passwordFits('cafe\u0301 au lait', one)).resolves.toBe(true);
   await expect(passwordFits('cafe au lait', one)).resolves.toBe(false);
-  await expect(passwordFits('', NO_PASSWORD)).resolves.toBe(false);
+  await expect(passwordFits('', DUMMY_HASH)).resolves.toBe(false);
 });
 
 const SALT_AND_HASH = `${'A'.repeat(22)}$${'A'.repeat(43)}`;
@@ -125,6 +125,6 @@ test('an unknown username costs a hash of the usual kind, and never matches', as
   const answer = checks.check('eve', 'right', undefined);
   await finish();
   expect(await answer).toBe(false);
-  expect(hashed).toEqual([NO_PASSWORD]);
-  expect(isPasswordHash(NO_PASSWORD)).toBe(true);
+  expect(hashed).toEqual([DUMMY_HASH]);
+  expect(isPasswordHash(DUMMY_HASH)).toBe(true);
 });

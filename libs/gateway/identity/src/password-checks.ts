@@ -2,10 +2,10 @@
 import type { Failure } from '@kvstore/contract';
 import type { Clock } from '@kvstore/std';
 import { GuardedChecks } from './guarded-checks.ts';
-import { NO_PASSWORD, passwordFits } from './password-hash.ts';
+import { DUMMY_HASH, passwordFits } from './password-hash.ts';
 
 /** Kept low, because hashing shares the four threads of Node's pool with file reads. */
-const AT_ONCE = 2;
+const CONCURRENCY = 2;
 
 export interface PasswordChecksOptions {
   readonly clock?: Clock;
@@ -20,17 +20,17 @@ export interface PasswordChecksOptions {
  */
 export class PasswordChecks {
   readonly #checks: GuardedChecks;
-  readonly #fits: (password: string, hash: string) => Promise<boolean>;
+  readonly #verify: (password: string, hash: string) => Promise<boolean>;
 
   constructor({ clock, fits = passwordFits }: PasswordChecksOptions = {}) {
-    this.#checks = new GuardedChecks({ atOnce: AT_ONCE, clock });
-    this.#fits = fits;
+    this.#checks = new GuardedChecks({ atOnce: CONCURRENCY, clock });
+    this.#verify = fits;
   }
 
   /** `hash` is undefined for an unknown user. The check then takes as long as for a wrong password. */
   check(username: string, password: string, hash: string | undefined): Promise<boolean | Failure> {
     return this.#checks.check(username, [password, hash], async () => {
-      const fits = await this.#fits(password, hash ?? NO_PASSWORD);
+      const fits = await this.#verify(password, hash ?? DUMMY_HASH);
       return fits && hash !== undefined;
     });
   }

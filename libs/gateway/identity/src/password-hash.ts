@@ -26,7 +26,7 @@ interface Parsed {
   readonly hash: Buffer;
 }
 
-const FORM = /^scrypt\$([1-9]\d{0,4})\$8\$([1-9]\d?)\$([\w-]{22})\$([\w-]{43})$/;
+const HASH_FORMAT = /^scrypt\$([1-9]\d{0,4})\$8\$([1-9]\d?)\$([\w-]{22})\$([\w-]{43})$/;
 
 /**
  * Returns why `password` is invalid, as a phrase that follows "the password", or undefined if it is
@@ -62,7 +62,7 @@ export async function passwordFits(password: string, hash: string): Promise<bool
 }
 
 /** A dummy hash that matches no password, and takes as long to check as a real one. */
-export const NO_PASSWORD = formatHash(Buffer.alloc(SALT_BYTES), Buffer.alloc(HASH_BYTES));
+export const DUMMY_HASH = formatHash(Buffer.alloc(SALT_BYTES), Buffer.alloc(HASH_BYTES));
 
 function formatHash(salt: Buffer, hash: Buffer): string {
   const { N, r, p } = COST;
@@ -70,7 +70,7 @@ function formatHash(salt: Buffer, hash: Buffer): string {
 }
 
 function parse(text: string): Parsed | undefined {
-  const [, cost, rounds, salt = '', hash = ''] = FORM.exec(text) ?? [];
+  const [, cost, rounds, salt = '', hash = ''] = HASH_FORMAT.exec(text) ?? [];
   const [N, p] = [Number(cost), Number(rounds)];
   const isPowerOfTwo = N > 1 && (N & (N - 1)) === 0;
   if (!isPowerOfTwo || N > N_MAX || N * p > WORK_MAX) return undefined;

@@ -19,19 +19,19 @@ export interface ProviderKeysOptions {
   readonly time: Clock & Timers;
 }
 
-const EVERY_MS = 3_600_000;
-const APART_MS = 30_000;
+const REFRESH_MS = 3_600_000;
+const FETCH_INTERVAL_MS_MIN = 30_000;
 /** The shorter retry interval until the first keys arrive, because every token is refused until then. */
-const FIRST_APART_MS = 5_000;
+const INITIAL_RETRY_MS = 5_000;
 
 export class ProviderKeys {
   readonly #options: ProviderKeysOptions;
   readonly #warn: () => void;
   #keys: KeySet | undefined;
   /** The error of the last fetch. */
-  #fault: unknown;
-  #askedAtMs = Number.NEGATIVE_INFINITY;
-  #asking: Promise<void> | undefined;
+  #lastError: unknown;
+  #lastFetchMs = Number.NEGATIVE_INFINITY;
+  #fetching: Promise<void> | undefined;
   #timer: Timer | undefined;
   #isClosed = false;
 
@@ -40,10 +40,10 @@ export class ProviderKeys {
     const { log, shutdown } = options;
     this.#warn = rarely(() =>
       log.event('warn', 'the keys of the identity provider cannot be fetched', {
-        cause: this.#fault instanceof Error ? this.#fault.message : String(this.#fault),
+        cause: this.#lastError instanceof Error ? this.#lastError.message : String(this.#lastError),
         consequence: this.#keys ? 'the known keys stay valid' : 'every token is refused',
         remedy:
-          this.#fault instanceof ProxyError
+          this.#lastError instanceof ProxyError
             ? 'Check outbound_proxy, and whether that proxy works and can reach the provider.'
             : 'Check that the address is correct and that the provider is reachable from this machine.',
       }),
@@ -57,20 +57,24 @@ export class ProviderKeys {
 
   /** Resolves when the provider has answered or failed, and at once if it was asked a short while ago. Never rejects. */
   renew(): Promise<void> {
-    const isDue = this.#options.time.monotonicMs() - this.#askedAtMs >= APART_MS;
-    if (this.#asking === undefined && isDue) this.#ask();
-    return this.#asking ?? Promise.resolve();
+    const isDue = this.#options.time.monotonicMs() - this.#lastFetchMs >= FETCH_INTERVAL_MS_MIN;
+    if (this.#fetching === undefined && isDue) this.#startFetch();
+    return this.#fetching ?? Promise.resolve();
   }
 
-  #ask(): void {
+  #startFetch(): void {
     const { time } = this.#options;
-    this.#askedAtMs = time.monotonicMs();
+    this.#lastFetchMs = time.monotonicMs();
     this.#timer?.cancel();
-    this.#asking = this.#fetch().then((isAnswered) => {
-      this.#asking = undefined;
+    this.#fetching = this.#fetch().then((isAnswered) => {
+      this.#fetching = undefined;
       if (this.#isClosed) return;
-      const nextMs = isAnswered ? EVERY_MS : this.#keys ? APART_MS : FIRST_APART_MS;
-      this.#timer = time.after(nextMs, () => this.#ask());
+      const nextMs = isAnswered
+        ? REFRESH_MS
+        : this.#keys
+          ? FETCH_INTERVAL_MS_MIN
+          : INITIAL_RETRY_MS;
+      this.#timer = time.after(nextMs, () => this.#startFetch());
     });
   }
 
@@ -83,7 +87,7 @@ export class ProviderKeys {
       }
       return true;
     } catch (error) {
-      this.#fault = error;
+      this.#lastError = error;
       this.#warn();
       return false;
     }

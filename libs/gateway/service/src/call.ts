@@ -255,7 +255,7 @@ export class Calls {
       audited?.decoded(input, store.client);
       const refusal =
         checkTimeout(context.timeoutMs) ??
-        (audited?.isChange === true ? await audited.recordFirst() : undefined);
+        (audited?.isChange === true ? await audited.recordBeforeRun() : undefined);
       const output = refusal ?? (await handler(input, context));
       if (isFailure(output)) return codec.fail(call, (why = output));
       audited?.answered(output);

@@ -48,12 +48,12 @@ export {
   ldapLoginOf,
   type LdapSession,
   readCredentials,
-  sentFrom,
+  withSenderAddress,
 } from './auth/credentials.ts';
 export { GatewayAuthenticator } from './auth/gateway-authenticator.ts';
 export { openAuthenticator } from './auth/open-authenticator.ts';
 export { type ExchangeProtection, OpenGateways } from './auth/open-gateways.ts';
-export { noticeIfOpen } from './auth/open-notice.ts';
+export { warnIfOpen } from './auth/open-notice.ts';
 export { openVerifiers } from './auth/open-verifiers.ts';
 export { TokenAuthenticator } from './auth/token-authenticator.ts';
 export { readTokens } from './auth/token-file.ts';
@@ -101,7 +101,7 @@ export { checksumOf, entryOf, storedChecksumOf, decodeKey } from './operations/e
 export {
   bytesOf,
   count,
-  knownNamespace,
+  validatedNamespace,
   namespaceOf,
   readOptionsOf,
   refuseField,
@@ -109,7 +109,7 @@ export {
 } from './operations/fields.ts';
 export { historyCursor } from './operations/listings/history.ts';
 export { type ListMessage, ListPage, type StoredEntries } from './operations/listings/list-page.ts';
-export { boundOf, cursorBehind, presentListCursor } from './operations/listings/list.ts';
+export { boundOf, cursorAfterKey, unpinListCursor } from './operations/listings/list.ts';
 export type {
   Call,
   DeclaredName,
@@ -138,7 +138,7 @@ export { Statistics } from './operations/listings/statistics.ts';
 export { timeOf } from './operations/time-field.ts';
 export { TimeLeft } from './operations/time-left.ts';
 export { TransactionAnswer } from './operations/transactions/transaction-answer.ts';
-export { appliedUnread } from './operations/transactions/transaction-results.ts';
+export { readFailedAfterCommit } from './operations/transactions/transaction-results.ts';
 export { Service, type ServiceParts } from './service.ts';
 export { type BackupDuties, clusterStatus, type GatewayIdentity } from './status/cluster-status.ts';
 export { monitorMasterKeys } from './status/key-monitor.ts';

@@ -75,16 +75,16 @@ export function messageEndpoint<Name extends OperationName>(
   protocol: Protocol,
   name: Name,
 ): MessageEndpoint<Name> {
-  const codec = (OWN_CODECS[name] ?? UNCONVERTED) as MessageCodec<Name>;
+  const codec = (CUSTOM_CODECS[name] ?? PASS_THROUGH_CODEC) as MessageCodec<Name>;
   return calls.endpoint(protocol, name, { ...codec, fail: (_call, why): Answer<Name> => why });
 }
 
-const UNCONVERTED = {
+const PASS_THROUGH_CODEC = {
   decode: (call: MessageCall<OperationName>) => call.request(),
   encode: (_call: unknown, reply: object) => reply,
 };
 
-const OWN_CODECS: { readonly [Name in OperationName]?: MessageCodec<Name> } = {
+const CUSTOM_CODECS: { readonly [Name in OperationName]?: MessageCodec<Name> } = {
   Put: {
     decode: (call, principal) => putInputOf(call.request(), principal),
     encode: (_call, done, { namespace, key }) => writtenReply(namespace, key, done),

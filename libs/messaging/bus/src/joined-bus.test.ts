@@ -25,7 +25,7 @@ afterEach(async () => {
 function twoThreads(far: Bus, isShared = (_: string): boolean => true) {
   const [end, served] = openPort();
   const near = new MemoryBus();
-  const side = near.quietSide();
+  const side = near.withoutEcho();
   sides.push(side);
   const server = new PortServer(served, new JoinedBus(side, far, isShared));
   return {
@@ -48,12 +48,12 @@ function settled(bus: Bus): Promise<void> {
 }
 
 busConformance('JoinedBus of two threads', () => {
-  const { first, second } = twoThreads(new MemoryBus().quietSide());
+  const { first, second } = twoThreads(new MemoryBus().withoutEcho());
   return { a: first, b: second, settle: () => settled(first) };
 });
 
 busConformance('JoinedBus of two threads, the other way round', () => {
-  const { first, second } = twoThreads(new MemoryBus().quietSide());
+  const { first, second } = twoThreads(new MemoryBus().withoutEcho());
   return { a: second, b: first, settle: () => settled(first) };
 });
 
@@ -137,7 +137,7 @@ describe('a stalled thread', () => {
     const other = new MemoryBus();
     let heard = 0;
     other.subscribe('x', () => (heard += 1));
-    const server = new PortServer(served, other.quietSide());
+    const server = new PortServer(served, other.withoutEcho());
     await eventually('it has all', () => heard === taken + 1);
     expect(bus.publish('x', largest)).toBe(true);
     await eventually('and more', () => heard === taken + 2);

@@ -10,35 +10,38 @@ import type { Bus, BusMessage, BusStatus, BusSubscription, Payload } from '@kvst
 import type { MemoryBus } from './memory/memory-bus.ts';
 
 export class JoinedBus implements Bus {
-  readonly #near: MemoryBus;
-  readonly #far: Bus;
+  readonly #local: MemoryBus;
+  readonly #remote: Bus;
   readonly #isShared: (subject: string) => boolean;
 
   /** `isShared`: whether several processes may listen to a subject. */
-  constructor(near: MemoryBus, far: Bus, isShared: (subject: string) => boolean) {
-    this.#near = near;
-    this.#far = far;
+  constructor(local: MemoryBus, remote: Bus, isShared: (subject: string) => boolean) {
+    this.#local = local;
+    this.#remote = remote;
     this.#isShared = isShared;
   }
 
   /** The status of the remote bus: the local one is always connected. */
   get status(): BusStatus {
-    return this.#near.status === 'closed' ? 'closed' : this.#far.status;
+    return this.#local.status === 'closed' ? 'closed' : this.#remote.status;
   }
 
   publish(subject: string, payload: Payload): boolean {
-    if (!this.#near.hears(subject)) return this.#far.publish(subject, payload);
-    const isSent = this.#near.publish(subject, payload);
-    return this.#isShared(subject) ? this.#far.publish(subject, payload) || isSent : isSent;
+    if (!this.#local.hears(subject)) return this.#remote.publish(subject, payload);
+    const isSent = this.#local.publish(subject, payload);
+    return this.#isShared(subject) ? this.#remote.publish(subject, payload) || isSent : isSent;
   }
 
   request(subject: string, payload: Payload, timeoutMs: number): Promise<Payload> {
-    const bus = this.#near.hears(subject) ? this.#near : this.#far;
+    const bus = this.#local.hears(subject) ? this.#local : this.#remote;
     return bus.request(subject, payload, timeoutMs);
   }
 
   subscribe(subject: string, handler: (message: BusMessage) => void): BusSubscription {
-    const both = [this.#near.subscribe(subject, handler), this.#far.subscribe(subject, handler)];
+    const both = [
+      this.#local.subscribe(subject, handler),
+      this.#remote.subscribe(subject, handler),
+    ];
     return {
       unsubscribe: () => {
         for (const each of both) each.unsubscribe();
@@ -47,15 +50,15 @@ export class JoinedBus implements Bus {
   }
 
   reconnect(): void {
-    this.#far.reconnect();
+    this.#remote.reconnect();
   }
 
   probe(): void {
-    this.#far.probe();
+    this.#remote.probe();
   }
 
   async close(): Promise<void> {
-    await this.#near.close();
-    await this.#far.close();
+    await this.#local.close();
+    await this.#remote.close();
   }
 }

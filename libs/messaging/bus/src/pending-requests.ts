@@ -29,7 +29,7 @@ const ID_MAX = 0xffff_ffff;
 export class PendingRequests<Answer = Uint8Array> {
   readonly #pending = new Map<number, Pending<Answer>>();
   /** Ids start at a random value, because answers to an earlier process of the same name may still arrive. */
-  #last = randomInt(ID_MAX);
+  #lastId = randomInt(ID_MAX);
   /** Keeps the process alive only while a request waits. */
   #timer: NodeJS.Timeout | undefined;
   #dueMs = Number.POSITIVE_INFINITY;
@@ -37,8 +37,8 @@ export class PendingRequests<Answer = Uint8Array> {
   /** Sends a request by calling `send` with its number, and waits for the answer. */
   open(subject: string, timeoutMs: number, send: (id: number) => boolean): Promise<Answer> {
     return new Promise((resolve, reject) => {
-      this.#last = (this.#last % ID_MAX) + 1;
-      const id = this.#last;
+      this.#lastId = (this.#lastId % ID_MAX) + 1;
+      const id = this.#lastId;
       if (!send(id)) {
         reject(new BusError('NOT_SENT', `${subject}: the bus did not accept the message`));
         return;

@@ -14,28 +14,28 @@ import {
 } from '@kvstore/contract';
 
 export class SigningBus implements Bus {
-  readonly #behind: Bus;
+  readonly #inner: Bus;
   readonly #sign: (payload: Payload) => Uint8Array;
 
-  constructor(behind: Bus, sign: (frame: Uint8Array) => Uint8Array) {
-    this.#behind = behind;
+  constructor(inner: Bus, sign: (frame: Uint8Array) => Uint8Array) {
+    this.#inner = inner;
     this.#sign = (payload) => sign(payloadBytes(payload));
   }
 
   get status(): BusStatus {
-    return this.#behind.status;
+    return this.#inner.status;
   }
 
   publish(subject: string, payload: Payload): boolean {
-    return this.#behind.publish(subject, this.#sign(payload));
+    return this.#inner.publish(subject, this.#sign(payload));
   }
 
   request(subject: string, payload: Payload, timeoutMs: number): Promise<Payload> {
-    return this.#behind.request(subject, this.#sign(payload), timeoutMs);
+    return this.#inner.request(subject, this.#sign(payload), timeoutMs);
   }
 
   subscribe(subject: string, handler: (message: BusMessage) => void): BusSubscription {
-    return this.#behind.subscribe(subject, (message) => {
+    return this.#inner.subscribe(subject, (message) => {
       const { payload, isRequest } = message;
       const respond = (answer: Payload): void => message.respond(this.#sign(answer));
       handler({ subject: message.subject, payload, isRequest, respond });
@@ -43,14 +43,14 @@ export class SigningBus implements Bus {
   }
 
   reconnect(): void {
-    this.#behind.reconnect();
+    this.#inner.reconnect();
   }
 
   probe(): void {
-    this.#behind.probe();
+    this.#inner.probe();
   }
 
   close(): Promise<void> {
-    return this.#behind.close();
+    return this.#inner.close();
   }
 }

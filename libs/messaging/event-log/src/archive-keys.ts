@@ -65,7 +65,7 @@ export class ArchiveKeys {
     if (found.kind === 'unavailable') return found;
     const streams: Stream[] = [];
     for (const epoch of found.epochs.filter((each) => each <= newest)) {
-      const stream = await this.#look(epoch);
+      const stream = await this.#inspect(epoch);
       if (stream !== undefined && 'kind' in stream) return stream;
       if (stream !== undefined) streams.push(stream);
     }
@@ -96,7 +96,7 @@ export class ArchiveKeys {
     return undefined;
   }
 
-  async #look(epoch: number): Promise<Stream | Unavailable | undefined> {
+  async #inspect(epoch: number): Promise<Stream | Unavailable | undefined> {
     const facts = await this.#streams.look(epoch);
     if (facts.kind === 'unavailable') return facts;
     if (facts.kind === 'missing' || facts.messages === 0) return undefined;

@@ -78,7 +78,7 @@ export async function readMessage(
   let entries: readonly LogEntry[] | undefined;
   try {
     const plain = body && (await decryptBody(frames, keyring, body));
-    entries = plain && checked(frames, decodeArchived(plain).entries);
+    entries = plain && ifConsecutive(frames, decodeArchived(plain).entries);
   } catch (error) {
     if (error instanceof KeyUnavailableError) {
       return { kind: 'unavailable', error: StreamErrorKind.key, detail: error.message };
@@ -95,10 +95,10 @@ export function openMessage(
   message: Uint8Array,
 ): readonly LogEntry[] | undefined {
   const entries = frames.receive(message, FrameKind.archive, decodeArchived)?.body.entries;
-  return entries && checked(frames, entries);
+  return entries && ifConsecutive(frames, entries);
 }
 
-function checked(
+function ifConsecutive(
   frames: FrameCodec,
   entries: readonly LogEntry[],
 ): readonly LogEntry[] | undefined {
@@ -109,5 +109,5 @@ function checked(
 }
 
 export function areConsecutive(entries: readonly LogEntry[], from: LogIndex): boolean {
-  return entries.every((entry, place) => entry.index === from + place);
+  return entries.every((entry, offset) => entry.index === from + offset);
 }

@@ -52,7 +52,7 @@ import {
   archivedIndexOf,
   newTenure,
   type OpenStream,
-  streamInForce,
+  currentStream,
   type Tenure,
 } from './tenure.ts';
 
@@ -84,7 +84,7 @@ const IDLE = -1;
 const MESSAGE_OVERHEAD_BYTES = 512;
 
 const STOP_MS_MAX = 1_000;
-const AT_ONCE = 0;
+const NO_PAUSE = 0;
 
 export class Archiver {
   readonly counters: ArchiverCounters = {
@@ -161,7 +161,7 @@ export class Archiver {
     const { epoch, commitIndex } = state;
     const archivedIndex = archivedIndexOf(this.#tenure, state);
     const lagEntries = Math.max(0, commitIndex - archivedIndex);
-    const streamBytes = streamInForce(this.#tenure, state)?.bytes ?? 0;
+    const streamBytes = currentStream(this.#tenure, state)?.bytes ?? 0;
     return { phase, epoch, archivedIndex, lagEntries, streamBytes };
   }
 
@@ -170,7 +170,7 @@ export class Archiver {
       const seen = this.#options.source.state?.commitIndex;
       const pauseMs = await this.#step();
       if (pauseMs === IDLE) await this.#idle(seen);
-      else if (pauseMs > AT_ONCE) await this.#pause(pauseMs);
+      else if (pauseMs > NO_PAUSE) await this.#pause(pauseMs);
     }
   }
 
@@ -191,9 +191,9 @@ export class Archiver {
       return this.#config.lingerMs;
     }
     if (state.epoch === 0) return this.#beginFirst(tenure);
-    const known = streamInForce(tenure, state);
-    const certain = known !== undefined && this.#nowMs() < known.inspectAtMs;
-    return certain && known.next >= state.firstIndex
+    const known = currentStream(tenure, state);
+    const isEndKnown = known !== undefined && this.#nowMs() < known.inspectAtMs;
+    return isEndKnown && known.next >= state.firstIndex
       ? this.#append(tenure, known, state)
       : this.#open(tenure, known, state);
   }
@@ -213,89 +213,94 @@ export class Archiver {
     const waitMs = this.#budget.nextAtMs - this.#nowMs();
     if (waitMs > 0) return Math.min(waitMs, this.#config.retryMsMax);
     const probed = await this.#streams.probe();
-    if (!this.#leads(tenure)) return AT_ONCE;
+    if (!this.#isStillLeader(tenure)) return NO_PAUSE;
     return probed.kind === 'unavailable' ? this.#backOff(probed) : this.#beginNextEpoch(tenure, 0);
   }
 
   /** Starts an epoch whose stream holds as much of the log's tail as fits into one stream. */
   #beginNextEpoch(tenure: Tenure, epoch: number): number {
     this.#budget.begun(this.#nowMs());
-    const begins = this.#options.source.beginningOf(this.#config.streamBytesMax);
-    return this.#begin(tenure, epoch, begins);
+    const startIndex = this.#options.source.beginningOf(this.#config.streamBytesMax);
+    return this.#begin(tenure, epoch, startIndex);
   }
 
-  #begin(tenure: Tenure, epoch: number, begins: LogIndex): number {
-    this.#reached(ArchiverPhase.opening);
+  #begin(tenure: Tenure, epoch: number, startIndex: LogIndex): number {
+    this.#markAvailable(ArchiverPhase.opening);
     this.counters.epochsBegun += 1;
     tenure.asked = epoch + 1;
-    tenure.begins = begins;
+    tenure.begins = startIndex;
     tenure.suspectedAtMs = undefined;
     this.#options.source.beginEpoch();
-    return AT_ONCE;
+    return NO_PAUSE;
   }
 
   /** Finds the end of the epoch's stream. Creates the stream if this leader has begun the epoch. */
   async #open(tenure: Tenure, known: OpenStream | undefined, state: ArchiveState): Promise<number> {
-    if (tenure.tidied < state.epoch) return this.#tidy(tenure, state.epoch);
+    if (tenure.tidied < state.epoch) return this.#deleteFormerStreams(tenure, state.epoch);
     // A stream that has acknowledged nothing can be created again: no reader relies on it.
     const fresh = tenure.asked === state.epoch && (known === undefined || known.sequence === 0);
     this.counters.inspections += 1;
     const acknowledged = fresh ? undefined : known;
     const verdict = await inspect(this.#streams, this.#options, state, acknowledged);
-    if (!this.#leads(tenure)) return AT_ONCE;
+    if (!this.#isStillLeader(tenure)) return NO_PAUSE;
     switch (verdict.kind) {
       case 'unavailable':
         return this.#backOff(verdict);
       case 'undecided':
         return this.#config.lingerMs;
       case 'whole':
-        return this.#goOn(tenure, state, verdict.end);
+        return this.#adoptStream(tenure, state, verdict.end);
       case 'new': {
-        if (!fresh) return this.#lose(tenure, state, Loss.emptied);
+        if (!fresh) return this.#handleLoss(tenure, state, Loss.emptied);
         const next = logIndex(Math.max(state.firstIndex, tenure.begins));
-        return this.#goOn(tenure, state, { created: verdict.created, sequence: 0, next, bytes: 0 });
+        return this.#adoptStream(tenure, state, {
+          created: verdict.created,
+          sequence: 0,
+          next,
+          bytes: 0,
+        });
       }
       case 'lost':
         return fresh && verdict.loss === Loss.missing
           ? this.#create(tenure, state)
-          : this.#lose(tenure, state, verdict.loss);
+          : this.#handleLoss(tenure, state, verdict.loss);
     }
   }
 
   /** Deletes former streams first, because the new one may need their space. */
-  async #tidy(tenure: Tenure, epoch: number): Promise<number> {
+  async #deleteFormerStreams(tenure: Tenure, epoch: number): Promise<number> {
     const tidied = await this.#formerStreams.deleteBefore(epoch);
-    if (!this.#leads(tenure)) return AT_ONCE;
+    if (!this.#isStillLeader(tenure)) return NO_PAUSE;
     if (tidied !== 'done') return this.#backOff(tidied);
     tenure.tidied = epoch;
-    return AT_ONCE;
+    return NO_PAUSE;
   }
 
   async #create(tenure: Tenure, state: ArchiveState): Promise<number> {
     const created = await this.#streams.create(state.epoch);
-    if (!this.#leads(tenure)) return AT_ONCE;
+    if (!this.#isStillLeader(tenure)) return NO_PAUSE;
     if (created.kind === 'unavailable') return this.#backOff(created);
-    if (created.kind === 'occupied') return this.#lose(tenure, state, Loss.occupied);
+    if (created.kind === 'occupied') return this.#handleLoss(tenure, state, Loss.occupied);
     const stream = this.#streams.nameOf(state.epoch);
     this.#emit({ kind: 'stream-created', epoch: state.epoch, stream });
-    return AT_ONCE;
+    return NO_PAUSE;
   }
 
-  #goOn(tenure: Tenure, state: ArchiveState, end: StreamEnd): number {
+  #adoptStream(tenure: Tenure, state: ArchiveState, end: StreamEnd): number {
     const { epoch } = state;
-    const taken = tenure.stream?.epoch !== epoch && end.sequence > 0;
+    const isTakeover = tenure.stream?.epoch !== epoch && end.sequence > 0;
     tenure.suspectedAtMs = undefined;
     tenure.stream = { ...end, epoch, inspectAtMs: this.#nowMs() + this.#config.inspectPeriodMs };
     this.#options.source.archived(end.next);
-    if (taken) {
+    if (isTakeover) {
       const stream = this.#streams.nameOf(epoch);
       this.#emit({ kind: 'stream-continued', epoch, stream, next: end.next });
     }
-    return AT_ONCE;
+    return NO_PAUSE;
   }
 
-  #lose(tenure: Tenure, state: ArchiveState, loss: Loss): number {
-    this.#reached(ArchiverPhase.lost);
+  #handleLoss(tenure: Tenure, state: ArchiveState, loss: Loss): number {
+    this.#markAvailable(ArchiverPhase.lost);
     const nowMs = this.#nowMs();
     tenure.suspectedAtMs ??= nowMs;
     const confirmedAtMs = tenure.suspectedAtMs + this.#config.confirmLossMs;
@@ -323,9 +328,9 @@ export class Archiver {
     assert(areConsecutive(read, stream.next), 'the log was read with a gap');
     const entries = cutMessage(read, messageBytesMax);
     const last = entries.at(-1);
-    if (!this.#leads(tenure)) return AT_ONCE;
+    if (!this.#isStillLeader(tenure)) return NO_PAUSE;
     if (last === undefined) {
-      this.#reached(ArchiverPhase.archiving);
+      this.#markAvailable(ArchiverPhase.archiving);
       return IDLE;
     }
     if (stream.sequence > 0 && stream.bytes + messageBytesMax > streamBytesMax) {
@@ -334,8 +339,8 @@ export class Archiver {
     const frame = sealMessage(frames, tenure.term, entries, key);
     const { epoch, sequence } = stream;
     const appended = await this.#streams.append(epoch, frame, stream);
-    if (appended.kind !== 'appended') return this.#doubt(tenure, stream, appended);
-    this.#reached(ArchiverPhase.archiving);
+    if (appended.kind !== 'appended') return this.#handleFailedAppend(tenure, stream, appended);
+    this.#markAvailable(ArchiverPhase.archiving);
     this.counters.messages += 1;
     this.counters.entries += entries.length;
     this.counters.bytes += frame.length;
@@ -349,7 +354,7 @@ export class Archiver {
   }
 
   /** Handles an append whose outcome is unknown, or that was not at the end of the stream. */
-  #doubt(
+  #handleFailedAppend(
     tenure: Tenure,
     stream: OpenStream,
     appended: Exclude<Appended, { kind: 'appended' }>,
@@ -357,24 +362,24 @@ export class Archiver {
     tenure.stream = { ...stream, inspectAtMs: 0 };
     if (appended.kind === 'unavailable') return this.#backOff(appended);
     this.counters.misplaced += 1;
-    const again = this.#failures > 0;
+    const hasFailedBefore = this.#failures > 0;
     const pauseMs = this.#nextPauseMs();
-    return again ? pauseMs : AT_ONCE;
+    return hasFailedBefore ? pauseMs : NO_PAUSE;
   }
 
   #pace(bytes: number, beganAtMs: number): number {
     const dueMs = (bytes / this.#config.bytesPerSecondMax) * 1000;
-    return Math.max(AT_ONCE, dueMs - (this.#nowMs() - beganAtMs));
+    return Math.max(NO_PAUSE, dueMs - (this.#nowMs() - beganAtMs));
   }
 
   // --- timing and errors --------------------------------------------------------------------------
 
-  #leads(tenure: Tenure): boolean {
+  #isStillLeader(tenure: Tenure): boolean {
     return !this.#stopped && this.#options.source.state?.term === tenure.term;
   }
 
   /** Records that the server has answered: enters `phase` and resets the backoff. */
-  #reached(phase: ArchiverPhase): void {
+  #markAvailable(phase: ArchiverPhase): void {
     if (this.#stopped) return;
     if (this.#phase === ArchiverPhase.unavailable) this.#emit({ kind: 'available' });
     this.#phase = phase;
@@ -384,7 +389,7 @@ export class Archiver {
   #backOff({ error, detail }: Unavailable): number {
     const { errors } = this.counters;
     errors.set(error, (errors.get(error) ?? 0) + 1);
-    if (this.#stopped) return AT_ONCE;
+    if (this.#stopped) return NO_PAUSE;
     // Why: the server may have no space. Former streams that could not be deleted before may be
     // deletable now.
     if (error === StreamErrorKind.refused && this.#tenure !== undefined) this.#tenure.tidied = 0;
@@ -424,12 +429,12 @@ export class Archiver {
     await this.#pause(idlePauseMs);
   }
 
-  async #pause(delayMs: number, orWhen?: (resume: () => void) => void): Promise<void> {
+  async #pause(delayMs: number, registerWakeup?: (resume: () => void) => void): Promise<void> {
     if (this.#stopped) return;
     let timer: Timer | undefined;
     await new Promise<void>((resolve) => {
       this.#wake = resolve;
-      orWhen?.(resolve);
+      registerWakeup?.(resolve);
       timer = this.#options.timers.after(delayMs, resolve);
     });
     this.#wake = undefined;

@@ -25,8 +25,8 @@ export class EpochBudget {
 
   begun(nowMs: number): void {
     const quietMs = nowMs - this.#begunAtMs;
-    const calm = quietMs > this.#pauseMsMax + this.#pauseMs;
-    if (calm) this.#backoff.reset();
+    const wasQuiet = quietMs > this.#pauseMsMax + this.#pauseMs;
+    if (wasQuiet) this.#backoff.reset();
     this.#pauseMs = this.#backoff.nextMs();
     this.#begunAtMs = nowMs;
   }

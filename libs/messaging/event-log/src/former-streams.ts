@@ -53,7 +53,8 @@ export class FormerStreams {
     const found = await streams.epochs();
     if (found.kind === 'unavailable') return found;
     for (const former of found.epochs) {
-      if (former >= epoch || (former === epoch - 1 && (await this.#mayStay(former)))) continue;
+      if (former >= epoch || (former === epoch - 1 && (await this.#isWithinSizeLimit(former))))
+        continue;
       const deleted = await streams.delete(former);
       if (deleted.kind === 'unavailable') return deleted;
       if (deleted.kind === 'missing') continue;
@@ -63,7 +64,7 @@ export class FormerStreams {
     return undefined;
   }
 
-  async #mayStay(epoch: number): Promise<boolean> {
+  async #isWithinSizeLimit(epoch: number): Promise<boolean> {
     const facts = await this.#options.streams.look(epoch);
     return facts.kind !== 'stream' || facts.bytes <= this.#options.streamBytesMax;
   }

@@ -1,8 +1,8 @@
 import { logIndex } from '@kvstore/std';
 import { Loss, lossOf } from './inspection.ts';
-import type { StreamEnd, StreamFacts } from './log-streams.ts';
+import type { StreamEnd, StreamMetadata } from './log-streams.ts';
 
-const whole: StreamFacts = {
+const whole: StreamMetadata = {
   kind: 'stream',
   created: 'once',
   firstSequence: 1,
@@ -13,7 +13,7 @@ const whole: StreamFacts = {
 };
 const known: StreamEnd = { created: 'once', sequence: 7, next: logIndex(70), bytes: 7_000 };
 
-test.each<[string, Partial<StreamFacts>, StreamEnd | undefined, Loss | undefined]>([
+test.each<[string, Partial<StreamMetadata>, StreamEnd | undefined, Loss | undefined]>([
   ['as it was', {}, known, undefined],
   ['longer than it was', { lastSequence: 9, messages: 9 }, known, undefined],
   ['met for the first time', {}, undefined, undefined],

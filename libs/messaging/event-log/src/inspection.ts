@@ -13,7 +13,7 @@ import type { Keyring } from '@kvstore/encryption';
 import type { ArchiveSource, ArchiveState } from '@kvstore/sequencer';
 import { logIndex, nextChain } from '@kvstore/std';
 import { readMessage } from './archive-message.ts';
-import type { LogStreams, StreamEnd, StreamFacts, Unavailable } from './log-streams.ts';
+import type { LogStreams, StreamEnd, StreamMetadata, Unavailable } from './log-streams.ts';
 
 export const Loss = {
   missing: 'missing',
@@ -94,7 +94,7 @@ export async function inspect(
 }
 
 /** Detects a loss from the stream's metadata alone. */
-export function lossOf(facts: StreamFacts, known: StreamEnd | undefined): Loss | undefined {
+export function lossOf(facts: StreamMetadata, known: StreamEnd | undefined): Loss | undefined {
   const { created, firstSequence, lastSequence, messages } = facts;
   if (known !== undefined && created !== known.created) return Loss.recreated;
   if (known !== undefined && lastSequence < known.sequence) return Loss.shrunk;
@@ -113,10 +113,10 @@ async function isInLog(
   state: ArchiveState,
   entry: LogEntry,
 ): Promise<boolean | undefined> {
-  const cutAway = entry.index < state.firstIndex;
-  const [own] = await source.read(cutAway ? state.firstIndex : entry.index, 1);
+  const isCompacted = entry.index < state.firstIndex;
+  const [own] = await source.read(isCompacted ? state.firstIndex : entry.index, 1);
   if (own === undefined) return undefined;
-  if (!cutAway) return own.index === entry.index && own.chain === entry.chain;
+  if (!isCompacted) return own.index === entry.index && own.chain === entry.chain;
   return own.chain === nextChain(entry.chain, own.index, own.term, own.kind, own.body);
 }
 

@@ -28,7 +28,7 @@ export interface Unavailable {
 }
 
 /** A stream's metadata from the server. Sequences begin at 1; 0 means none. */
-export interface StreamFacts {
+export interface StreamMetadata {
   readonly kind: 'stream';
   /** The creation time, which changes if the stream was deleted and created again. */
   readonly created: string;
@@ -54,7 +54,7 @@ export interface StreamEnd {
   readonly masterKey?: string | undefined;
 }
 
-export type Looked = StreamFacts | { readonly kind: 'missing' } | Unavailable;
+export type LookupResult = StreamMetadata | { readonly kind: 'missing' } | Unavailable;
 
 export type Created =
   | { readonly kind: 'created' }
@@ -142,10 +142,10 @@ export class LogStreams {
     });
   }
 
-  async look(epoch: number): Promise<Looked> {
-    return this.#call<Looked>(
+  async look(epoch: number): Promise<LookupResult> {
+    return this.#call<LookupResult>(
       async ({ manager }) =>
-        factsOf(await manager.streams.info(this.nameOf(epoch)), this.#subjects.log(epoch)),
+        toMetadata(await manager.streams.info(this.nameOf(epoch)), this.#subjects.log(epoch)),
       (error) => (apiCodeOf(error) === ApiCode.streamNotFound ? { kind: 'missing' } : undefined),
     );
   }
@@ -267,7 +267,7 @@ export class LogStreams {
   }
 }
 
-function factsOf({ created, config, state }: StreamInfo, subject: string): StreamFacts {
+function toMetadata({ created, config, state }: StreamInfo, subject: string): StreamMetadata {
   return {
     kind: 'stream',
     created,

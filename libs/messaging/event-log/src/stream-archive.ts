@@ -54,7 +54,7 @@ interface Message {
 }
 
 /** The first entry of an epoch's stream. */
-interface Beginning {
+interface StreamStart {
   readonly epoch: number;
   readonly entry: LogEntry;
   /** Whether the stream of the epoch before leads up to this entry. Undefined: not known. */
@@ -74,7 +74,7 @@ export class StreamArchive implements EntryArchive {
   /** The last message of the last read. */
   #latest: Message | undefined;
   /** The first entry of the newest stream whose first message has been read. */
-  #beginning: Beginning | undefined;
+  #beginning: StreamStart | undefined;
 
   constructor(options: StreamArchiveOptions) {
     this.#options = options;
@@ -96,23 +96,23 @@ export class StreamArchive implements EntryArchive {
         if (found.length > 0 && bytes > maxBytes) return found;
         found.push(entry);
       }
-      message = await this.#following(message, deadlineMs);
+      message = await this.#fetchNext(message, deadlineMs);
     }
     return found;
   }
 
   /** Finds the message that holds `from`. */
   async #locate(epoch: number, from: LogIndex, deadlineMs: number): Promise<Message | undefined> {
-    if (!this.#isBefore(epoch, from)) {
+    if (!this.#isBeforeStreamStart(epoch, from)) {
       const message = await this.#locateIn(epoch, from, deadlineMs);
       // Check again, because the search may have found where the stream begins.
-      if (message !== undefined || !this.#isBefore(epoch, from)) return message;
+      if (message !== undefined || !this.#isBeforeStreamStart(epoch, from)) return message;
     }
-    const continues = await this.#continues(this.#beginning as Beginning, deadlineMs);
+    const continues = await this.#continues(this.#beginning as StreamStart, deadlineMs);
     return continues ? this.#locateIn(epoch - 1, from, deadlineMs) : undefined;
   }
 
-  #isBefore(epoch: number, from: LogIndex): boolean {
+  #isBeforeStreamStart(epoch: number, from: LogIndex): boolean {
     return this.#beginning?.epoch === epoch && from < this.#beginning.entry.index;
   }
 
@@ -120,7 +120,7 @@ export class StreamArchive implements EntryArchive {
    * Whether the stream of the epoch before holds the preceding entry, with a chain that leads to
    * this one.
    */
-  async #continues(beginning: Beginning, deadlineMs: number): Promise<boolean> {
+  async #continues(beginning: StreamStart, deadlineMs: number): Promise<boolean> {
     if (beginning.continues === true) return true;
     const { index, term, kind, body, chain } = beginning.entry;
     const before = logIndex(index - 1);
@@ -137,12 +137,12 @@ export class StreamArchive implements EntryArchive {
       return this.#search(epoch, from, deadlineMs, undefined);
     }
     if (from <= latest.last) return latest;
-    const following = await this.#following(latest, deadlineMs);
+    const following = await this.#fetchNext(latest, deadlineMs);
     return following ?? this.#search(epoch, from, deadlineMs, latest.sequence);
   }
 
   /** The next message, if it exists and continues this one. */
-  async #following(message: Message, deadlineMs: number): Promise<Message | undefined> {
+  async #fetchNext(message: Message, deadlineMs: number): Promise<Message | undefined> {
     const following = await this.#fetch(message.epoch, message.sequence + 1, deadlineMs);
     return following?.first === message.last + 1 ? following : undefined;
   }
@@ -159,7 +159,7 @@ export class StreamArchive implements EntryArchive {
   ): Promise<Message | undefined> {
     if (performance.now() > deadlineMs) return undefined;
     const facts = await this.#streams.look(epoch);
-    if (facts.kind === 'unavailable') this.#count(facts);
+    if (facts.kind === 'unavailable') this.#countError(facts);
     if (facts.kind !== 'stream' || facts.lastSequence === knownEnd) return undefined;
     this.counters.searches += 1;
     let low = Math.max(1, facts.firstSequence);
@@ -179,11 +179,11 @@ export class StreamArchive implements EntryArchive {
     if (performance.now() > deadlineMs) return undefined;
     this.counters.fetches += 1;
     const fetched = await this.#streams.message(epoch, sequence);
-    if (fetched.kind === 'unavailable') this.#count(fetched);
+    if (fetched.kind === 'unavailable') this.#countError(fetched);
     if (fetched.kind !== 'message') return undefined;
     const opened = await readMessage(this.#options.frames, this.#options.keyring, fetched.data);
     if (opened.kind === 'unavailable') {
-      this.#count(opened);
+      this.#countError(opened);
       return undefined;
     }
     const { entries } = opened;
@@ -198,7 +198,7 @@ export class StreamArchive implements EntryArchive {
     return { epoch, sequence, first, last: logIndex(first + entries.length - 1), entries };
   }
 
-  #count({ error }: Unavailable): void {
+  #countError({ error }: Unavailable): void {
     const { errors } = this.counters;
     errors.set(error, (errors.get(error) ?? 0) + 1);
   }

@@ -36,7 +36,7 @@ export function newTenure(term: Term): Tenure {
 }
 
 /** The current epoch's stream, if known. */
-export function streamInForce(
+export function currentStream(
   tenure: Tenure | undefined,
   state: ArchiveState,
 ): OpenStream | undefined {
@@ -47,6 +47,6 @@ export function streamInForce(
 export function archivedIndexOf(tenure: Tenure | undefined, state: ArchiveState): LogIndex {
   // After a stream has filled up, everything before `begins` is archived.
   const begins = tenure?.asked === state.epoch ? tenure.begins : 0;
-  const next = streamInForce(tenure, state)?.next ?? begins;
+  const next = currentStream(tenure, state)?.next ?? begins;
   return logIndex(Math.max(0, next - 1));
 }

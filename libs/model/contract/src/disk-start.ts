@@ -52,7 +52,7 @@ export function decodeOwnStart(value: unknown): OwnStart {
 /** Throws `DecodeError`. */
 export function decodeStartMark(value: unknown): StartMark {
   const { at, token } = (value ?? {}) as Partial<Record<keyof StartMark, unknown>>;
-  const isWhole = Number.isSafeInteger(at) && (at as number) >= 0 && typeof token === 'string';
-  if (!isWhole || token.length > TOKEN_LENGTH_MAX) throw new DecodeError('not a start mark');
+  const isValid = Number.isSafeInteger(at) && (at as number) >= 0 && typeof token === 'string';
+  if (!isValid || token.length > TOKEN_LENGTH_MAX) throw new DecodeError('not a start mark');
   return { at: at as number, token };
 }

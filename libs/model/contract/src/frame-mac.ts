@@ -18,7 +18,7 @@ const PRIMES: number[] = [];
 for (let n = 2; PRIMES.length < 64; n++) if (PRIMES.every((prime) => n % prime > 0)) PRIMES.push(n);
 const fractionBits = (root: number): number => (root % 1) * 2 ** 32;
 const INITIAL = Int32Array.from(PRIMES.slice(0, 8), (prime) => fractionBits(Math.sqrt(prime)));
-const ROUNDS = Int32Array.from(PRIMES, (prime) => fractionBits(Math.cbrt(prime)));
+const ROUND_CONSTANTS = Int32Array.from(PRIMES, (prime) => fractionBits(Math.cbrt(prime)));
 
 const state = new Int32Array(8);
 /** The block, then the rest of its message schedule. */
@@ -42,15 +42,15 @@ export class FrameMac {
   /** Overwrites the last `MAC_BYTES` of the frame with the MAC of the rest. */
   sign(frame: Uint8Array): void {
     const length = frame.length - MAC_BYTES;
-    frame.set(this.#of(frame, length), length);
+    frame.set(this.#compute(frame, length), length);
   }
 
   verifies(frame: Uint8Array): boolean {
-    return endsWithTag(frame, this.#of(frame, frame.length - MAC_BYTES));
+    return endsWithTag(frame, this.#compute(frame, frame.length - MAC_BYTES));
   }
 
   /** The result is valid until the next call. */
-  #of(bytes: Uint8Array, length: number): Uint8Array {
+  #compute(bytes: Uint8Array, length: number): Uint8Array {
     if (length >= NATIVE_BYTES_MIN) {
       const hmac = createHmac('sha256', this.#key).update(bytes.subarray(0, length));
       return hmac.digest().subarray(0, MAC_BYTES);
@@ -140,7 +140,7 @@ function compress(): void {
   let h = state[7] as number;
   for (let i = 0; i < 64; i++) {
     const s1 = ((e >>> 6) | (e << 26)) ^ ((e >>> 11) | (e << 21)) ^ ((e >>> 25) | (e << 7));
-    const input = ((ROUNDS[i] as number) + (words[i] as number)) | 0;
+    const input = ((ROUND_CONSTANTS[i] as number) + (words[i] as number)) | 0;
     const t1 = (((h + s1) | 0) + ((((e & f) ^ (~e & g)) + input) | 0)) | 0;
     const s0 = ((a >>> 2) | (a << 30)) ^ ((a >>> 13) | (a << 19)) ^ ((a >>> 22) | (a << 10));
     const t2 = (s0 + ((a & b) ^ (a & c) ^ (b & c))) | 0;
@@ -163,6 +163,6 @@ function compress(): void {
   add(7, h);
 }
 
-function add(place: number, word: number): void {
-  state[place] = ((state[place] as number) + word) | 0;
+function add(index: number, word: number): void {
+  state[index] = ((state[index] as number) + word) | 0;
 }

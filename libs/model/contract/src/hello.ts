@@ -89,9 +89,9 @@ type Fields<Value> = { readonly [Name in keyof Value]?: unknown };
 export function decodeHello(body: Uint8Array): Hello {
   const { role, name, process, running, member } = decodeControl(body) as Fields<Hello>;
   const known = Object.values(SenderRole).find((each) => each === role);
-  const isWhole =
+  const isValid =
     typeof name === 'string' && typeof process === 'string' && typeof running === 'boolean';
-  if (known === undefined || !isWhole) throw new DecodeError('not a hello');
+  if (known === undefined || !isValid) throw new DecodeError('not a hello');
   const hello = { role: known, name, process, running };
   return member === undefined ? hello : { ...hello, member: memberOf(member) };
 }
@@ -127,16 +127,16 @@ function termOf(value: unknown): number {
 function disksOf(value: unknown): Readonly<Record<NodeId, string>> {
   if (typeof value !== 'object' || value === null)
     throw new DecodeError('not a map of node ids to disk ids');
-  const isWhole = Object.entries(value).every(
+  const isValid = Object.entries(value).every(
     ([node, disk]) => isNodeId(node) && typeof disk === 'string',
   );
-  if (!isWhole || Array.isArray(value)) throw new DecodeError('not a map of node ids to disk ids');
+  if (!isValid || Array.isArray(value)) throw new DecodeError('not a map of node ids to disk ids');
   return value as Readonly<Record<NodeId, string>>;
 }
 
 function nodesOf(value: unknown): readonly NodeId[] {
-  const isWhole = (nodes: readonly unknown[]): nodes is NodeId[] =>
+  const isValid = (nodes: readonly unknown[]): nodes is NodeId[] =>
     nodes.every((node) => typeof node === 'string' && isNodeId(node));
-  if (!Array.isArray(value) || !isWhole(value)) throw new DecodeError('not a list of nodes');
+  if (!Array.isArray(value) || !isValid(value)) throw new DecodeError('not a list of nodes');
   return value;
 }

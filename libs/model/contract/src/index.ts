@@ -126,7 +126,7 @@ export { payloadBytes } from './payload.ts';
 export type { Payload } from './payload.ts';
 export type { Frame, FrameIdentity, FrameSecret, Sender } from './frame.ts';
 export { LeaseBoard } from './lease-board.ts';
-export type { GivenLease, Moment } from './lease-board.ts';
+export type { GrantedLease, Moment } from './lease-board.ts';
 export { Limits } from './limits.ts';
 export { faultLineOf, faultsOf, isDirectoryFault } from './member-faults.ts';
 export type { DirectoryFault, DiskFault, MemberFault } from './member-faults.ts';
@@ -139,7 +139,7 @@ export type {
   MemberReply,
   MemberRequest,
 } from './members.ts';
-export { CLUSTER_FORGOTTEN_MS, decodeMark, encodeMark, MARKS_HEARD_MS } from './mark.ts';
+export { CLUSTER_FORGOTTEN_MS, decodeMark, encodeMark, MARK_LISTEN_MS } from './mark.ts';
 export type { Mark } from './mark.ts';
 export { natsAccounts, natsConfig, natsUserName, quote } from './nats-config.ts';
 export type { NatsClusterConfig } from './nats-config.ts';

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { type Clock, logIndex } from '@kvstore/std';
-import { type GivenLease, LeaseBoard } from './lease-board.ts';
+import { type GrantedLease, LeaseBoard } from './lease-board.ts';
 
 class Clocks implements Clock {
   monotonic = 5_000;
@@ -33,7 +33,7 @@ describe('a lease board', () => {
     read = new LeaseBoard(clocks, written.memory);
   });
 
-  function give(more: Partial<GivenLease> = {}): void {
+  function give(more: Partial<GrantedLease> = {}): void {
     written.give({ sentAt: written.now(), durationMs: 178.2, commitIndex: logIndex(7), ...more });
   }
 

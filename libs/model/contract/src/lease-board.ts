@@ -19,7 +19,7 @@ export interface Moment {
   readonly wallMs: number;
 }
 
-export interface GivenLease {
+export interface GrantedLease {
   /** The start of the lease: no later than the sending of the heartbeats that a majority has acknowledged. */
   readonly sentAt: Moment;
   readonly durationMs: number;
@@ -57,7 +57,7 @@ export class LeaseBoard {
     return { monotonicMs: this.#clock.monotonicMs(), wallMs: this.#clock.wallMs() };
   }
 
-  give({ sentAt, durationMs, commitIndex }: GivenLease): void {
+  give({ sentAt, durationMs, commitIndex }: GrantedLease): void {
     this.#write(() => {
       this.#set(COMMIT_INDEX, commitIndex);
       this.#set(MONOTONIC_US, sentAt.monotonicMs * 1000);

@@ -4,7 +4,7 @@
  */
 import { workerData } from 'node:worker_threads';
 import { logIndex } from '@kvstore/std';
-import { type GivenLease, LeaseBoard, type Moment } from './lease-board.ts';
+import { type GrantedLease, LeaseBoard, type Moment } from './lease-board.ts';
 
 const { memory, valid } = workerData as {
   readonly memory: SharedArrayBuffer;
@@ -12,8 +12,8 @@ const { memory, valid } = workerData as {
 };
 const board = new LeaseBoard({ monotonicMs: () => 0, wallMs: () => 0 }, memory);
 const durationMs = 100;
-const current: GivenLease = { sentAt: valid, durationMs, commitIndex: logIndex(1) };
-const over: readonly GivenLease[] = [
+const current: GrantedLease = { sentAt: valid, durationMs, commitIndex: logIndex(1) };
+const over: readonly GrantedLease[] = [
   { ...current, sentAt: { ...valid, monotonicMs: 0 }, commitIndex: logIndex(2) },
   { ...current, sentAt: { ...valid, wallMs: 0 }, commitIndex: logIndex(2) },
 ];

@@ -32,7 +32,7 @@ export const CLUSTER_FORGOTTEN_MS = 30_000;
  * A process that listens for this long receives a mark from every leader that it can reach, even an
  * idle one.
  */
-export const MARKS_HEARD_MS = 1_500;
+export const MARK_LISTEN_MS = 1_500;
 
 export interface Mark {
   /** Distinguishes founded clusters that share a name. The data of a storage belongs to one tag forever. */

@@ -25,7 +25,7 @@ export interface MemberHealth extends PartHealth {
   readonly storage?: PartHealth | null | undefined;
 }
 
-const WORDS: Readonly<Record<string, string>> = {
+const DESCRIPTIONS: Readonly<Record<string, string>> = {
   'directory-missing': 'has lost its data directory',
   'directory-replaced': 'has had its data directory replaced',
   'disk-stalled': 'has a stalled disk',
@@ -42,10 +42,13 @@ export function faultsOf(member: MemberHealth): readonly string[] {
   const { raft_state: state, healthy, fault, storage } = member;
   const faults: string[] = [];
   if (!state) faults.push('consensus does not answer');
-  else if (!healthy) faults.push(`consensus ${WORDS[fault ?? ''] ?? 'lags or has a full disk'}`);
+  else if (!healthy)
+    faults.push(`consensus ${DESCRIPTIONS[fault ?? ''] ?? 'lags or has a full disk'}`);
   if (!storage) faults.push('storage does not answer');
   else if (!storage.healthy) {
-    faults.push(`storage ${WORDS[storage.fault ?? ''] ?? 'does not serve or has a full disk'}`);
+    faults.push(
+      `storage ${DESCRIPTIONS[storage.fault ?? ''] ?? 'does not serve or has a full disk'}`,
+    );
   }
   return faults;
 }

@@ -124,7 +124,7 @@ export function decodeReadReply(body: Uint8Array): ReadReply {
   const status = decodeReadStatus(reader.u8());
   const at = revision(reader.u64());
   const answers = reader.list(reader.u16(), () => ({
-    kind: member(ANSWER_KINDS, reader.u8(), 'unknown answer kind'),
+    kind: decodeEnum(ANSWER_KINDS, reader.u8(), 'unknown answer kind'),
     bytes: reader.bytes32(),
   }));
   reader.end();
@@ -132,10 +132,10 @@ export function decodeReadReply(body: Uint8Array): ReadReply {
 }
 
 export function decodeReadStatus(value: number): ReadStatus {
-  return member(READ_STATUSES, value, 'unknown read status');
+  return decodeEnum(READ_STATUSES, value, 'unknown read status');
 }
 
-function member<Value extends number>(
+function decodeEnum<Value extends number>(
   values: readonly Value[],
   value: number,
   message: string,

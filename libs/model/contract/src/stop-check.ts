@@ -82,7 +82,7 @@ export async function checkStop(
     await pause(ms);
     seen = await status();
   }
-  return judge(node, list, seen, index);
+  return decideVerdict(node, list, seen, index);
 }
 
 /** Returns the warning that `node` itself is unfit, if the verdict on it has one. */
@@ -90,12 +90,12 @@ export function ownFaultIn({ warnings }: StopVerdict, node: string): string | un
   return warnings.find((warning) => warning.startsWith(`${node}: `));
 }
 
-function judge(node: string, list: Listed, status: Status, index: number): StopVerdict {
+function decideVerdict(node: string, list: Listed, status: Status, index: number): StopVerdict {
   const { members = [] } = list;
   const voters = members.filter(({ role }) => role === 'voter').map((each) => each.node);
   const others = voters.filter((each) => each !== node);
   const faultLines = (name: string | undefined): readonly string[] => {
-    const fault = unfitness(reportOf(name, status), index) ?? fullDiskOf(name, status);
+    const fault = unfitReason(reportOf(name, status), index) ?? fullDiskOf(name, status);
     return fault === undefined ? [] : [`${name}: ${fault}.`];
   };
   const unfit = others.flatMap(faultLines);
@@ -119,7 +119,7 @@ function judge(node: string, list: Listed, status: Status, index: number): StopV
     : { can_stop: false, reasons: [...reasons, ...unfit], warnings };
 }
 
-function unfitness(report: Report, index: number): string | undefined {
+function unfitReason(report: Report, index: number): string | undefined {
   const reached = reachedBy(report);
   const lag = report.match_index
     ? `lags, at entry ${reached} of ${index}`
@@ -134,9 +134,11 @@ function fullDiskOf(node: string | undefined, { capacity = [] }: Status): string
 }
 
 function warningsOf(node: string, leadsOthers: boolean, status: Status): readonly string[] {
-  const ofFiles = status.ownWarnings?.filter(({ topic }) => topic === 'secrets' || topic === 'tls');
+  const fileWarnings = status.ownWarnings?.filter(
+    ({ topic }) => topic === 'secrets' || topic === 'tls',
+  );
   const warnings = [
-    ...new Set(ofFiles?.map(({ text }) => `Before ${node} starts again, note that ${text}.`)),
+    ...new Set(fileWarnings?.map(({ text }) => `Before ${node} starts again, note that ${text}.`)),
   ];
   if (isDirectoryFault(reportOf(node, status).fault)) {
     warnings.push(
@@ -148,8 +150,8 @@ function warningsOf(node: string, leadsOthers: boolean, status: Status): readonl
       `${node} is the leader, so writes pause for an election. To avoid that, run \`kvstore leader transfer\` first.`,
     );
   }
-  const { node: maker, standby = [] } = status.backups ?? {};
-  if (maker === node) {
+  const { node: backupNode, standby = [] } = status.backups ?? {};
+  if (backupNode === node) {
     const until = standby.length === 0 ? '' : `, or ${standby.join(' or ')} takes over`;
     warnings.push(`${node} makes the backups. They pause until it is back${until}.`);
   }

@@ -65,7 +65,7 @@ export class Subjects {
    * Subjects are cached, because a new string for each message would be flattened and hashed on
    * every lookup.
    */
-  readonly #known = {
+  readonly #cache = {
     consensus: new Map<string, Map<string, string>>(),
     storage: new Map<string, Map<string, string>>(),
     gateway: new Map<string, Map<string, string>>(),
@@ -129,16 +129,16 @@ export class Subjects {
   }
 
   #subject(role: Exclude<SenderRole, 'backup'>, name: string, operation: string): string {
-    const ofRole = this.#known[role];
-    const known = ofRole.get(name)?.get(operation);
+    const byName = this.#cache[role];
+    const known = byName.get(name)?.get(operation);
     if (known !== undefined) return known;
     assert(
       role !== 'gateway' || isSubjectToken(name),
       'gateway name must match [a-z0-9][a-z0-9-]{0,62}',
     );
-    if (ofRole.size >= KNOWN_NODES_MAX) ofRole.clear();
+    if (byName.size >= KNOWN_NODES_MAX) byName.clear();
     const subject = `${this.#prefix}.${role}.${name}.${operation}`;
-    ofRole.set(name, (ofRole.get(name) ?? new Map<string, string>()).set(operation, subject));
+    byName.set(name, (byName.get(name) ?? new Map<string, string>()).set(operation, subject));
     return subject;
   }
 }
@@ -192,10 +192,10 @@ function permissionsOf({
   name,
 }: BusIdentity & { readonly role: SenderRole }): BusPermissions {
   const prefix = `kv.${cluster}.${group}`;
-  const answers = (...roles: readonly SenderRole[]): string[] =>
+  const inboxesOf = (...roles: readonly SenderRole[]): string[] =>
     roles.map((to) => `kv.${cluster}.inbox.${to}.>`);
   const own = `${prefix}.${role}.${name}`;
-  const heard = [`${own}.*`, `${inbox(cluster, role, name)}.>`];
+  const ownSubjects = [`${own}.*`, `${inbox(cluster, role, name)}.>`];
   const hello = `${own}.hello`;
   switch (role) {
     case SenderRole.consensus:
@@ -208,12 +208,12 @@ function permissionsOf({
           // flush.
           ...['consensus', 'storage'].map((each) => `${prefix}.${each}.*.status`),
           `${prefix}.log.*`,
-          ...answers('consensus', 'storage', 'gateway', 'backup'),
+          ...inboxesOf('consensus', 'storage', 'gateway', 'backup'),
           '$JS.API.INFO',
           '$JS.API.STREAM.NAMES',
           ...['CREATE', 'INFO', 'MSG.GET', 'DELETE'].map((each) => `$JS.API.STREAM.${each}.*`),
         ],
-        subscribe: [...heard, `${prefix}.mark`, `${prefix}.beacon`],
+        subscribe: [...ownSubjects, `${prefix}.mark`, `${prefix}.beacon`],
       };
     case SenderRole.storage:
       return {
@@ -223,10 +223,10 @@ function permissionsOf({
           `${prefix}.consensus.*.pull`,
           `${prefix}.storage.*.snapshot`,
           `${prefix}.gateway.*.outcomes`,
-          ...answers('consensus', 'storage', 'gateway', 'backup'),
+          ...inboxesOf('consensus', 'storage', 'gateway', 'backup'),
           ...['INFO', 'MSG.GET'].map((each) => `$JS.API.STREAM.${each}.*`),
         ],
-        subscribe: [...heard, `${prefix}.live`, `${prefix}.mark`, `${prefix}.beacon`],
+        subscribe: [...ownSubjects, `${prefix}.live`, `${prefix}.mark`, `${prefix}.beacon`],
       };
     case SenderRole.gateway:
       return {
@@ -237,9 +237,9 @@ function permissionsOf({
           ),
           ...['read', 'outcomes', 'status'].map((each) => `${prefix}.storage.*.${each}`),
           `${prefix}.backup.*.backup`,
-          ...answers('gateway'),
+          ...inboxesOf('gateway'),
         ],
-        subscribe: [...heard, `${prefix}.mark`, `${prefix}.beacon`],
+        subscribe: [...ownSubjects, `${prefix}.mark`, `${prefix}.beacon`],
       };
     case SenderRole.backup:
       // The backup service also acts as a gateway of the same name: it reads keys to verify
@@ -253,11 +253,11 @@ function permissionsOf({
           ...['snapshot', 'read', 'outcomes', 'status'].map(
             (each) => `${prefix}.storage.*.${each}`,
           ),
-          ...answers('backup', 'gateway'),
+          ...inboxesOf('backup', 'gateway'),
           ...['INFO', 'MSG.GET'].map((each) => `$JS.API.STREAM.${each}.*`),
         ],
         subscribe: [
-          ...heard,
+          ...ownSubjects,
           `${prefix}.gateway.${name}.outcomes`,
           `${prefix}.mark`,
           `${prefix}.beacon`,

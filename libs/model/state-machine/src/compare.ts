@@ -50,9 +50,12 @@ export function holds(
     // Read one extra byte, so that a value that merely starts with the operand does not compare
     // equal.
     const value = subject && valueOf(compare.operand.length + 1);
-    return value !== undefined && fits(compare.relation, compareBytes(value, compare.operand));
+    return (
+      value !== undefined &&
+      satisfiesRelation(compare.relation, compareBytes(value, compare.operand))
+    );
   }
-  return fits(compare.relation, numberOf(compare.target, subject) - compare.operand);
+  return satisfiesRelation(compare.relation, numberOf(compare.target, subject) - compare.operand);
 }
 
 function numberOf(
@@ -76,7 +79,7 @@ function numberOf(
   }
 }
 
-export function fits(relation: Relation, difference: number): boolean {
+export function satisfiesRelation(relation: Relation, difference: number): boolean {
   switch (relation) {
     case 'equal':
       return difference === 0;

@@ -1,7 +1,7 @@
 /** Evaluates the conditions of a command against the key as it was before the command. */
 import { assertNever, type Revision } from '@kvstore/std';
 import type { Condition } from './commands/write.ts';
-import type { KeyAtHand } from './key-change.ts';
+import type { LoadedKey } from './key-change.ts';
 import type { Keyspace } from './keyspace.ts';
 import { RejectCode, type Rejected, rejected } from './outcome.ts';
 
@@ -21,10 +21,10 @@ export function firstFailed(
 }
 
 /** The outcome if a condition does not hold. Undefined if all hold. */
-export function refusedBy(
+export function refusedByConditions(
   { revision }: Keyspace,
   conditions: readonly Condition[],
-  { live }: KeyAtHand,
+  { live }: LoadedKey,
 ): Rejected | undefined {
   const failed = firstFailed(conditions, live);
   if (failed === undefined) return undefined;

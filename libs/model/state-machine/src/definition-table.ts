@@ -93,10 +93,10 @@ export class DefinitionTable {
     return count === undefined ? this.#counts.size < KINDS_MAX : count < DEFINITIONS_PER_KIND_MAX;
   }
 
-  /** Creates the definition, or replaces `present` and keeps its claim. Returns the new version. */
-  set(id: DefinitionId, body: Uint8Array, present: Definition | undefined): number {
-    const definition = { id, body, changedAt: this.#state.logTime, claim: present?.claim };
-    return this.#write(definition, present === undefined ? 1 : 0);
+  /** Creates the definition, or replaces `existing` and keeps its claim. Returns the new version. */
+  set(id: DefinitionId, body: Uint8Array, existing: Definition | undefined): number {
+    const definition = { id, body, changedAt: this.#state.logTime, claim: existing?.claim };
+    return this.#write(definition, existing === undefined ? 1 : 0);
   }
 
   /** Whether another holder has an unexpired claim. A claim is a time-limited lock on the definition. */
@@ -105,13 +105,13 @@ export class DefinitionTable {
   }
 
   /** Returns the new version. */
-  claim(present: Definition, holder: string, ttlMs: number): number {
+  claim(existing: Definition, holder: string, ttlMs: number): number {
     const claim = { holder, expiresAt: after(this.#state.logTime, ttlMs) };
-    return this.#write({ ...present, claim }, 0);
+    return this.#write({ ...existing, claim }, 0);
   }
 
-  release(present: Definition): void {
-    this.#write({ ...present, claim: undefined }, 0);
+  release(existing: Definition): void {
+    this.#write({ ...existing, claim: undefined }, 0);
   }
 
   delete({ id }: Definition): void {

@@ -16,7 +16,7 @@ import { chunkKey, ENDED_CHUNKS_END, endedChunksKey } from './ordered-keys.ts';
 import type { OrderedStore } from './ordered-store.ts';
 import type { SystemState } from './system-state.ts';
 
-interface Ended {
+interface ReleasedEntry {
   readonly key: Uint8Array;
   readonly revision: Revision;
   readonly upload: number;
@@ -31,7 +31,7 @@ export class EndedChunks {
   /** Invariant: no entry sorts before this key. */
   #from = endedChunksKey(0 as Revision, 0);
   /** The cached first entry. Valid only if `#isFirstKnown`. */
-  #first: Ended | undefined;
+  #first: ReleasedEntry | undefined;
   #isFirstKnown = false;
 
   constructor(store: OrderedStore, state: SystemState) {
@@ -52,7 +52,7 @@ export class EndedChunks {
   }
 
   /** The chunks that were released earliest, or undefined if none are left. */
-  get first(): Ended | undefined {
+  get first(): ReleasedEntry | undefined {
     if (this.#isFirstKnown) return this.#first;
     const [pair] = this.#store.scan({ from: this.#from, to: ENDED_CHUNKS_END });
     this.#startAt(pair && decodeEnded(pair.key.slice(), pair.value));
@@ -89,14 +89,14 @@ export class EndedChunks {
     return chunks - left;
   }
 
-  #write({ key, at, chunks }: Ended): void {
+  #write({ key, at, chunks }: ReleasedEntry): void {
     const bytes = new Uint8Array(12);
     writeU64(bytes, 0, at);
     writeU32(bytes, 8, chunks);
     this.#store.put(key, bytes);
   }
 
-  #startAt(first: Ended | undefined): void {
+  #startAt(first: ReleasedEntry | undefined): void {
     this.#first = first;
     this.#isFirstKnown = true;
     if (first !== undefined) this.#from = first.key;
@@ -104,7 +104,7 @@ export class EndedChunks {
 }
 
 /** Throws `DecodeError`. */
-export function decodeEnded(key: Uint8Array, value: Uint8Array): Ended {
+export function decodeEnded(key: Uint8Array, value: Uint8Array): ReleasedEntry {
   return {
     key,
     revision: readU64(key, 2) as Revision,

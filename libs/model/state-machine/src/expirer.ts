@@ -21,7 +21,7 @@ const WorkMax = {
   clockEntry: 500,
 } as const;
 
-export interface Expiring {
+export interface ExpirerParts {
   readonly state: SystemState;
   readonly expiry: ExpiryIndex;
   readonly keyspace: Keyspace;
@@ -30,15 +30,15 @@ export interface Expiring {
 }
 
 export class Expirer {
-  readonly #of: Expiring;
+  readonly #parts: ExpirerParts;
 
-  constructor(expiring: Expiring) {
-    this.#of = expiring;
+  constructor(parts: ExpirerParts) {
+    this.#parts = parts;
   }
 
   /** Returns whether something may be left for the next entry. */
   expireDue(hasCommands: boolean): boolean {
-    const { state, expiry, keyspace } = this.#of;
+    const { state, expiry, keyspace } = this.#parts;
     const workMax = workMaxOf(state.featureLevel, hasCommands);
     let work = this.#expireLeases(workMax, hasCommands);
     if (work <= 0) return true;
@@ -55,7 +55,7 @@ export class Expirer {
    * budget.
    */
   #expireLeases(workMax: number, hasCommands: boolean): number {
-    const { keyspace } = this.#of;
+    const { keyspace } = this.#parts;
     let work = workMax;
     while (work > 0) {
       const lease = keyspace.leases.firstDue();
@@ -74,15 +74,15 @@ export class Expirer {
     const due = dueAt as LogTimeMs;
     switch (kind) {
       case ExpiryKind.key:
-        this.#of.keyspace.expire(id, due);
+        this.#parts.keyspace.expire(id, due);
         return 1;
       case ExpiryKind.session:
-        return this.#of.sessions.expire(id, due, workMax);
+        return this.#parts.sessions.expire(id, due, workMax);
       case ExpiryKind.idempotency:
-        this.#of.idempotency.expire(id, due);
+        this.#parts.idempotency.expire(id, due);
         return 1;
       case ExpiryKind.upload:
-        this.#of.keyspace.uploads.expire(id, due);
+        this.#parts.keyspace.uploads.expire(id, due);
         return 1;
       case ExpiryKind.lease:
         throw new InvariantError('a lease in the index of the others');

@@ -19,15 +19,15 @@ import {
   type ExpiryItem,
   type ExpiryKind,
   expiryKey,
-  ExpiryOf,
+  ExpiryTable,
 } from './expiry-keys.ts';
 import type { OrderedStore } from './ordered-store.ts';
 
-const NOTHING = new Uint8Array(0);
+const NO_VALUE = new Uint8Array(0);
 
 export class ExpiryIndex {
   readonly #store: OrderedStore;
-  readonly #of: ExpiryOf;
+  readonly #table: ExpiryTable;
   /** Invariant: no entry is before this key. */
   #first: Uint8Array;
   /** When the first entry is due, or Infinity if there is none. Only a lower bound unless `#exact`. */
@@ -35,15 +35,15 @@ export class ExpiryIndex {
   /** Whether `#first` is the key of the first entry, or there is no entry. */
   #exact = false;
 
-  constructor(store: OrderedStore, of: ExpiryOf = ExpiryOf.others) {
+  constructor(store: OrderedStore, of: ExpiryTable = ExpiryTable.others) {
     this.#store = store;
-    this.#of = of;
+    this.#table = of;
     this.#first = expiryFrom(0, of);
   }
 
   insert(dueAt: number, kind: ExpiryKind, id: Uint8Array): void {
-    const key = expiryKey(dueAt, kind, id, this.#of);
-    this.#store.put(key, NOTHING);
+    const key = expiryKey(dueAt, kind, id, this.#table);
+    this.#store.put(key, NO_VALUE);
     if (dueAt > this.#earliest) return;
     if (dueAt === this.#earliest && compareBytes(key, this.#first) > 0) return;
     this.#startAt(key);
@@ -51,14 +51,14 @@ export class ExpiryIndex {
 
   remove(dueAt: number, kind: ExpiryKind, id: Uint8Array): void {
     assert(dueAt >= this.#earliest, 'an expiry entry before the earliest one');
-    const key = expiryKey(dueAt, kind, id, this.#of);
+    const key = expiryKey(dueAt, kind, id, this.#table);
     this.#store.delete(key);
     if (dueAt === this.#earliest && equalBytes(key, this.#first)) this.#exact = false;
   }
 
   /** When the first entry is due. Undefined if there is none. */
   get earliest(): number | undefined {
-    if (!this.#exact) this.#settle();
+    if (!this.#exact) this.#findFirst();
     return this.#earliest === Infinity ? undefined : this.#earliest;
   }
 
@@ -67,10 +67,10 @@ export class ExpiryIndex {
    */
   due(now: number, limit: number): readonly ExpiryItem[] {
     if (this.#earliest > now) return [];
-    this.#settle();
+    this.#findFirst();
     if (this.#earliest > now) return [];
     const items: ExpiryItem[] = [];
-    const bounds = { from: this.#first, to: expiryFrom(now + 1, this.#of) };
+    const bounds = { from: this.#first, to: expiryFrom(now + 1, this.#table) };
     for (const { key } of this.#store.scan(bounds)) {
       items.push(decodeExpiryKey(key.slice()));
       if (items.length === limit) break;
@@ -78,9 +78,9 @@ export class ExpiryIndex {
     return items;
   }
 
-  #settle(): void {
+  #findFirst(): void {
     if (this.#exact) return;
-    for (const { key } of this.#store.scan({ from: this.#first, to: expiryEnd(this.#of) })) {
+    for (const { key } of this.#store.scan({ from: this.#first, to: expiryEnd(this.#table) })) {
       this.#startAt(key.slice());
       return;
     }
@@ -88,7 +88,7 @@ export class ExpiryIndex {
   }
 
   #startAt(key: Uint8Array | undefined): void {
-    this.#first = key ?? expiryEnd(this.#of);
+    this.#first = key ?? expiryEnd(this.#table);
     this.#earliest = key === undefined ? Infinity : dueAtOf(key);
     this.#exact = true;
   }

@@ -25,14 +25,14 @@ const KINDS: ReadonlySet<unknown> = new Set(Object.values(ExpiryKind));
 const EXPIRY_ID_OFFSET = 11;
 
 /** The two expiry indexes. */
-export const ExpiryOf = { leases: System.leaseExpiry, others: System.expiry } as const;
-export type ExpiryOf = (typeof ExpiryOf)[keyof typeof ExpiryOf];
+export const ExpiryTable = { leases: System.leaseExpiry, others: System.expiry } as const;
+export type ExpiryTable = (typeof ExpiryTable)[keyof typeof ExpiryTable];
 
 export function expiryKey(
   dueAt: number,
   kind: ExpiryKind,
   id: Uint8Array,
-  of: ExpiryOf = ExpiryOf.others,
+  of: ExpiryTable = ExpiryTable.others,
 ): Uint8Array {
   const bytes = new Uint8Array(EXPIRY_ID_OFFSET + id.length);
   bytes[1] = of;
@@ -43,14 +43,14 @@ export function expiryKey(
 }
 
 /** The start of an expiry index at `dueAt`. */
-export function expiryFrom(dueAt: number, of: ExpiryOf): Uint8Array {
+export function expiryFrom(dueAt: number, of: ExpiryTable): Uint8Array {
   const bytes = new Uint8Array(10);
   bytes[1] = of;
   writeU64(bytes, 2, dueAt);
   return bytes;
 }
 
-export function expiryEnd(of: ExpiryOf): Uint8Array {
+export function expiryEnd(of: ExpiryTable): Uint8Array {
   return Uint8Array.of(Space.system, of + 1);
 }
 
@@ -67,7 +67,10 @@ export interface ExpiryItem {
 /** The id is a view. Throws `DecodeError`. */
 export function decodeExpiryKey(bytes: Uint8Array): ExpiryItem {
   const kind = bytes[10];
-  if (bytes[0] !== Space.system || (bytes[1] !== ExpiryOf.others && bytes[1] !== ExpiryOf.leases)) {
+  if (
+    bytes[0] !== Space.system ||
+    (bytes[1] !== ExpiryTable.others && bytes[1] !== ExpiryTable.leases)
+  ) {
     throw new DecodeError('no key of an expiry index');
   }
   if (!KINDS.has(kind)) throw new DecodeError('unknown kind in the expiry index');

@@ -40,7 +40,7 @@ function issueIds(store: TestMachine): readonly number[] {
 }
 
 test.each<[string, (store: TestMachine, idBase: number) => unknown]>([
-  ['a recovery', (store, idBase) => store.machine.passOverLost(revision(FAR), idBase)],
+  ['a recovery', (store, idBase) => store.machine.skipLostEntries(revision(FAR), idBase)],
   [
     'a restore from files',
     ({ store }, idBase) => [

@@ -22,8 +22,8 @@ export const TIMED_IDS_LEVEL = 19;
 export const ID_BASE_MAX = 2 ** 52;
 
 /** Enough to skip the ids of a billion lost entries. */
-const AHEAD = 2 ** 40;
-const SPREAD = 2 ** 42;
+const SKIPPED_IDS = 2 ** 40;
+const RANDOM_SKIP_MAX = 2 ** 42;
 
 /** 2020-01-01T00:00:00Z. A clock that shows an earlier time has not been set. */
 const EPOCH_MS = 1_577_836_800_000;
@@ -44,6 +44,6 @@ export function elapsedIds(time: LogTimeMs): number {
 export function idBaseAfter(lastId: number, randomBelow: (bound: number) => number): number {
   // Use only a fraction of the remaining range, to leave room for later restores.
   const room = Math.max(1, Math.floor((ID_BASE_MAX - lastId) / 1_000));
-  const base = lastId + Math.min(AHEAD, room) + randomBelow(Math.min(SPREAD, room));
+  const base = lastId + Math.min(SKIPPED_IDS, room) + randomBelow(Math.min(RANDOM_SKIP_MAX, room));
   return Math.min(base, ID_BASE_MAX);
 }

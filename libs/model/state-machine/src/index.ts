@@ -42,7 +42,7 @@ export { invalidPatch, mergePatch } from './commands/merge-patch.ts';
 export type { PutUploadCommand } from './commands/put-upload.ts';
 export type { PutCommand } from './commands/put.ts';
 export type { RaiseLevelCommand } from './commands/raise-level.ts';
-export { EXEMPT, namesSchemas, NO_SCHEMAS, SCHEMAS_LEVEL } from './commands/schema-digest.ts';
+export { EXEMPT, needsSchemaDigest, NO_SCHEMAS, SCHEMAS_LEVEL } from './commands/schema-digest.ts';
 export type { KeepAliveCommand, RegisterSessionCommand } from './commands/session.ts';
 export { setAccess, type SetAccessCommand } from './commands/set-access.ts';
 export { setRetention, type SetRetentionCommand } from './commands/set-retention.ts';
@@ -142,7 +142,7 @@ export { idempotencyLife } from './idempotency-life.ts';
 export { ID_BASE_LEVEL, idBaseAfter, TIMED_IDS_LEVEL } from './ids.ts';
 export { DEPTH_MAX, JsonScanner, numberEnd, unescaped } from './json-scanner.ts';
 export { keptPairs } from './kept-pairs.ts';
-export type { Growth, KeyAtHand, KeyChanges, NewValue } from './key-change.ts';
+export type { Growth, LoadedKey, KeyChanges, NewValue } from './key-change.ts';
 export { Keyspace, type ReadResult } from './keyspace.ts';
 export { after } from './log-time.ts';
 export {
@@ -174,7 +174,7 @@ export {
   versionPrefixLength,
   writeAsciiText,
 } from './ordered-keys.ts';
-export type { KeyBounds, KeyValue, OrderedStore, PairCursor, PlacedPair } from './ordered-store.ts';
+export type { KeyBounds, KeyValue, OrderedStore, PairCursor, PairView } from './ordered-store.ts';
 export { decodeOutcomes, encodeOutcomes } from './outcome-codec.ts';
 export {
   type AccessSetOutcome,
@@ -229,7 +229,12 @@ export {
   revisionNeededBy,
 } from './queries/query.ts';
 export { RangeItems, type RangeResult } from './queries/range-result.ts';
-export { boundsOf, commonPrefixLength, type RangeGive, type RangeQuery } from './queries/range.ts';
+export {
+  boundsOf,
+  commonPrefixLength,
+  type RangeProjection,
+  type RangeQuery,
+} from './queries/range.ts';
 export {
   type ReadPoint,
   type Source,

@@ -50,9 +50,10 @@ export class JsonScanner {
   scan(bytes: Uint8Array): string | undefined {
     this.#bytes = bytes;
     this.starts.fill(-1);
-    const hasMark = bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf;
-    let end = this.#value(this.#space(hasMark ? 3 : 0), 0, (1 << this.#paths.length) - 1);
-    if (end !== FAILED && this.#space(end) < bytes.length) end = this.#invalid(this.#space(end));
+    const hasBom = bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf;
+    let end = this.#value(this.#skipSpace(hasBom ? 3 : 0), 0, (1 << this.#paths.length) - 1);
+    if (end !== FAILED && this.#skipSpace(end) < bytes.length)
+      end = this.#invalid(this.#skipSpace(end));
     this.#bytes = NOTHING;
     return end === FAILED ? this.#problem : undefined;
   }
@@ -61,11 +62,11 @@ export class JsonScanner {
   elements(array: Uint8Array, limit: number): Uint8Array[] {
     this.#bytes = array;
     const elements: Uint8Array[] = [];
-    let at = this.#space(1);
+    let at = this.#skipSpace(1);
     while (at < array.length - 1 && elements.length < limit) {
       const end = this.#value(at, 1, 0);
       elements.push(array.subarray(at, end));
-      at = this.#space(this.#space(end) + 1);
+      at = this.#skipSpace(this.#skipSpace(end) + 1);
     }
     this.#bytes = NOTHING;
     return elements;
@@ -94,33 +95,33 @@ export class JsonScanner {
     const bytes = this.#bytes;
     const isObject = bytes[open] === OPEN_OBJECT;
     const close = isObject ? CLOSE_OBJECT : CLOSE_ARRAY;
-    let at = this.#space(open + 1);
+    let at = this.#skipSpace(open + 1);
     if (bytes[at] === close) return at + 1;
     for (let position = 0, seen = 0; ; position++) {
       let next: number;
       if (isObject) {
         const end = bytes[at] === QUOTE ? this.#string(at) : this.#invalid(at);
         if (end === FAILED) return FAILED;
-        next = this.#withName(at + 1, end - 1, depth, onPath);
+        next = this.#matchName(at + 1, end - 1, depth, onPath);
         if ((next & seen) !== 0) return this.#fail(`has an indexed member twice (at byte ${at})`);
         seen |= next;
-        at = this.#space(end);
+        at = this.#skipSpace(end);
         if (bytes[at] !== COLON) return this.#invalid(at);
-        at = this.#space(at + 1);
+        at = this.#skipSpace(at + 1);
       } else {
-        next = this.#withPosition(position, depth, onPath);
+        next = this.#matchIndex(position, depth, onPath);
       }
       at = this.#value(at, depth + 1, next);
       if (at === FAILED) return FAILED;
-      at = this.#space(at);
+      at = this.#skipSpace(at);
       if (bytes[at] === close) return at + 1;
       if (bytes[at] !== COMMA) return this.#invalid(at);
-      at = this.#space(at + 1);
+      at = this.#skipSpace(at + 1);
     }
   }
 
   /** Returns the bits of `onPath` whose pointers continue with the name between `from` and `to`. */
-  #withName(from: number, to: number, depth: number, onPath: number): number {
+  #matchName(from: number, to: number, depth: number, onPath: number): number {
     if (onPath === 0) return 0;
     const text = this.#hasEscape ? unescaped(this.#bytes, from, to) : this.#bytes;
     const start = this.#hasEscape ? 0 : from;
@@ -133,7 +134,7 @@ export class JsonScanner {
     return next & onPath;
   }
 
-  #withPosition(position: number, depth: number, onPath: number): number {
+  #matchIndex(position: number, depth: number, onPath: number): number {
     let next = 0;
     for (let n = 0; onPath >> n !== 0; n++) {
       if (this.#paths[n]?.[depth]?.position === position) next |= 1 << n;
@@ -167,7 +168,7 @@ export class JsonScanner {
     return this.#invalid(at);
   }
 
-  #space(from: number): number {
+  #skipSpace(from: number): number {
     const bytes = this.#bytes;
     let at = from;
     for (; at < bytes.length; at++) {

@@ -16,12 +16,12 @@ export function* keptPairs(store: OrderedStore): Iterable<KeyValue> {
    * The last version key at or below the watermark that the scan has seen. Further versions of the
    * same key are older.
    */
-  let passed: Uint8Array | undefined;
+  let lastOldKey: Uint8Array | undefined;
   for (const pair of store.scan({ from: META_KEY })) {
     const { key, value } = pair;
     if (key[0] === Space.versions && revisionOf(key) <= watermark) {
-      const isOlder = passed !== undefined && isSameKey(passed, key);
-      passed = key.slice();
+      const isOlder = lastOldKey !== undefined && isSameKey(lastOldKey, key);
+      lastOldKey = key.slice();
       if (isOlder || !isValueRecord(value)) continue;
     }
     if (key[0] === Space.changes && changeOf(key).revision <= watermark) continue;

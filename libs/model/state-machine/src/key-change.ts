@@ -4,7 +4,7 @@ import type { UserKey } from './ordered-keys.ts';
 import type { Chunks, Version } from './stored-record.ts';
 
 /** A key that was looked up and may be written next. */
-export interface KeyAtHand extends UserKey {
+export interface LoadedKey extends UserKey {
   /** The newest version. Undefined if there is none or it is a tombstone. */
   readonly live: Version | undefined;
   /** The record of `live` if it is small: a view, valid until the next write of any key. */
@@ -22,7 +22,7 @@ export interface NewValue extends Content {
 }
 
 export interface KeyChange {
-  readonly at: KeyAtHand;
+  readonly at: LoadedKey;
   /** Undefined if the key is deleted. */
   readonly content: NewValue | undefined;
 }
@@ -46,7 +46,7 @@ export interface Growth {
 }
 
 /** The growth if the key gets a value of this size. Without a size, the key is deleted. */
-export function growthOf({ key, live }: KeyAtHand, valueLength: number | undefined): Growth {
+export function growthOf({ key, live }: LoadedKey, valueLength: number | undefined): Growth {
   const before = live === undefined ? 0 : key.length + live.valueLength;
   const after = valueLength === undefined ? 0 : key.length + valueLength;
   return { keys: Math.sign(after) - Math.sign(before), bytes: after - before };

@@ -3,7 +3,7 @@
  * `apply-feature.ts`.
  */
 import type { Instances, Revision } from '@kvstore/std';
-import type { Growth, KeyAtHand, KeyChanges, NewValue } from './key-change.ts';
+import type { Growth, LoadedKey, KeyChanges, NewValue } from './key-change.ts';
 import type { Outcome, Rejected } from './outcome.ts';
 import type { RetentionHooks } from './retention.ts';
 
@@ -19,7 +19,7 @@ export interface KeyspaceHooks extends RetentionHooks {
     chargedBytes: number,
   ) => Rejected | undefined;
 
-  /** Supplies `KeyAtHand.derived`. At most one feature has this hook. `live` is the key's record, if it is a value. */
+  /** Supplies `LoadedKey.derived`. At most one feature has this hook. `live` is the key's record, if it is a value. */
   readonly lookUpDerived: (
     namespace: string,
     key: Uint8Array,
@@ -27,17 +27,17 @@ export interface KeyspaceHooks extends RetentionHooks {
   ) => object | undefined;
   /** Called when a key with derived data gets a new value or is removed. */
   readonly updateDerived: (
-    at: KeyAtHand,
+    at: LoadedKey,
     revision: Revision,
     content: NewValue | undefined,
   ) => void;
   /** Predicts the work of `updateDerived` with this content. */
-  readonly derivedWork: (at: KeyAtHand, content: NewValue | undefined) => number | undefined;
+  readonly derivedWork: (at: LoadedKey, content: NewValue | undefined) => number | undefined;
   /**
    * Predicts the work of removing the derived data of this content, or of the current value if
    * `content` is undefined.
    */
-  readonly derivedRemovalWork: (at: KeyAtHand, content: NewValue | undefined) => number | undefined;
+  readonly derivedRemovalWork: (at: LoadedKey, content: NewValue | undefined) => number | undefined;
   /** How many pairs `keyWritten` writes for a key of this namespace. */
   readonly pairsPerWrite: (namespace: string) => number | undefined;
   /** Called when a command has written or deleted the key. Expiry does not call this. */

@@ -22,7 +22,7 @@ import { CompactionMarks } from './compaction-marks.ts';
 import { DefinitionTable } from './definition-table.ts';
 import type { ExpiryIndex } from './expiry-index.ts';
 import { ExpiryKind } from './expiry-keys.ts';
-import type { KeyAtHand, NewValue } from './key-change.ts';
+import type { LoadedKey, NewValue } from './key-change.ts';
 import type { KeyspaceFeatures } from './keyspace-hooks.ts';
 import type { LeaseTable } from './lease-table.ts';
 import { after } from './log-time.ts';
@@ -59,7 +59,7 @@ import {
   type TombstoneCause,
   type ValueRecord,
   type Version,
-  withEnd,
+  withExpiry,
 } from './stored-record.ts';
 import type { SystemState } from './system-state.ts';
 import { UploadTable } from './upload-table.ts';
@@ -108,7 +108,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
   readonly #changeKey = new Scratch();
   readonly #identity = new Scratch();
   /** Number of changes in the newest revision while further ones may join it (`atOnce`). */
-  #joined: number | undefined;
+  #changesInRevision: number | undefined;
 
   constructor(
     store: OrderedStore,
@@ -140,25 +140,25 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
    * Looks a key up for one command. If the key is expired but not removed yet, it is removed
    * here with its own revision. So no command sees an expired key.
    */
-  touch(namespace: string, key: Uint8Array): KeyAtHand {
+  touch(namespace: string, key: Uint8Array): LoadedKey {
     const at = this.peek(namespace, key);
     const { live } = at;
     if (live?.expiresAt === undefined || live.expiresAt > this.#state.logTime) return at;
     const { spent } = this.work;
     this.#remove(at, live, 'expire');
-    if (this.#joined === undefined) this.work.expiredOnLookup(this.work.spent - spent);
+    if (this.#changesInRevision === undefined) this.work.expiredOnLookup(this.work.spent - spent);
     return this.withRecord(namespace, key, undefined);
   }
 
   /** Looks a key up and changes nothing, so an expired key is found as live. */
-  peek(namespace: string, key: Uint8Array): KeyAtHand {
+  peek(namespace: string, key: Uint8Array): LoadedKey {
     const at = this.withRecord(namespace, key, this.#newest(namespace, key));
     this.work.spend(PAIR_WORK + readWork(at.recordBytes));
     return at;
   }
 
   /** Like `peek`, for a key whose newest record the caller has read. */
-  withRecord(namespace: string, key: Uint8Array, newest: Uint8Array | undefined): KeyAtHand {
+  withRecord(namespace: string, key: Uint8Array, newest: Uint8Array | undefined): LoadedKey {
     const live = newest && readVersion(newest);
     const record = live && newest;
     const recordBytes = record?.length ?? 0;
@@ -171,7 +171,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
    * A copy of the live version as it is stored, if it has at most `bytesMax` bytes. Must be called
    * right after `touch`, before any write.
    */
-  copyOf({ live, stored }: KeyAtHand, bytesMax: number): Uint8Array | undefined {
+  copyOf({ live, stored }: LoadedKey, bytesMax: number): Uint8Array | undefined {
     if (live === undefined || stored === undefined || stored.length > bytesMax) return undefined;
     const copy = this.#slab.take(stored.length);
     copy.set(stored);
@@ -205,9 +205,9 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
    * looked up with `touch` before.
    */
   atOnce<Result>(write: () => Result): Result {
-    this.#joined = 0;
+    this.#changesInRevision = 0;
     const result = write();
-    this.#joined = undefined;
+    this.#changesInRevision = undefined;
     return result;
   }
 
@@ -223,7 +223,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
    * The newest version of a key. Undefined if the key does not exist. Must be called before the key
    * is written.
    */
-  recordOf(at: KeyAtHand): ValueRecord | undefined {
+  recordOf(at: LoadedKey): ValueRecord | undefined {
     const bytes = this.#storedOf(at);
     const record = bytes && decodeRecord(bytes);
     assert(record?.kind !== 'tombstone', 'a live key without a value');
@@ -231,7 +231,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
   }
 
   /** The stored bytes of the key's live version: a view, valid until the next write. */
-  #storedOf({ namespace, key, live }: KeyAtHand): Uint8Array | undefined {
+  #storedOf({ namespace, key, live }: LoadedKey): Uint8Array | undefined {
     if (live === undefined) return undefined;
     const bytes = this.#newest(namespace, key);
     assert(bytes !== undefined, 'a live key without a value');
@@ -242,7 +242,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
    * The beginning of a key's value, at least `length` bytes if the value is that long. Small values
    * are returned whole. Undefined if the key does not exist.
    */
-  valueUpTo(at: KeyAtHand, length: number): Uint8Array | undefined {
+  valueUpTo(at: LoadedKey, length: number): Uint8Array | undefined {
     const chunks = at.live?.chunks;
     if (chunks === undefined) return this.recordOf(at)?.value;
     const value = this.uploads.begins(chunks, length);
@@ -251,14 +251,14 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
   }
 
   /** `at` cannot be used afterwards. */
-  put(at: KeyAtHand, content: NewValue): PutOutcome {
+  put(at: LoadedKey, content: NewValue): PutOutcome {
     const { live } = at;
     const { chunks, checksum, restored } = content;
     const now = this.#state.logTime;
     const revision = this.#nextRevision();
     const ttlMs =
       restored?.expiresAt === undefined ? content.ttlMs : Math.max(restored.expiresAt - now, 0);
-    const expiresAt = ttlMs === 'keep' ? live?.expiresAt : this.#endAfter(now, ttlMs);
+    const expiresAt = ttlMs === 'keep' ? live?.expiresAt : this.#expiryAfter(now, ttlMs);
     const lease = content.ttlMs === 'keep' ? live?.lease : content.lease;
     const first = restored?.version ?? 1;
     const version = live === undefined ? first : Math.max(live.version, first) + 1;
@@ -291,7 +291,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     const valueLength = chunks === undefined ? content.value.length : chunks.bytes;
     if (live === undefined) this.#count(at, versionKey, 1, at.key.length + valueLength);
     else this.#count(at, versionKey, 0, valueLength - live.valueLength);
-    this.#moveEnd(identity, live?.expiresAt, expiresAt);
+    this.#moveExpiry(identity, live?.expiresAt, expiresAt);
     this.leases.move(identity, live?.lease, lease, this.#leasedWork(lease, at, content));
     if (at.derived !== undefined) this.features.updateDerived(at, revision, content);
     this.features.keyWritten(at.namespace, at.key);
@@ -299,7 +299,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
   }
 
   /** `at` cannot be used afterwards. */
-  delete(at: KeyAtHand, cause: TombstoneCause = 'delete'): DeletedOutcome {
+  delete(at: LoadedKey, cause: TombstoneCause = 'delete'): DeletedOutcome {
     const existed = at.live !== undefined;
     if (at.live !== undefined) this.#remove(at, at.live, cause);
     this.features.keyWritten(at.namespace, at.key);
@@ -329,9 +329,9 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
         const modRevision = revisionOf(versionKey);
         // Skip keys that were removed before the watermark: compaction has left them on some
         // replicas only.
-        const isEverywhere =
+        const isOnAllReplicas =
           modRevision > this.#state.watermark || (record !== undefined && isValueRecord(record));
-        if (!isEverywhere) continue;
+        if (!isOnAllReplicas) continue;
         this.work.spend(PAIR_WORK + readWork(versionKey.length + (record?.length ?? 0)));
         yield { key: userKeyOf(versionKey, keyAt), modRevision, isLive, record };
       }
@@ -356,8 +356,8 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
    * Sets the expiry of a key: after a time to live, with a lease, or never. Undefined if the key
    * does not exist. `at` cannot be used afterwards.
    */
-  setEnd(
-    at: KeyAtHand,
+  setExpiry(
+    at: LoadedKey,
     ttlMs: number | 'keep' | undefined,
     newLease?: number,
   ): PutOutcome | undefined {
@@ -367,7 +367,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     const now = this.#state.logTime;
     const { createRevision, createdAt } = live;
     const revision = this.#nextRevision();
-    const expiresAt = ttlMs === 'keep' ? live.expiresAt : this.#endAfter(now, ttlMs);
+    const expiresAt = ttlMs === 'keep' ? live.expiresAt : this.#expiryAfter(now, ttlMs);
     const lease = ttlMs === 'keep' ? live.lease : newLease;
     const leaseAlias = this.leases.aliasOf(lease);
     const version = live.version + 1;
@@ -382,9 +382,9 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     const identity = this.#write(
       this.#versionKeyOf(at, revision),
       revision,
-      withEnd(record, successor),
+      withExpiry(record, successor),
     );
-    this.#moveEnd(identity, live.expiresAt, expiresAt);
+    this.#moveExpiry(identity, live.expiresAt, expiresAt);
     this.leases.move(
       identity,
       live.lease,
@@ -404,7 +404,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
   }
 
   /** Removes a key whose lease was removed just before. */
-  endWithLease(identity: Uint8Array, lease: number, cause: TombstoneCause): void {
+  removeWithLease(identity: Uint8Array, lease: number, cause: TombstoneCause): void {
     const { namespace, key } = decodeIdentity(identity);
     const at = this.peek(namespace, key);
     assert(at.live?.lease === lease, 'a lease lists a key that is not its own');
@@ -444,11 +444,11 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
    * The work that the key adds to its lease. Undefined if it has no lease or the work limit is not
    * enforced.
    */
-  #leasedWork(lease: number | undefined, at: KeyAtHand, content?: NewValue): number | undefined {
+  #leasedWork(lease: number | undefined, at: LoadedKey, content?: NewValue): number | undefined {
     return lease !== undefined && this.work.isEnforced ? leasedWork(this, at, content) : undefined;
   }
 
-  #remove(at: KeyAtHand, live: Version, cause: TombstoneCause): void {
+  #remove(at: LoadedKey, live: Version, cause: TombstoneCause): void {
     const revision = this.#nextRevision();
     const versionKey = this.#versionKeyOf(at, revision);
     const identity = this.#write(
@@ -458,7 +458,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     );
     this.#count(at, versionKey, -1, -(at.key.length + live.valueLength));
     assert(this.#state.keys >= 0 && this.#state.bytes >= 0, 'live keys and bytes below zero');
-    this.#moveEnd(identity, live.expiresAt, undefined);
+    this.#moveExpiry(identity, live.expiresAt, undefined);
     this.leases.move(identity, live.lease, undefined);
     if (live.chunks !== undefined) this.uploads.replaced(live.chunks, revision);
     if (at.derived !== undefined) this.features.updateDerived(at, revision, undefined);
@@ -481,7 +481,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
   /** Stores a version and its change. Returns the key's identity, valid until the next write. */
   #write(versionKey: Uint8Array, revision: Revision, record: Uint8Array): Uint8Array {
     const identity = identityOf(versionKey, this.#identity);
-    const n = this.#joined === undefined ? 0 : this.#joined++;
+    const n = this.#changesInRevision === undefined ? 0 : this.#changesInRevision++;
     this.#store.put(versionKey, record);
     this.#store.put(changeKey(revision, n, this.#changeKey), identity);
     this.work.spend(2 * (PAIR_WORK + identity.length) + record.length);
@@ -489,16 +489,16 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
   }
 
   #nextRevision(): Revision {
-    return this.#joined === undefined || this.#joined === 0
+    return this.#changesInRevision === undefined || this.#changesInRevision === 0
       ? this.#state.nextRevision()
       : this.#state.revision;
   }
 
-  #endAfter(now: LogTimeMs, ttlMs: number | undefined): LogTimeMs | undefined {
+  #expiryAfter(now: LogTimeMs, ttlMs: number | undefined): LogTimeMs | undefined {
     return ttlMs === undefined ? undefined : after(now, ttlMs);
   }
 
-  #moveEnd(identity: Uint8Array, from: LogTimeMs | undefined, to: LogTimeMs | undefined): void {
+  #moveExpiry(identity: Uint8Array, from: LogTimeMs | undefined, to: LogTimeMs | undefined): void {
     if (from === to) return;
     if (from !== undefined) this.#expiry.remove(from, ExpiryKind.key, identity);
     if (to !== undefined) this.#expiry.insert(to, ExpiryKind.key, identity);

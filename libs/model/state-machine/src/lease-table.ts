@@ -43,7 +43,7 @@ import {
 } from './ordered-keys.ts';
 import type { OrderedStore } from './ordered-store.ts';
 import type { SystemState } from './system-state.ts';
-import { type LeaseId, readWideId, someId, writeWideId } from './wide-ids.ts';
+import { type LeaseId, readWideId, nonZeroId, writeWideId } from './wide-ids.ts';
 
 const KeysMax = { plain: 1_000, wide: 100_000 } as const;
 /**
@@ -400,5 +400,5 @@ export function readKeysAndOwner(reader: ByteReader): Pick<Lease, 'keys' | 'owne
   const keys = field % IS_WIDE;
   const owner = field < HAS_OWNER ? undefined : decodeUtf8(reader.bytes16());
   if ((field & IS_WIDE) === 0) return { keys, owner };
-  return { keys, owner, wideId: someId(readWideId(reader)) };
+  return { keys, owner, wideId: nonZeroId(readWideId(reader)) };
 }

@@ -1,12 +1,12 @@
 /** Checks that keys can be attached to leases, and removes a lease together with its keys. */
-import type { KeyAtHand } from './key-change.ts';
+import type { LoadedKey } from './key-change.ts';
 import type { Keyspace } from './keyspace.ts';
 import { keysMaxOf, type Lease } from './lease-table.ts';
 import { type LeasedOutcome, RejectCode, type Rejected, rejected } from './outcome.ts';
 import type { TombstoneCause } from './stored-record.ts';
 
 interface LeasedWrite {
-  readonly at: KeyAtHand;
+  readonly at: LoadedKey;
   /** The lease to attach the key to. */
   readonly lease: number | undefined;
 }
@@ -51,7 +51,7 @@ export function leaseNotFound({ revision }: Keyspace): Rejected {
 export function endLease(keyspace: Keyspace, lease: Lease, cause: TombstoneCause): number {
   const identities = keyspace.leases.remove(lease);
   keyspace.atOnce(() => {
-    for (const identity of identities) keyspace.endWithLease(identity, lease.id, cause);
+    for (const identity of identities) keyspace.removeWithLease(identity, lease.id, cause);
   });
   return identities.length;
 }

@@ -7,7 +7,7 @@ import {
   expiryFrom,
   expiryKey,
   ExpiryKind,
-  ExpiryOf,
+  ExpiryTable,
 } from './expiry-keys.ts';
 import {
   changeKey,
@@ -133,9 +133,9 @@ describe('system keys', () => {
         const first = expiryKey(a, ExpiryKind.key, idA);
         const second = expiryKey(b, ExpiryKind.session, idB);
         if (a !== b) expect(Math.sign(compareBytes(first, second))).toBe(Math.sign(a - b));
-        expect(compareBytes(expiryFrom(a, ExpiryOf.others), first)).toBeLessThan(0);
-        if (a < b) expect(compareBytes(first, expiryFrom(b, ExpiryOf.others))).toBeLessThan(0);
-        expect(compareBytes(first, expiryEnd(ExpiryOf.others))).toBeLessThan(0);
+        expect(compareBytes(expiryFrom(a, ExpiryTable.others), first)).toBeLessThan(0);
+        if (a < b) expect(compareBytes(first, expiryFrom(b, ExpiryTable.others))).toBeLessThan(0);
+        expect(compareBytes(first, expiryEnd(ExpiryTable.others))).toBeLessThan(0);
         expect(decodeExpiryKey(first)).toEqual({ dueAt: a, kind: ExpiryKind.key, id: idA });
       }),
     );
@@ -158,7 +158,7 @@ describe('system keys', () => {
 
   test('system keys sort before versions, and versions before changes', () => {
     const version = newestVersionKey('a', Uint8Array.of(0));
-    expect(compareBytes(expiryEnd(ExpiryOf.others), version)).toBeLessThan(0);
+    expect(compareBytes(expiryEnd(ExpiryTable.others), version)).toBeLessThan(0);
     expect(compareBytes(version, changeKey(revision(0), 0))).toBeLessThan(0);
   });
 });

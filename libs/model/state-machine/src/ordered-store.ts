@@ -29,7 +29,7 @@ export interface KeyBounds {
 }
 
 /** A pair within larger buffers. The fields and the key are valid until the cursor moves. */
-export interface PlacedPair {
+export interface PairView {
   /** A buffer that starts with the key. */
   readonly key: Uint8Array;
   readonly keyLength: number;
@@ -45,10 +45,10 @@ export interface PlacedPair {
 /** A scan that allocates no object per pair. */
 export interface PairCursor {
   /**
-   * The next pair, or undefined at the end. `sharing` is 0 at first and when descending. Otherwise
-   * all pairs that share the first `sharing` bytes with the last key are skipped.
+   * The next pair, or undefined at the end. `skipPrefixLength` is 0 at first and when descending. Otherwise
+   * all pairs that share the first `skipPrefixLength` bytes with the last key are skipped.
    */
-  next(sharing: number): PlacedPair | undefined;
+  next(skipPrefixLength: number): PairView | undefined;
   /** Must be called unless `next` came to the end: the store keeps the files that a cursor reads. */
   close(): void;
 }

@@ -35,7 +35,7 @@ import type { SystemState } from './system-state.ts';
 /** The shortest age that a rule may have. */
 export const HISTORY_AGE_MS_MIN = 120_000;
 /** The rule is applied once in each such period of log time. */
-const LOOK_EVERY_MS = 10_000;
+const CHECK_PERIOD_MS = 10_000;
 /** Must never change: from feature level 3 on, this is the rule of every store that has none. */
 export const DEFAULT_RETENTION: RetentionRule = { ageMs: 86_400_000, revisions: 1_000_000 };
 /** The rule below feature level 3. Stores that have some history when they reach level 3 keep this rule. */
@@ -119,12 +119,12 @@ export class Retention {
    */
   reaches(revision: Revision, writtenAt: LogTimeMs): LogTimeMs | undefined {
     const { ageMs } = this.#rule;
-    const { logTime, revision: present } = this.#state;
-    const decisive = (revision + this.#spared) as Revision;
-    if (ageMs === 0 || decisive > present) return undefined;
+    const { logTime, revision: current } = this.#state;
+    const decisive = (revision + this.#extraRevisions) as Revision;
+    if (ageMs === 0 || decisive > current) return undefined;
     const at = decisive === revision ? writtenAt : this.timeOf(decisive);
-    const period = Math.max(Math.ceil((at + ageMs) / LOOK_EVERY_MS), periodOf(logTime) + 1);
-    return after(0 as LogTimeMs, period * LOOK_EVERY_MS);
+    const period = Math.max(Math.ceil((at + ageMs) / CHECK_PERIOD_MS), periodOf(logTime) + 1);
+    return after(0 as LogTimeMs, period * CHECK_PERIOD_MS);
   }
 
   /** Called when the feature level was raised from `before`. */
@@ -148,7 +148,7 @@ export class Retention {
     const oldest = Math.min(wanted, ...this.#hooks().heldRevisions()) as Revision;
     if (oldest <= watermark) return;
     const youngest = logTime - HISTORY_AGE_MS_MIN;
-    const to = this.timeOf(oldest) <= youngest ? oldest : this.#presentAt(youngest);
+    const to = this.timeOf(oldest) <= youngest ? oldest : this.#revisionAt(youngest);
     if (to <= watermark) return;
     this.#oldestAt = this.timeOf(to);
     this.#state.watermark = to;
@@ -160,8 +160,8 @@ export class Retention {
    * that are skipped, so none of them can be read.
    */
   beginAt(revision: Revision): void {
-    const { revision: present, logTime } = this.#state;
-    assert(revision > present, 'a revision that is not ahead');
+    const { revision: current, logTime } = this.#state;
+    assert(revision > current, 'a revision that is not ahead');
     this.#state.revision = revision;
     this.#state.watermark = revision;
     this.#oldestAt = logTime;
@@ -169,20 +169,20 @@ export class Retention {
     this.#hooks().historyDropped();
   }
 
-  get #spared(): number {
+  get #extraRevisions(): number {
     return this.#state.featureLevel < SPARED_REVISION_LEVEL ? 0 : 1;
   }
 
   #applyRule(): void {
     const { ageMs, revisions } = this.#rule;
     const { revision, logTime } = this.#state;
-    const byAge = ageMs === 0 ? 0 : this.#presentAt(logTime - ageMs) - this.#spared;
+    const byAge = ageMs === 0 ? 0 : this.#revisionAt(logTime - ageMs) - this.#extraRevisions;
     const byCount = revisions === 0 ? 0 : revision - revisions;
     this.compact(Math.max(byAge, byCount) as Revision);
   }
 
   /** The revision that was current at `time`, or the watermark if that is newer. */
-  #presentAt(time: number): Revision {
+  #revisionAt(time: number): Revision {
     let known = this.#state.watermark as number;
     let later = this.#state.revision + 1;
     // Search with doubling steps from the watermark, because usually only a little history can be
@@ -219,7 +219,7 @@ export class Retention {
 }
 
 function periodOf(logTime: LogTimeMs): number {
-  return Math.floor(logTime / LOOK_EVERY_MS);
+  return Math.floor(logTime / CHECK_PERIOD_MS);
 }
 
 export function writeRetained(writer: ByteWriter, retained: Retained): void {

@@ -59,7 +59,7 @@ export interface Session {
   changed: boolean;
 }
 
-interface Numbered {
+interface BatchNumbers {
   readonly batchNo: number;
   readonly doneBelow: number;
 }
@@ -96,7 +96,7 @@ export class SessionTable {
   /** Undefined if the session is unknown or expired, even if it is not removed yet. */
   live(id: number): Session | undefined {
     const session = this.#find(id);
-    return session !== undefined && this.#endOf(session) > this.#state.logTime
+    return session !== undefined && this.#expiryOf(session) > this.#state.logTime
       ? session
       : undefined;
   }
@@ -108,14 +108,14 @@ export class SessionTable {
     const bounds = { from: sessionKey(0), to: sessionKey(Number.MAX_SAFE_INTEGER) };
     for (const { key, value } of this.#store.scan(bounds)) {
       const session = decodeSession(readU64(key, 2), value);
-      if (this.#endOf(session) > this.#state.logTime) ids.push(session.id);
+      if (this.#expiryOf(session) > this.#state.logTime) ids.push(session.id);
       if (ids.length === limit) break;
     }
     return ids;
   }
 
   /** The outcome of a batch that must not be applied. Undefined if it must be applied. */
-  refusal(session: Session, batch: Numbered): Uint8Array | undefined {
+  refusal(session: Session, batch: BatchNumbers): Uint8Array | undefined {
     const { batchNo } = batch;
     if (batchNo < session.doneBelow) return STALE;
     if (batchNo <= session.highest) {
@@ -127,12 +127,12 @@ export class SessionTable {
   }
 
   /** Whether the writes of this batch must be deferred (invariant 4). */
-  isPaused(session: Session, batch: Numbered): boolean {
+  isPaused(session: Session, batch: BatchNumbers): boolean {
     return session.pausedAt >= doneBelowAfter(session, batch);
   }
 
   /** Records an applied batch and stores its encoded outcomes. For `pauses`, see invariant 4. */
-  applied(session: Session, batch: Numbered, outcomes: Uint8Array, pauses: boolean): void {
+  applied(session: Session, batch: BatchNumbers, outcomes: Uint8Array, pauses: boolean): void {
     this.#store.put(sessionBatchKey(session.id, batch.batchNo), outcomes);
     this.#forgetBelow(session, doneBelowAfter(session, batch));
     session.highest = Math.max(session.highest, batch.batchNo);
@@ -164,7 +164,7 @@ export class SessionTable {
     assert(this.#changed.length === 0, 'sessions expire before any batch of the entry');
     const id = readU64(indexId, 0);
     const session = this.#find(id);
-    const end = session === undefined ? dueAt : this.#endOf(session);
+    const end = session === undefined ? dueAt : this.#expiryOf(session);
     if (end > this.#state.logTime) {
       this.#expiry.remove(dueAt, ExpiryKind.session, indexId);
       this.#expiry.insert(end, ExpiryKind.session, indexId);
@@ -203,7 +203,7 @@ export class SessionTable {
     return session;
   }
 
-  #endOf(session: Session): LogTimeMs {
+  #expiryOf(session: Session): LogTimeMs {
     const extension = Math.min(session.ttlMs, OPENING_EXTENSION_MS_MAX);
     const opened = after(this.#state.openedAt, extension);
     return opened > session.expiresAt ? opened : session.expiresAt;
@@ -246,7 +246,7 @@ export class SessionTable {
 }
 
 /** A batch cannot discard its own outcome or later ones. */
-function doneBelowAfter(session: Session, batch: Numbered): number {
+function doneBelowAfter(session: Session, batch: BatchNumbers): number {
   return Math.max(session.doneBelow, Math.min(batch.doneBelow, batch.batchNo));
 }
 

@@ -11,7 +11,7 @@
  *      caches.
  *   4. Apply never throws because of a command. The outcome of an invalid one is `invalidArgument`.
  *   5. The revision grows by one per command that changes something, per expiry, and per step of an
- *      index. Only the commands of restores and mirrors move it further, and `passOverLost`.
+ *      index. Only the commands of restores and mirrors move it further, and `skipLostEntries`.
  *   6. A command has the same effect on every build that knows the state's feature level.
  *   7. The work of an entry is bounded (`work/DESIGN.md`).
  *
@@ -40,7 +40,7 @@ import { invalidReason, writeTypeOf } from './commands/writes.ts';
 import { DefinitionKinds } from './definition-kinds.ts';
 import { Expirer } from './expirer.ts';
 import { ExpiryIndex } from './expiry-index.ts';
-import { ExpiryOf } from './expiry-keys.ts';
+import { ExpiryTable } from './expiry-keys.ts';
 import { FEATURE_LEVEL } from './feature-level.ts';
 import { IdempotencyTable } from './idempotency-table.ts';
 import { IDS_PER_ENTRY } from './ids.ts';
@@ -134,7 +134,7 @@ export class StateMachine {
     this.#store = store;
     this.#state = SystemState.load(store);
     this.#expiry = new ExpiryIndex(store);
-    this.#leaseExpiry = new ExpiryIndex(store, ExpiryOf.leases);
+    this.#leaseExpiry = new ExpiryIndex(store, ExpiryTable.leases);
     const leases = new LeaseTable(store, this.#state, this.#leaseExpiry);
     this.#keyspace = new Keyspace(store, this.#state, this.#expiry, leases, (keyspace) =>
       openFeatures(features, keyspace, store, this.#state),
@@ -334,7 +334,7 @@ export class StateMachine {
    * jumps to `first`, and earlier revisions become unreadable. Ids continue above `idBase`, which
    * requires raising the feature level to this build's. Values are unchanged.
    */
-  passOverLost(first: Revision, idBase: number): void {
+  skipLostEntries(first: Revision, idBase: number): void {
     const state = this.#state;
     state.appliedIndex = logIndex(state.appliedIndex + 1);
     this.#raiseLevel({ kind: 'raise-level', level: FEATURE_LEVEL, sessions: 'any' });
@@ -484,9 +484,9 @@ export class StateMachine {
   #raiseLevel({ level, sessions }: RaiseLevelCommand): Outcome {
     if (level > FEATURE_LEVEL) return this.#invalid('an unknown feature level');
     const known = sessions === 'any' ? undefined : new Set(sessions);
-    const stranger = known && this.#sessions.liveIds(Infinity).find((id) => !known.has(id));
-    if (stranger !== undefined) {
-      const detail = `session ${stranger} may belong to a gateway that does not know level ${level}`;
+    const unknownSession = known && this.#sessions.liveIds(Infinity).find((id) => !known.has(id));
+    if (unknownSession !== undefined) {
+      const detail = `session ${unknownSession} may belong to a gateway that does not know level ${level}`;
       return this.#rejected(RejectCode.featureLevel, detail);
     }
     const { featureLevel: before } = this.#state;

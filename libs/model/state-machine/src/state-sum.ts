@@ -43,7 +43,7 @@ export interface SumLimits {
 }
 
 /** The number of pairs examined between clock checks. */
-const PAIRS_PER_LOOK = 32;
+const PAIRS_PER_CLOCK_CHECK = 32;
 /** Pairs that are stepped over before a seek skips the rest. */
 const STEPS_MAX = 16;
 /** Sorts after all versions of a key. */
@@ -92,15 +92,15 @@ export class StateSum {
    * store may be written between calls.
    */
   run(isTimeUp: () => boolean): boolean {
-    let looked = 0;
+    let examined = 0;
     while (!this.#isDone) {
       const bounds = { ...this.#bounds(), isOnePass: true };
       let skipped = 0;
       let isAtEnd = true;
       for (const { key, value } of isEmpty(bounds) ? [] : this.#store.scan(bounds)) {
-        looked += 1;
-        if (looked % PAIRS_PER_LOOK === 0 && isTimeUp()) return false;
-        if (compareBytes(key, this.#next) >= 0) this.#pass(key, value);
+        examined += 1;
+        if (examined % PAIRS_PER_CLOCK_CHECK === 0 && isTimeUp()) return false;
+        if (compareBytes(key, this.#next) >= 0) this.#visit(key, value);
         else skipped += 1;
         if (!this.#isDone && skipped < STEPS_MAX) continue;
         isAtEnd = false;
@@ -135,7 +135,7 @@ export class StateSum {
     return { from, to: VERSIONS_END, unwantedAfter };
   }
 
-  #pass(key: Uint8Array, value: Uint8Array): void {
+  #visit(key: Uint8Array, value: Uint8Array): void {
     if (this.#space !== Space.versions) {
       this.#add(key, value);
       this.#next = successorOf(key);

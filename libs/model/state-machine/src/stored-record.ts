@@ -31,7 +31,7 @@ import type { Tag } from './commands/write.ts';
 import { readU32, readU64, utf8Length, writeU32, writeU64, writeUtf8 } from './fixed-fields.ts';
 import type { Scratch } from './scratch.ts';
 import type { Slab } from './slab.ts';
-import { someId, wideIdAt, writeWideId } from './wide-ids.ts';
+import { nonZeroId, wideIdAt, writeWideId } from './wide-ids.ts';
 
 const RecordKind = { value: 1, deleted: 2, expired: 3, more: 4 } as const;
 const MoreFlag = {
@@ -77,14 +77,14 @@ export interface ValueRecord {
   readonly restoredAt?: LogTimeMs;
 }
 
-type Rare = 'contentEncoding' | 'lease' | 'leaseAlias' | 'checksum' | 'chunks' | 'restoredAt';
+type RareField = 'contentEncoding' | 'lease' | 'leaseAlias' | 'checksum' | 'chunks' | 'restoredAt';
 
 /**
  * The input for encoding a record. Rarely used attributes may be undefined, so that all these
  * objects have the same V8 shape.
  */
-type RecordFields = Omit<ValueRecord, 'kind' | Rare> & {
-  readonly [Name in Rare]?: ValueRecord[Name] | undefined;
+type RecordFields = Omit<ValueRecord, 'kind' | RareField> & {
+  readonly [Name in RareField]?: ValueRecord[Name] | undefined;
 };
 
 export interface Chunks {
@@ -217,7 +217,7 @@ function readRest(record: Uint8Array): Pick<Version, 'lease' | 'chunks'> {
  */
 export function encodeValueRecord(record: RecordFields, scratch?: Scratch): Uint8Array {
   const { value, contentType, tags } = record;
-  const more = saysMore(record) ? encodeMore(record) : NOTHING;
+  const more = hasExtendedFields(record) ? encodeMore(record) : NOTHING;
   const valueOffset = VALUE_OFFSET + more.length;
   const type = encodeName(contentType);
   let length = valueOffset + value.length + 1 + type.length + 1;
@@ -242,7 +242,13 @@ export function encodeValueRecord(record: RecordFields, scratch?: Scratch): Uint
   return bytes;
 }
 
-function saysMore({ contentEncoding, lease, checksum, chunks, restoredAt }: RecordFields): boolean {
+function hasExtendedFields({
+  contentEncoding,
+  lease,
+  checksum,
+  chunks,
+  restoredAt,
+}: RecordFields): boolean {
   return (contentEncoding ?? lease ?? checksum ?? chunks ?? restoredAt) !== undefined;
 }
 
@@ -267,7 +273,7 @@ function encodeMore(record: RecordFields): Uint8Array {
 }
 
 /** Builds a later version of a key with the same value, but a different expiry and lease. */
-export function withEnd(
+export function withExpiry(
   record: Uint8Array,
   successor: Pick<
     RecordFields,
@@ -275,8 +281,8 @@ export function withEnd(
   >,
 ): Uint8Array {
   const { lease, leaseAlias } = successor;
-  const had = record[0] === RecordKind.more ? readRest(record).lease : undefined;
-  if (lease !== had || isRestored(record)) {
+  const previousLease = record[0] === RecordKind.more ? readRest(record).lease : undefined;
+  if (lease !== previousLease || isRestored(record)) {
     const before = decodeRecord(record) as ValueRecord;
     return encodeValueRecord({ ...before, ...successor, lease, leaseAlias, restoredAt: undefined });
   }
@@ -458,7 +464,7 @@ export class RecordView {
     }
     if (flags & MoreFlag.leaseAlias) {
       if (this.lease === undefined) throw new DecodeError('an alias without a lease');
-      this.leaseAlias = someId(wideIdAt(bytes, this.#take(8)));
+      this.leaseAlias = nonZeroId(wideIdAt(bytes, this.#take(8)));
     }
     if (flags & MoreFlag.restoredAt) this.restoredAt = this.#u64(this.#take(8)) as LogTimeMs;
     const length = readU32(bytes, this.#take(4));

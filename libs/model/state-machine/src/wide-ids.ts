@@ -24,14 +24,14 @@ export function writeWideId(writer: ByteWriter, id: bigint): ByteWriter {
 }
 
 export function readWideId(reader: ByteReader): bigint {
-  return joined(reader.u32(), reader.u32());
+  return fromHalves(reader.u32(), reader.u32());
 }
 
 export function wideIdAt(bytes: Uint8Array, at: number): bigint {
-  return joined(readU32(bytes, at), readU32(bytes, at + 4));
+  return fromHalves(readU32(bytes, at), readU32(bytes, at + 4));
 }
 
-function joined(high: number, low: number): bigint {
+function fromHalves(high: number, low: number): bigint {
   return high === 0 ? BigInt(low) : (BigInt(high | 0) << 32n) | BigInt(low);
 }
 
@@ -52,7 +52,7 @@ export function readLeaseId(reader: ByteReader, level: number): LeaseId {
 }
 
 /** Returns `id`, or throws `DecodeError` if it is 0. */
-export function someId(id: bigint): bigint {
+export function nonZeroId(id: bigint): bigint {
   if (id === 0n) throw new DecodeError('a lease with the id 0');
   return id;
 }

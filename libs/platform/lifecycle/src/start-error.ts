@@ -56,7 +56,7 @@ export function asStartError(error: unknown): StartError | undefined {
   if (error instanceof KeyUnavailableError) {
     return new StartError(error.code, error.message, error.remedy, error);
   }
-  return fromMissingCode(error);
+  return fromMissingModule(error);
 }
 
 /**
@@ -125,7 +125,7 @@ function fromDiskError(error: DiskError): StartError {
  * Detects a module that could not be loaded lazily. If that happened in a thread, the error arrives
  * as the `cause` of another error.
  */
-function fromMissingCode(error: unknown): StartError | undefined {
+function fromMissingModule(error: unknown): StartError | undefined {
   const causes = [error, error instanceof Error ? error.cause : undefined];
   const missing = causes.find((each) => errorCode(each)?.endsWith('MODULE_NOT_FOUND'));
   if (!(missing instanceof Error)) return undefined;

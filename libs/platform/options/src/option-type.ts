@@ -172,8 +172,8 @@ export const peers = listType(
   (list) => {
     const parts = list.map((each) => each.split('='));
     const valid = parts.every(
-      ([name = '', place = '', ...more]) =>
-        isNodeId(name) && parseHostPort(place) !== undefined && more.length === 0,
+      ([name = '', endpoint = '', ...more]) =>
+        isNodeId(name) && parseHostPort(endpoint) !== undefined && more.length === 0,
     );
     const isDistinct = new Set(parts.map(([name]) => name)).size === list.length;
     return valid && isDistinct && list.length <= NAMES_MAX ? list : undefined;

@@ -16,7 +16,7 @@ export function parseDuration(text: string): number | undefined {
   const match = DURATION.exec(text);
   if (match === null) return undefined;
   const unit = (match[2] ?? 's') as keyof typeof MS_PER_UNIT;
-  return exact(Number(match[1]) * MS_PER_UNIT[unit]);
+  return ifSafeInteger(Number(match[1]) * MS_PER_UNIT[unit]);
 }
 
 const TIME = /^(\d{4}-\d\d-(\d\d))[Tt ](\d\d:\d\d(?::\d\d(?:[.]\d+)?)?(?:[Zz]|[+-]\d\d:?\d\d))$/;
@@ -25,8 +25,8 @@ const TIME = /^(\d{4}-\d\d-(\d\d))[Tt ](\d\d:\d\d(?::\d\d(?:[.]\d+)?)?(?:[Zz]|[+
 export function parseTime(text: string): number | undefined {
   const [, date, day, clock] = TIME.exec(text.trim()) ?? [];
   const time = Date.parse(`${date}T${clock}`);
-  const isDay = new Date(`${date}T00:00:00Z`).getUTCDate() === Number(day);
-  return isDay && Number.isFinite(time) ? time : undefined;
+  const isValidDay = new Date(`${date}T00:00:00Z`).getUTCDate() === Number(day);
+  return isValidDay && Number.isFinite(time) ? time : undefined;
 }
 
 /** Bytes, 0..2^53-1. */
@@ -34,9 +34,9 @@ export function parseByteSize(text: string): number | undefined {
   const match = BYTE_SIZE.exec(text);
   if (match === null) return undefined;
   const unit = match[2] as keyof typeof BYTES_PER_UNIT | undefined;
-  return exact(Number(match[1]) * (unit === undefined ? 1 : BYTES_PER_UNIT[unit]));
+  return ifSafeInteger(Number(match[1]) * (unit === undefined ? 1 : BYTES_PER_UNIT[unit]));
 }
 
-function exact(value: number): number | undefined {
+function ifSafeInteger(value: number): number | undefined {
   return Number.isSafeInteger(value) ? value : undefined;
 }

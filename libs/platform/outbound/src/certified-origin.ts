@@ -37,8 +37,8 @@ function certifiedHost(certFile: string, preferred: string): string | undefined 
   }
   const names = `${certificate.subjectAltName ?? ''}\n${certificate.subject}`;
   const hosts = names.match(/(?<=DNS:|IP Address:|CN=)[\w*.:-]+/g) ?? [];
-  const belowWildcards = hosts.map((host) => host.replace('*', 'kvstore'));
-  return [preferred, ...hosts.filter((host) => !host.includes('*')), ...belowWildcards].find(
+  const wildcardExamples = hosts.map((host) => host.replace('*', 'kvstore'));
+  return [preferred, ...hosts.filter((host) => !host.includes('*')), ...wildcardExamples].find(
     (host) => (isIP(host) === 0 ? certificate.checkHost(host) : hasAddress(certificate, host)),
   );
 }

@@ -10,7 +10,7 @@
 import type { Agent } from 'node:http';
 import { urlToHttpOptions } from 'node:url';
 import { exchange, type HttpRequest, moduleOf, type Reader } from './exchange.ts';
-import { AddressRefused, judgedDialOptions } from './judged-lookup.ts';
+import { AddressRefused, checkedDialOptions } from './judged-lookup.ts';
 import { currentProxy } from './proxy/proxy-settings.ts';
 import { ProxyError, routeThrough, type TunnelProgress } from './proxy/tunnel.ts';
 import { refusedAddress } from './refused-address.ts';
@@ -80,7 +80,7 @@ export class HttpClient {
   #addAgent(protocol: string): Agent {
     const { tls, allow, keepAlive, connectionsMax: maxSockets } = this.#options;
     const isLocal = protocol === 'http:' && allow === undefined;
-    const dial = allow === 'any' ? dialOptions() : judgedDialOptions({ isLocal });
+    const dial = allow === 'any' ? dialOptions() : checkedDialOptions({ isLocal });
     const options = { keepAlive, maxSockets, ...dial, maxCachedSessions: 0 };
     const agent: Agent = new (moduleOf(protocol).Agent)(options);
     if (protocol === 'https:' && tls !== undefined) {

@@ -14,12 +14,17 @@ export {
 export { certifiedOrigin } from './certified-origin.ts';
 export { discardBody, exchange, LimitError, readBody, textAnswer } from './exchange.ts';
 export { HttpClient } from './http-client.ts';
-export { AddressRefused, judgeHost, judgedAddresses, judgedDialOptions } from './judged-lookup.ts';
+export {
+  AddressRefused,
+  checkHostAllowed,
+  checkedAddresses,
+  checkedDialOptions,
+} from './judged-lookup.ts';
 export { onNameEvent } from './name-events.ts';
 export { PolledFiles, type ReadFile } from './polled-files.ts';
 export { parseNoProxy } from './proxy/no-proxy.ts';
 export { currentProxy, setProxy } from './proxy/proxy-settings.ts';
-export { passesProxy } from './proxy/route.ts';
+export { shouldUseProxy } from './proxy/route.ts';
 export { ProxyError } from './proxy/tunnel.ts';
 export { refusedAddress, refusedHost, refusedResolved, targetOf } from './refused-address.ts';
 export { type DialOptions, dialOptions, setDialDefaults } from './resolve-name.ts';

@@ -1,5 +1,5 @@
 /** Nothing here connects or asks a name server. */
-import { AddressRefused, judgeHost } from './judged-lookup.ts';
+import { AddressRefused, checkHostAllowed } from './judged-lookup.ts';
 
 const NAMES: Readonly<Record<string, string>> = {
   'near.test': '10.0.0.1',
@@ -21,10 +21,10 @@ test.each([
   '224.0.0.1',
   'local.test',
 ])('the host %s is refused', (host) =>
-  expect(judgeHost(host, resolve)).rejects.toThrow(AddressRefused),
+  expect(checkHostAllowed(host, resolve)).rejects.toThrow(AddressRefused),
 );
 
 test.each(['10.0.0.1', '::1', '0.0.0.0', 'near.test', 'unknown.test'])(
   'the host %s is left to the library',
-  (host) => expect(judgeHost(host, resolve)).resolves.toBeUndefined(),
+  (host) => expect(checkHostAllowed(host, resolve)).resolves.toBeUndefined(),
 );

@@ -25,7 +25,7 @@ export class AddressRefused extends Error {
  * Resolves to at least one address. Rejects if the name cannot be resolved, and with
  * `AddressRefused` if any of its addresses is refused.
  */
-export async function judgedAddresses(
+export async function checkedAddresses(
   name: string,
   { isLocal, resolve = resolveName }: JudgedLookup,
 ): Promise<Addresses> {
@@ -49,17 +49,20 @@ export async function judgedAddresses(
  * once more by itself. Rejects only with `AddressRefused`: the library reports a name that cannot
  * be resolved.
  */
-export async function judgeHost(host: string, resolve?: JudgedLookup['resolve']): Promise<void> {
+export async function checkHostAllowed(
+  host: string,
+  resolve?: JudgedLookup['resolve'],
+): Promise<void> {
   const refused = refusedHost(host);
   if (refused !== undefined) throw new AddressRefused(`${host} ${refused}`);
   if (isIP(host) !== 0) return;
-  await judgedAddresses(host, { isLocal: false, ...(resolve && { resolve }) }).catch(
+  await checkedAddresses(host, { isLocal: false, ...(resolve && { resolve }) }).catch(
     (error: unknown) => {
       if (error instanceof AddressRefused) throw error;
     },
   );
 }
 
-export function judgedDialOptions(options: JudgedLookup): DialOptions {
-  return dialOptions((name) => judgedAddresses(name, options));
+export function checkedDialOptions(options: JudgedLookup): DialOptions {
+  return dialOptions((name) => checkedAddresses(name, options));
 }

@@ -1,5 +1,5 @@
 import type { LookupOptions } from 'node:dns';
-import { judgedAddresses, judgedDialOptions } from './judged-lookup.ts';
+import { checkedAddresses, checkedDialOptions } from './judged-lookup.ts';
 import { refusedAddress, refusedResolved } from './refused-address.ts';
 
 const LINK_LOCAL = expect.stringContaining('link-local or metadata');
@@ -86,7 +86,7 @@ test.each([
 
 test('all addresses of a name are checked each time it is resolved', async () => {
   const judge = (isLocal: boolean, ...addresses: readonly string[]) =>
-    judgedAddresses('login.example.org', {
+    checkedAddresses('login.example.org', {
       isLocal,
       resolve: async () => addresses.map((address) => ({ address, family: 4 })),
     });
@@ -99,7 +99,7 @@ test('all addresses of a name are checked each time it is resolved', async () =>
 
 test('connections are given the addresses that were checked, and none if one is refused', async () => {
   const answerOf = (options: LookupOptions, ...addresses: readonly string[]) => {
-    const { lookup } = judgedDialOptions({
+    const { lookup } = checkedDialOptions({
       isLocal: false,
       resolve: async () => addresses.map((address) => ({ address, family: 4 })),
     });

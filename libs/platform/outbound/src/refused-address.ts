@@ -28,7 +28,7 @@ export function targetOf(text: string): Target | undefined {
   if (web === null || url.hostname === '') return undefined;
   return {
     scheme: url.protocol.slice(0, -1),
-    host: ipv4Within(withoutBrackets(web.hostname)),
+    host: embeddedIpv4(withoutBrackets(web.hostname)),
     port: url.port,
     hasCredentials: url.username !== '' || url.password !== '',
   };
@@ -60,16 +60,16 @@ export function refusedAddress(
  * and they lead to this machine.
  */
 export function refusedHost(host: string): string | undefined {
-  const usual = targetOf(`tcp://${isIPv6(host) ? `[${host}]` : host}`)?.host ?? host;
-  if (isIP(usual) === 0 || usual === '0.0.0.0' || usual === '::') return undefined;
-  return refusedResolved(usual);
+  const normalized = targetOf(`tcp://${isIPv6(host) ? `[${host}]` : host}`)?.host ?? host;
+  if (isIP(normalized) === 0 || normalized === '0.0.0.0' || normalized === '::') return undefined;
+  return refusedResolved(normalized);
 }
 
 /** Like `refusedAddress`, for an IP address that a name resolves to. */
 export function refusedResolved(ip: string): string | undefined {
   const [address = ''] = ip.split('%');
   if (isIP(address) === 0) return 'is not an IP address';
-  const plain = ipv4Within(address);
+  const plain = embeddedIpv4(address);
   const family = isIPv6(plain) ? 'ipv6' : 'ipv4';
   return REFUSED.find(({ ranges }) => ranges.check(plain, family))?.why;
 }
@@ -107,13 +107,13 @@ function rangesOf(...ranges: readonly (readonly [string, number])[]): BlockList 
  * IPv6 addresses that embed IPv4: mapped (`::ffff:`), NAT64 (`64:ff9b::`), and the old compatible
  * form, as `URL` writes them.
  */
-const IPV4_WITHIN = /^(?:::ffff:|64:ff9b::|::)([\da-f]{1,4}):([\da-f]{1,4})$/;
+const EMBEDDED_IPV4 = /^(?:::ffff:|64:ff9b::|::)([\da-f]{1,4}):([\da-f]{1,4})$/;
 
 /** Returns the IPv4 address embedded in an IPv6 address. Other addresses and names are returned unchanged. */
-function ipv4Within(host: string): string {
+function embeddedIpv4(host: string): string {
   if (!isIPv6(host)) return host;
   const normal = withoutBrackets(new URL(`http://[${host}]`).hostname);
-  const [, high, low] = IPV4_WITHIN.exec(normal) ?? [];
+  const [, high, low] = EMBEDDED_IPV4.exec(normal) ?? [];
   if (high === undefined || low === undefined) return normal;
   return new URL(`http://${parseInt(high, 16) * 0x1_0000 + parseInt(low, 16)}`).hostname;
 }

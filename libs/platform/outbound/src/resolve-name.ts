@@ -23,10 +23,10 @@ export interface DialOptions {
 const ATTEMPT_MS = 1_000;
 
 const lookups = {
-  usable: new SharedLookups((name) => askSystem(name, ADDRCONFIG), publishNameEvent),
+  usable: new SharedLookups((name) => systemLookup(name, ADDRCONFIG), publishNameEvent),
   // These look-ups report no events: the names go to a proxy, and behind a proxy DNS timeouts are
   // normal.
-  all: new SharedLookups((name) => askSystem(name, 0)),
+  all: new SharedLookups((name) => systemLookup(name, 0)),
 };
 
 /** Returns the addresses of the families that this machine has, unless `families` asks for all. */
@@ -37,7 +37,7 @@ export function resolveName(
   return lookups[families].resolve(name);
 }
 
-async function askSystem(name: string, hints: number): Promise<Addresses> {
+async function systemLookup(name: string, hints: number): Promise<Addresses> {
   const [first, ...others] = await dns.promises.lookup(name, { all: true, hints });
   if (first === undefined) throw new Error(`${name} has no address`);
   return [first, ...others];

@@ -28,7 +28,7 @@ interface NameState {
 }
 
 /** A connection waits this long for an answer before it falls back on the cached addresses. */
-const PROMPT_MS = 500;
+const CACHE_FALLBACK_MS = 500;
 const PAUSE_MS = 250;
 const PAUSE_AFTER_TIMEOUT_MS = 2_000;
 const NAMES_MAX = 1_024;
@@ -55,18 +55,18 @@ export class SharedLookups {
   }
 
   #begin(name: string, state: NameState): Promise<Addresses> {
-    const ask = (): Promise<Addresses> => this.#ask(name, state);
-    const answer = state.hasTimedOut ? this.#lastRetry.then(ask) : ask();
+    const query = (): Promise<Addresses> => this.#query(name, state);
+    const answer = state.hasTimedOut ? this.#lastRetry.then(query) : query();
     if (state.hasTimedOut) this.#lastRetry = answer.catch(() => undefined);
     const { addresses } = state;
     if (addresses === undefined) return answer;
     return new Promise((resolve, reject) => {
-      const timer = setTimeout(resolve, PROMPT_MS, addresses);
+      const timer = setTimeout(resolve, CACHE_FALLBACK_MS, addresses);
       answer.finally(() => clearTimeout(timer)).then(resolve, reject);
     });
   }
 
-  async #ask(name: string, state: NameState): Promise<Addresses> {
+  async #query(name: string, state: NameState): Promise<Addresses> {
     const beganMs = performance.now();
     try {
       state.addresses = await this.#lookUp(name);
@@ -76,7 +76,7 @@ export class SharedLookups {
       const isUnknown = systemCodeOf(error) === 'ENOTFOUND';
       // Why: the address of a name that was deleted may belong to another server by now.
       if (isUnknown) state.addresses = undefined;
-      if (isUnknown || performance.now() - beganMs > PROMPT_MS) {
+      if (isUnknown || performance.now() - beganMs > CACHE_FALLBACK_MS) {
         this.#record(name, state, !isUnknown);
       }
       const pauseMs = state.hasTimedOut ? PAUSE_AFTER_TIMEOUT_MS : PAUSE_MS;

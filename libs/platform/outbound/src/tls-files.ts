@@ -55,7 +55,7 @@ export function reloading<Files extends TlsFiles>(
   log: ReloadLog,
 ): () => Files {
   const files = new PolledFiles<Files>({
-    parse: (read, current) => (current ? usable(parse(read), current) : parse(read)),
+    parse: (read, current) => (current ? validatedReplacement(parse(read), current) : parse(read)),
     onFault(cause) {
       if (cause === undefined)
         return log.event('info', `the files of ${owner} can be used again`, {});
@@ -83,7 +83,7 @@ export function reloading<Files extends TlsFiles>(
  * `ca` is validated separately: OpenSSL skips what it cannot parse there, and would then trust no
  * certificate.
  */
-function usable<Files extends TlsFiles>(files: Files, current: TlsFiles): Files {
+function validatedReplacement<Files extends TlsFiles>(files: Files, current: TlsFiles): Files {
   const { ca, cert, key } = files;
   if (ca !== undefined && !hasWholeCertificates(String(ca))) {
     throw new Error('the CA file is empty, truncated or not in PEM format');

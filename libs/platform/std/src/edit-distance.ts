@@ -33,8 +33,8 @@ export function nearestName(name: string, known: Iterable<string>): string | und
   let nearest: string | undefined;
   let nearestDistance = Infinity;
   for (const candidate of known) {
-    const isOneSlip = isWordOf(compared, candidate) || hasSwappedPair(compared, candidate);
-    const distance = isOneSlip ? 1 : editDistance(compared, candidate);
+    const isNearMatch = isWordOf(compared, candidate) || hasSwappedPair(compared, candidate);
+    const distance = isNearMatch ? 1 : editDistance(compared, candidate);
     if (distance < nearestDistance) {
       nearest = candidate;
       nearestDistance = distance;
@@ -44,7 +44,7 @@ export function nearestName(name: string, known: Iterable<string>): string | und
 }
 
 function isWordOf(name: string, longer: string): boolean {
-  return longer.toLowerCase().split(WORD_ENDS).includes(name.toLowerCase());
+  return longer.toLowerCase().split(WORD_SEPARATORS).includes(name.toLowerCase());
 }
 
 function hasSwappedPair(name: string, other: string): boolean {
@@ -53,4 +53,4 @@ function hasSwappedPair(name: string, other: string): boolean {
   return name.slice(0, at) + name.charAt(at + 1) + name.charAt(at) + name.slice(at + 2) === other;
 }
 
-const WORD_ENDS = /[._-]+/;
+const WORD_SEPARATORS = /[._-]+/;

@@ -55,7 +55,7 @@ export { prefixEnd, sharesPrefix } from './key-prefix.ts';
 export { SeededRandom } from './random.ts';
 export type { Random } from './random.ts';
 export {
-  callByKvstore,
+  markCalledByKvstore,
   COMPOSE_CLUSTER,
   isCalledByKvstore,
   isInCompose,

@@ -58,7 +58,7 @@ function hasChangingNumber(text: string): boolean {
 }
 
 /** An object or array that has not been closed yet. */
-interface Open {
+interface OpenContainer {
   readonly isObject: boolean;
   readonly isExact: boolean;
   /** For an object, alternating names and values. */
@@ -67,8 +67,8 @@ interface Open {
 
 /** The text must be valid JSON. Avoids recursion, because the text may be nested to any depth. */
 function build(text: string, isExact: boolean, exactMember?: string): unknown {
-  const outer: Open[] = [];
-  let open: Open = { isObject: false, isExact, items: [] };
+  const outer: OpenContainer[] = [];
+  let open: OpenContainer = { isObject: false, isExact, items: [] };
   const isNextExact = () => open.isExact || (open.isObject && open.items.at(-1) === exactMember);
   for (let at = 0; at < text.length;) {
     const start = at++;
@@ -78,7 +78,7 @@ function build(text: string, isExact: boolean, exactMember?: string): unknown {
       open = { isObject: char === '{', isExact: isNextExact(), items: [] };
     } else if (char === '}' || char === ']') {
       const value = open.isObject ? objectOf(open) : open.items;
-      open = outer.pop() as Open;
+      open = outer.pop() as OpenContainer;
       open.items.push(value);
     } else if (char === '"') {
       at = skipJsonString(text, start);
@@ -94,7 +94,7 @@ function build(text: string, isExact: boolean, exactMember?: string): unknown {
 }
 
 /** Avoids property assignment, because a member may be named `__proto__`. */
-function objectOf({ items, isExact }: Open): object {
+function objectOf({ items, isExact }: OpenContainer): object {
   const members: [string, unknown][] = [];
   for (let at = 0; at < items.length; at += 2) members.push([items[at] as string, items[at + 1]]);
   const object = Object.fromEntries(members);

@@ -1,4 +1,4 @@
-import { callByKvstore, programLine } from './program-line.ts';
+import { markCalledByKvstore, programLine } from './program-line.ts';
 
 test('a command line names the program that the user has called', () => {
   const environment = {};
@@ -7,7 +7,7 @@ test('a command line names the program that the user has called', () => {
   expect(programLine(environment, 'cluster', 'stop', 'node-2')).toBe(
     'npm run cluster -- stop node-2',
   );
-  callByKvstore(environment);
+  markCalledByKvstore(environment);
   expect(programLine(environment, 'start')).toBe('kvstore start');
   expect(programLine(environment, 'cluster', 'stop', 'node-2')).toBe('kvstore cluster stop node-2');
 });

@@ -11,7 +11,7 @@ type Environment = Record<string, string | undefined>;
 const CALLED = 'KV_CALLED';
 
 /** Records that the user ran `kvstore`. Only that program calls this, before it runs any command. */
-export function callByKvstore(environment: Environment): void {
+export function markCalledByKvstore(environment: Environment): void {
   environment[CALLED] = 'kvstore';
 }
 

@@ -5,7 +5,7 @@
  */
 import { DecodeError } from './bytes.ts';
 
-const MARKS = [
+const BYTE_ORDER_MARKS = [
   [[0xef, 0xbb, 0xbf], 'utf-8'],
   [[0xff, 0xfe], 'utf-16le'],
   [[0xfe, 0xff], 'utf-16be'],
@@ -17,7 +17,9 @@ const UTF8 = new TextDecoder('utf-8', { fatal: true });
  * `DecodeError`, which names the line.
  */
 export function decodeText(bytes: Uint8Array): string {
-  const encoding = MARKS.find(([mark]) => mark.every((byte, i) => bytes[i] === byte))?.[1];
+  const encoding = BYTE_ORDER_MARKS.find(([mark]) =>
+    mark.every((byte, i) => bytes[i] === byte),
+  )?.[1];
   let text: string;
   try {
     text = (encoding === undefined ? UTF8 : new TextDecoder(encoding, { fatal: true })).decode(
@@ -26,10 +28,10 @@ export function decodeText(bytes: Uint8Array): string {
   } catch {
     const replaced = new TextDecoder(encoding ?? 'utf-8').decode(bytes);
     const name = encoding?.startsWith('utf-16') ? 'UTF-16' : 'UTF-8';
-    throw fault(replaced, '\uFFFD', `is not ${name}`);
+    throw decodeError(replaced, '\uFFFD', `is not ${name}`);
   }
   if (text.includes('\0'))
-    throw fault(text, '\0', 'has a NUL, which suggests UTF-16 without a byte-order mark');
+    throw decodeError(text, '\0', 'has a NUL, which suggests UTF-16 without a byte-order mark');
   return text;
 }
 
@@ -40,7 +42,7 @@ export function decodeLine(bytes: Uint8Array): string {
   return decodeText(bytes).replace(/\r?\n$/, '');
 }
 
-function fault(text: string, first: string, what: string): DecodeError {
+function decodeError(text: string, first: string, what: string): DecodeError {
   const line = text.slice(0, text.indexOf(first)).split(/\r\n|\r|\n/).length;
   return new DecodeError(`line ${line} ${what}: save the file as UTF-8`);
 }

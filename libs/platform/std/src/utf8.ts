@@ -33,14 +33,14 @@ export function decodeUtf8(bytes: Uint8Array): string {
   }
 }
 
-interface KnownName {
+interface CachedName {
   readonly bytes: Uint8Array;
   readonly text: string;
 }
 
-const KNOWN_NAMES = 256;
-const KNOWN_BYTES_MAX = 64;
-const knownNames: (KnownName | undefined)[] = Array.from({ length: 2 * KNOWN_NAMES });
+const CACHED_NAMES_MAX = 256;
+const CACHED_BYTES_MAX = 64;
+const nameCache: (CachedName | undefined)[] = Array.from({ length: 2 * CACHED_NAMES_MAX });
 
 /**
  * Like `decodeUtf8`, for a part of `bytes`. Caches a few short strings, because comparing bytes is
@@ -51,16 +51,16 @@ export function decodeName(bytes: Uint8Array, at: number, length: number): strin
   const ends = 7 * (bytes[at] as number) + 31 * (bytes[at + length - 1] as number);
   // Each hash has two cache slots. Otherwise two colliding names that occur in every request would
   // keep evicting each other.
-  const place = 2 * ((length + ends) % KNOWN_NAMES);
-  const newer = knownNames[place];
-  if (newer !== undefined && isPart(bytes, at, length, newer.bytes)) return newer.text;
-  const older = knownNames[place + 1];
-  if (older !== undefined && isPart(bytes, at, length, older.bytes)) return older.text;
+  const slot = 2 * ((length + ends) % CACHED_NAMES_MAX);
+  const newer = nameCache[slot];
+  if (newer !== undefined && matchesAt(bytes, at, length, newer.bytes)) return newer.text;
+  const older = nameCache[slot + 1];
+  if (older !== undefined && matchesAt(bytes, at, length, older.bytes)) return older.text;
   const name = bytes.slice(at, at + length);
   const text = decodeUtf8(name);
-  if (length > KNOWN_BYTES_MAX) return text;
-  knownNames[place + 1] = newer;
-  knownNames[place] = { bytes: name, text };
+  if (length > CACHED_BYTES_MAX) return text;
+  nameCache[slot + 1] = newer;
+  nameCache[slot] = { bytes: name, text };
   return text;
 }
 
@@ -74,12 +74,12 @@ export function encodeName(name: string): Uint8Array {
   const known = encodedNames.get(name);
   if (known !== undefined) return known;
   const bytes = encodeUtf8(name);
-  if (encodedNames.size >= KNOWN_NAMES) encodedNames.clear();
+  if (encodedNames.size >= CACHED_NAMES_MAX) encodedNames.clear();
   encodedNames.set(name, bytes);
   return bytes;
 }
 
-function isPart(bytes: Uint8Array, at: number, length: number, part: Uint8Array): boolean {
+function matchesAt(bytes: Uint8Array, at: number, length: number, part: Uint8Array): boolean {
   if (length !== part.length) return false;
   for (let i = 0; i < length; i++) if (bytes[at + i] !== part[i]) return false;
   return true;

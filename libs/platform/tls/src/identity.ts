@@ -33,8 +33,8 @@ export interface Identity {
 /** Rejects with a `StartError`. */
 export async function readIdentity({ cert, key, ca }: IdentityFiles): Promise<Identity> {
   const chain = await readCertificates(cert);
-  const own = await readKey(key);
-  if (!chain[0].checkPrivateKey(own)) {
+  const privateKey = await readKey(key);
+  if (!chain[0].checkPrivateKey(privateKey)) {
     throw fault(
       key,
       `is not the key of ${cert.path}`,
@@ -43,7 +43,7 @@ export async function readIdentity({ cert, key, ca }: IdentityFiles): Promise<Id
   }
   const identity = {
     cert: chain.map(String).join(''),
-    key: own.export({ type: 'pkcs8', format: 'pem' }) as string,
+    key: privateKey.export({ type: 'pkcs8', format: 'pem' }) as string,
     ca: ca && (await readAuthorities(ca)),
     validToMs: Math.min(...chain.map(({ validTo }) => Date.parse(validTo))),
   };

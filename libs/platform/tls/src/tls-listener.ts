@@ -59,14 +59,14 @@ export class TlsListener {
       ...contextOf(options, options.identity),
       handshakeTimeout: HANDSHAKE_MS_MAX,
       requestCert: options.clientAuth !== 'none',
-      // `#judge` rejects invalid certificates instead, because it reports the reason and Node does
+      // `#verifyClient` rejects invalid certificates instead, because it reports the reason and Node does
       // not.
       rejectUnauthorized: false,
       // A callback chooses the protocol, because browsers prefer h2, which here is for gRPC alone.
       ALPNCallback: ({ protocols }) =>
         options.protocols.find((protocol) => protocols.includes(protocol)),
     });
-    this.#server.on('secureConnection', (socket: TLSSocket) => this.#judge(socket));
+    this.#server.on('secureConnection', (socket: TLSSocket) => this.#verifyClient(socket));
     this.#server.on('tlsClientError', (error: Error, socket: TLSSocket) => {
       options.onRefused({ ...refusalOf(error), address: socket.remoteAddress });
       socket.destroy();
@@ -92,13 +92,13 @@ export class TlsListener {
     for (const socket of this.#sockets) socket.destroy();
   }
 
-  #judge(socket: TLSSocket): void {
+  #verifyClient(socket: TLSSocket): void {
     const { clientAuth, onSecure, onRefused } = this.#options;
     const fault = certificateFault(socket, clientAuth);
     if (fault !== undefined) {
       const refusal = { ...fault, address: socket.remoteAddress };
       onRefused(refusal);
-      this.#part(socket, refusal);
+      this.#closeRefused(socket, refusal);
       return;
     }
     socket.allowHalfOpen = true;
@@ -106,14 +106,14 @@ export class TlsListener {
   }
 
   /** Closes a refused connection, ignoring anything that the peer sends. */
-  #part(socket: TLSSocket, refusal: Refusal): void {
-    const words = protocolOf(socket) === 'http/1.1' && this.#options.farewell?.(refusal);
-    if (!words) {
+  #closeRefused(socket: TLSSocket, refusal: Refusal): void {
+    const response = protocolOf(socket) === 'http/1.1' && this.#options.farewell?.(refusal);
+    if (!response) {
       socket.destroy();
       return;
     }
     socket.on('error', () => undefined);
-    socket.resume().end(words);
+    socket.resume().end(response);
     setTimeout(() => socket.destroy(), LINGER_MS).unref();
   }
 }

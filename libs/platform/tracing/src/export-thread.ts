@@ -36,7 +36,7 @@ assert(parentPort !== null, 'this module runs in a thread of its own');
 const main = parentPort;
 const settings = workerData as ExportSettings;
 /** The span that is being created in the SDK. Its ids are already assigned. */
-let making: Span | undefined;
+let currentSpan: Span | undefined;
 /** The number of spans passed to the SDK that are neither sent nor lost yet. */
 let queued = 0;
 
@@ -57,8 +57,8 @@ const sdk = new NodeSDK({
   textMapPropagator: null,
   sampler: new AlwaysOnSampler(),
   idGenerator: {
-    generateTraceId: () => (making as Span).traceId,
-    generateSpanId: () => (making as Span).spanId,
+    generateTraceId: () => (currentSpan as Span).traceId,
+    generateSpanId: () => (currentSpan as Span).spanId,
   },
   spanProcessors: [
     new BatchSpanProcessor({
@@ -104,8 +104,8 @@ function record(span: Span): void {
           isRemote: kind === 'server',
           ...(state !== undefined && { traceState: createTraceState(state) }),
         });
-  making = span;
-  const made = tracer.startSpan(
+  currentSpan = span;
+  const sdkSpan = tracer.startSpan(
     name,
     {
       kind: kind === 'server' ? SpanKind.SERVER : SpanKind.INTERNAL,
@@ -116,8 +116,8 @@ function record(span: Span): void {
     },
     parent,
   );
-  if (error !== undefined) made.setStatus({ code: SpanStatusCode.ERROR, message: error });
-  made.end(timeOf(endMs));
+  if (error !== undefined) sdkSpan.setStatus({ code: SpanStatusCode.ERROR, message: error });
+  sdkSpan.end(timeOf(endMs));
 }
 
 function timeOf(ms: number): [seconds: number, nanoseconds: number] {

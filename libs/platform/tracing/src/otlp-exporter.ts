@@ -12,8 +12,8 @@ import type { SpanExporter } from '@opentelemetry/sdk-trace';
 import {
   currentProxy,
   HttpClient,
-  judgeHost,
-  passesProxy,
+  checkHostAllowed,
+  shouldUseProxy,
   type ReadTls,
   type ReloadLog,
   type TlsFiles,
@@ -38,7 +38,7 @@ export function otlpExporter({ endpoint, protocol }: ExportSettings, log: Reload
   const tls = tlsOfVariables(process.env, log);
   if (protocol === 'grpc') {
     const isPlain = url.protocol === 'http:';
-    return judged(
+    return withAddressCheck(
       url,
       isPlain ? new GrpcExporter({ url: endpoint, userAgent }) : secureGrpc(endpoint, tls),
     );
@@ -46,7 +46,7 @@ export function otlpExporter({ endpoint, protocol }: ExportSettings, log: Reload
   if (url.pathname === '/') url.pathname = '/v1/traces';
   const client = new HttpClient({ tls, allow: 'plain', keepAlive: true });
   const Exporter = protocol === 'http/json' ? JsonExporter : ProtobufExporter;
-  return judged(
+  return withAddressCheck(
     url,
     new Exporter({
       url: url.href,
@@ -57,14 +57,14 @@ export function otlpExporter({ endpoint, protocol }: ExportSettings, log: Reload
 }
 
 /** Exports nothing until the host has passed the address check. */
-function judged(url: URL, exporter: SpanExporter): SpanExporter {
-  let judging: Promise<void> | undefined;
+function withAddressCheck(url: URL, exporter: SpanExporter): SpanExporter {
+  let addressCheck: Promise<void> | undefined;
   const send = async (...[spans, done]: Parameters<SpanExporter['export']>): Promise<void> => {
     try {
-      await (judging ??= chooseRoute(url));
+      await (addressCheck ??= chooseRoute(url));
       exporter.export(spans, done);
     } catch (error) {
-      judging = undefined;
+      addressCheck = undefined;
       done({ code: ExportResultCode.FAILED, error: error as Error });
     }
   };
@@ -84,7 +84,8 @@ async function chooseRoute(url: URL): Promise<void> {
   const host = withoutBrackets(url.hostname);
   const port = Number(url.port || (url.protocol === 'http:' ? 80 : 443));
   const proxy = currentProxy();
-  if (proxy === undefined || !(await passesProxy(proxy, { host, port }))) return judgeHost(host);
+  if (proxy === undefined || !(await shouldUseProxy(proxy, { host, port })))
+    return checkHostAllowed(host);
   const address = new URL(proxy.url);
   address.username = encodeURIComponent(proxy.login?.user ?? '');
   address.password = encodeURIComponent(proxy.login?.password ?? '');

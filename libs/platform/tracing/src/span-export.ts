@@ -9,7 +9,7 @@ import { type EventLog, rarely } from '@kvstore/lifecycle/logs';
 import type { ExportSettings, FromExport, Loss, Span, ToExport } from './span.ts';
 import { tlsOfVariables } from './tls-variables.ts';
 
-const HAND_OVER_MS = 100;
+const FLUSH_MS = 100;
 const STOP_MS = 3_000;
 const REMEDY = 'start the receiver, or correct tracing.endpoint and tracing.protocol';
 const TRACES_PATH = '/v1/traces';
@@ -31,11 +31,11 @@ export class SpanExport {
     const inherited = Object.entries(process.env).filter(([name]) => !name.startsWith('OTEL_'));
     const env = { ...Object.fromEntries(inherited), ...sdkVariables };
     this.#thread = new Worker(program, { workerData: settings, env });
-    listCertificates(sdkVariables, log);
+    monitorCertificates(sdkVariables, log);
     let last: Loss | undefined;
     // Drop the query string, because it may contain an API key for the receiver.
     const [receiver = ''] = settings.endpoint.split('?');
-    const tell = rarely(() => {
+    const logLoss = rarely(() => {
       log.event('warn', `spans do not reach ${receiver}`, {
         cause: last?.cause,
         consequence: 'traces are incomplete; requests are served normally',
@@ -55,7 +55,7 @@ export class SpanExport {
       }
       this.lost += message.lost;
       last = message;
-      tell();
+      logLoss();
     });
     this.#thread.on('error', (err) => log.event('error', 'traces are no longer exported', { err }));
     this.#thread.on('exit', () => (this.#hasEnded = true));
@@ -63,25 +63,25 @@ export class SpanExport {
 
   readonly add = (span: Span): void => {
     if (this.#hasEnded) this.lost += 1;
-    else if (this.#spans.push(span) === 1) setTimeout(() => this.#handOver(), HAND_OVER_MS);
+    else if (this.#spans.push(span) === 1) setTimeout(() => this.#flush(), FLUSH_MS);
   };
 
   /** Flushes the remaining spans, waiting at most a few seconds. */
   async stop(): Promise<void> {
     if (this.#hasEnded) return;
-    this.#handOver();
+    this.#flush();
     const ended = once(this.#thread, 'exit').catch(() => undefined);
-    this.#tell({ kind: 'stop' });
+    this.#post({ kind: 'stop' });
     await Promise.race([ended, pause(STOP_MS, undefined, { ref: false })]);
     await this.#thread.terminate();
   }
 
-  #handOver(): void {
-    this.#tell({ kind: 'spans', spans: this.#spans });
+  #flush(): void {
+    this.#post({ kind: 'spans', spans: this.#spans });
     this.#spans = [];
   }
 
-  #tell(message: ToExport): void {
+  #post(message: ToExport): void {
     this.#thread.postMessage(message, []);
   }
 }
@@ -99,7 +99,7 @@ function pathHint(receiver: string): string {
 }
 
 /** The export thread has no metrics, so this thread monitors the expiry of its certificates. */
-function listCertificates(variables: NodeJS.ProcessEnv, log: EventLog): void {
+function monitorCertificates(variables: NodeJS.ProcessEnv, log: EventLog): void {
   try {
     tlsOfVariables(variables, log);
   } catch {

@@ -24,7 +24,7 @@ export interface TraceFields {
   field(name: 'traceparent' | 'tracestate'): string | undefined;
 }
 
-interface SpanOf extends Pick<Span, 'name' | 'attributes' | 'error'> {
+interface SpanInput extends Pick<Span, 'name' | 'attributes' | 'error'> {
   /** A `performance.now()` timestamp. */
   readonly startMs: number;
   readonly endMs: number;
@@ -34,7 +34,7 @@ interface SpanOf extends Pick<Span, 'name' | 'attributes' | 'error'> {
 export class Trace {
   readonly traceId: string;
   /** The id of the span that covers the whole request. */
-  readonly spanId = idOf(8);
+  readonly spanId = randomId(8);
   readonly #parentId: string | undefined;
   readonly #state: string | undefined;
   readonly #emit: (span: Span) => void;
@@ -43,7 +43,7 @@ export class Trace {
   #isOver = false;
 
   constructor(parent: string | undefined, state: string | undefined, emit: (span: Span) => void) {
-    this.traceId = parent?.slice(3, 35) ?? idOf(16);
+    this.traceId = parent?.slice(3, 35) ?? randomId(16);
     this.#parentId = parent?.slice(36, 52);
     this.#state = state;
     this.#emit = emit;
@@ -62,18 +62,18 @@ export class Trace {
    * Adds a child span to the request, or to the span `parentId`, and returns its id. May be called
    * after the request has ended.
    */
-  add(span: SpanOf, parentId = this.spanId): string {
-    const spanId = idOf(8);
+  add(span: SpanInput, parentId = this.spanId): string {
+    const spanId = randomId(8);
     this.#finish(span, { kind: 'internal', spanId, parentId });
     return spanId;
   }
 
-  end(span: SpanOf): void {
+  end(span: SpanInput): void {
     this.#isOver = true;
     this.#finish(span, { kind: 'server', spanId: this.spanId, parentId: this.#parentId });
   }
 
-  #finish(span: SpanOf, place: Pick<Span, 'kind' | 'spanId' | 'parentId'>): void {
+  #finish(span: SpanInput, place: Pick<Span, 'kind' | 'spanId' | 'parentId'>): void {
     const [startMs, endMs] = [this.#originMs + span.startMs, this.#originMs + span.endMs];
     this.#emit({ ...span, ...place, traceId: this.traceId, state: this.#state, startMs, endMs });
   }
@@ -115,7 +115,7 @@ export class Tracer {
   begin(request: TraceFields): Trace | undefined {
     const given = request.field('traceparent');
     const parent = given !== undefined && TRACEPARENT.test(given) ? given : undefined;
-    if (!this.#isSampled(parent) || !this.#hasRoom()) return undefined;
+    if (!this.#isSampled(parent) || !this.#isWithinRateLimit()) return undefined;
     this.traced += 1;
     const state = parent && request.field('tracestate');
     return new Trace(parent, (state?.length ?? 0) > TRACESTATE_MAX ? undefined : state, this.#emit);
@@ -135,7 +135,7 @@ export class Tracer {
     return traceIdRatio(parent) < this.#sampleRate;
   }
 
-  #hasRoom(): boolean {
+  #isWithinRateLimit(): boolean {
     const second = Math.floor(performance.now() / 1_000);
     if (second !== this.#second) [this.#second, this.#inSecond] = [second, 0];
     return ++this.#inSecond <= this.#perSecondMax;
@@ -152,7 +152,7 @@ function traceIdRatio(traceparent: string): number {
   return (folded >>> 0) / 2 ** 32;
 }
 
-function idOf(bytes: number): string {
+function randomId(bytes: number): string {
   return randomBytes(bytes).toString('hex');
 }
 

@@ -39,7 +39,7 @@ export interface BackupClientOptions {
 }
 
 /** Grace period for services that were started together with this process. */
-const START_MS = 30_000;
+const STARTUP_GRACE_MS = 30_000;
 /** Enough attempts for a newly started service to become reachable. */
 const TRIES = 8;
 const PAUSE_MS = 100;
@@ -47,7 +47,7 @@ const PAUSE_MS = 100;
 export class BackupClient {
   readonly #options: BackupClientOptions;
   readonly #subject: string;
-  readonly #bornMs: number;
+  readonly #createdAtMs: number;
   /** True once the service has answered. After that, an outage counts as temporary. */
   #hasAnswered = false;
 
@@ -55,7 +55,7 @@ export class BackupClient {
     const { subjects, backup, clock } = options;
     this.#options = options;
     this.#subject = subjects.control(SenderRole.backup, backup, ControlOperation.backup);
-    this.#bornMs = clock.monotonicMs();
+    this.#createdAtMs = clock.monotonicMs();
   }
 
   async request(request: BackupRequest, timeoutMs: number): Promise<BackupReport | Failure> {
@@ -81,17 +81,20 @@ export class BackupClient {
         return answer.kind === 'other-store' ? backsUpAnotherStore(backup) : answer;
       }
       // The request had no subscriber, so nothing was done.
-      const isAbsent = answer === 'not-sent' && bus.status === 'connected' && !this.#mayCome;
+      const isAbsent =
+        answer === 'not-sent' && bus.status === 'connected' && !this.#isServiceExpected;
       if (!isAbsent) return missing;
       if (isAlone || tries === TRIES) return { ...missing, retryable: false };
       await new Promise<void>((resolve) => void timers.after(PAUSE_MS, resolve));
     }
   }
 
-  get #mayCome(): boolean {
+  get #isServiceExpected(): boolean {
     const { clock, isAlone, isBackupStandby = false } = this.#options;
     if (isBackupStandby) return true;
-    return this.#hasAnswered || (!isAlone && clock.monotonicMs() - this.#bornMs < START_MS);
+    return (
+      this.#hasAnswered || (!isAlone && clock.monotonicMs() - this.#createdAtMs < STARTUP_GRACE_MS)
+    );
   }
 }
 

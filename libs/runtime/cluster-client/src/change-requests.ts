@@ -29,7 +29,7 @@ export interface ChangeRequestsOptions {
   readonly access: AccessView;
 }
 
-const NOTHING = new Uint8Array(0);
+const EMPTY = new Uint8Array(0);
 const BYTES_MAX = 384 * 1024;
 /** Allowance for the reply's transit, added to the storage's wait time. */
 const REPLY_MS = 250;
@@ -57,7 +57,7 @@ export class ChangeRequests {
     const query: ChangesQuery = {
       kind: 'changes',
       namespace: '',
-      from: NOTHING,
+      from: EMPTY,
       to: undefined,
       at,
       bytesMax: BYTES_MAX,

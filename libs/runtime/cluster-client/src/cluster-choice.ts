@@ -32,7 +32,7 @@ export interface ClusterChoiceOptions {
 /** `changed` means that the gateway has switched to the mark's cluster. */
 export type Choice = 'followed' | 'changed' | 'foreign' | 'too-early';
 
-interface HeardCluster {
+interface SeenCluster {
   readonly tag: number;
   readonly members: readonly NodeId[];
   readonly heardAtMs: number;
@@ -48,9 +48,9 @@ export class ClusterChoice {
   readonly #options: ClusterChoiceOptions;
   readonly #clock: Clock;
   #listensUntilMs = Number.NEGATIVE_INFINITY;
-  #followed: HeardCluster | undefined;
+  #followed: SeenCluster | undefined;
   /** A cluster that the followed one may have split from. */
-  #rival: HeardCluster | undefined;
+  #rival: SeenCluster | undefined;
   #foreignAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: ClusterChoiceOptions, clock: Clock) {
@@ -88,44 +88,43 @@ export class ClusterChoice {
   }
 
   hear({ clusterTag: tag, members }: Pick<Mark, 'clusterTag' | 'members'>): Choice {
-    const heard = { tag, members, heardAtMs: this.#clock.monotonicMs() };
+    const seen = { tag, members, heardAtMs: this.#clock.monotonicMs() };
     const diskTag = this.#options.diskTag?.();
-    if (diskTag === undefined) return this.#hearWithoutDisk(heard);
+    if (diskTag === undefined) return this.#chooseWithoutLocalData(seen);
     this.#rival = undefined;
-    if (tag === diskTag) return this.#follow(heard);
+    if (tag === diskTag) return this.#follow(seen);
     this.#options.onOtherStore?.(
       `the store on ${members.join(', ')} is not the one whose data this node holds`,
     );
     return 'foreign';
   }
 
-  #hearWithoutDisk(heard: HeardCluster): Choice {
+  #chooseWithoutLocalData(seen: SeenCluster): Choice {
     const followed = this.#followed;
     if (followed === undefined) {
-      const isEarly = heard.members.length === 1 && heard.heardAtMs < this.#listensUntilMs;
-      return isEarly ? 'too-early' : this.#follow(heard);
+      const isEarly = seen.members.length === 1 && seen.heardAtMs < this.#listensUntilMs;
+      return isEarly ? 'too-early' : this.#follow(seen);
     }
-    if (heard.tag === followed.tag) return this.#follow(heard);
-    const isRival = mayHaveSplit(followed, heard);
-    const silentMs = heard.heardAtMs - followed.heardAtMs;
-    if (silentMs >= (isRival ? CLUSTER_SILENT_MS : CLUSTER_FORGOTTEN_MS))
-      return this.#follow(heard);
-    if (isRival) this.#rival = heard;
+    if (seen.tag === followed.tag) return this.#follow(seen);
+    const isRival = mayHaveSplit(followed, seen);
+    const silentMs = seen.heardAtMs - followed.heardAtMs;
+    if (silentMs >= (isRival ? CLUSTER_SILENT_MS : CLUSTER_FORGOTTEN_MS)) return this.#follow(seen);
+    if (isRival) this.#rival = seen;
     // Report two stores only if their marks alternate. A recovered cluster that succeeds the old
     // one is not a fault.
-    const isRecent = heard.heardAtMs - this.#foreignAtMs < CLUSTER_SILENT_MS;
+    const isRecent = seen.heardAtMs - this.#foreignAtMs < CLUSTER_SILENT_MS;
     if (isRecent && followed.heardAtMs >= this.#foreignAtMs) {
       this.#options.onOtherStore?.(
-        `one store runs on ${followed.members.join(', ')}, and another on ${heard.members.join(', ')}`,
+        `one store runs on ${followed.members.join(', ')}, and another on ${seen.members.join(', ')}`,
       );
     }
-    this.#foreignAtMs = heard.heardAtMs;
+    this.#foreignAtMs = seen.heardAtMs;
     return 'foreign';
   }
 
-  #follow(heard: HeardCluster): Choice {
-    const isChange = this.#followed !== undefined && this.#followed.tag !== heard.tag;
-    this.#followed = heard;
+  #follow(seen: SeenCluster): Choice {
+    const isChange = this.#followed !== undefined && this.#followed.tag !== seen.tag;
+    this.#followed = seen;
     if (!isChange) return 'followed';
     this.#rival = undefined;
     return 'changed';
@@ -136,7 +135,7 @@ export class ClusterChoice {
  * Whether `part` may have split off from `whole`: it is smaller, and either all its nodes are
  * members of `whole`, or it is a single node, which `whole` may have removed.
  */
-function mayHaveSplit(part: HeardCluster, whole: HeardCluster): boolean {
+function mayHaveSplit(part: SeenCluster, whole: SeenCluster): boolean {
   if (part.members.length >= whole.members.length) return false;
   return part.members.length === 1 || part.members.every((node) => whole.members.includes(node));
 }

@@ -132,7 +132,7 @@ const WAITING_QUERIES_MAX = 1_024;
 const SESSION_TTL_MS = 60_000;
 const ENCRYPTION_LEVEL = 9;
 const RAISE_TIMEOUT_MS = 2_000;
-const BACKUP = 'backup-1';
+const DEFAULT_BACKUP_NAME = 'backup-1';
 
 export class ClusterClient implements KvClient, FeedSource {
   onDecided?: NonNullable<KvClient['onDecided']>;
@@ -149,7 +149,7 @@ export class ClusterClient implements KvClient, FeedSource {
   readonly #hosts = new Map<NodeId, string>();
   readonly #routing: Routing;
   /** Namespaces that have had schemas. Writes to them by the cluster's own services are marked as exempt. */
-  readonly #withSchemas = new Set<string>();
+  readonly #namespacesWithSchemas = new Set<string>();
   readonly #writer: Writer;
   readonly #timings: WriteTimings;
   readonly #reader: Reader;
@@ -210,7 +210,7 @@ export class ClusterClient implements KvClient, FeedSource {
       knows: FEATURE_LEVEL,
       isAlone: options.isAlone ?? false,
       own: () => this.#claim,
-      ask: (timeoutMs) => this.#nodes(timeoutMs),
+      ask: (timeoutMs) => this.#nodeStatuses(timeoutMs),
       raise: (level, sessions) => this.#raise(level, sessions),
       onRisen: () => {
         this.#workLimit?.changed();
@@ -221,7 +221,7 @@ export class ClusterClient implements KvClient, FeedSource {
       onFatal,
     });
     if (options.tracksWorkLimit === true) {
-      const ask = (timeoutMs: number) => this.#nodes(timeoutMs);
+      const ask = (timeoutMs: number) => this.#nodeStatuses(timeoutMs);
       this.#workLimit = new WorkLimitTracker({ client: this, ask, timers, onFatal });
     }
     this.#access = options.access ?? new TrustedAccess();
@@ -283,7 +283,7 @@ export class ClusterClient implements KvClient, FeedSource {
       clock,
       timers,
     });
-    const { backup = BACKUP, isAlone = false, isBackupStandby = false } = options;
+    const { backup = DEFAULT_BACKUP_NAME, isAlone = false, isBackupStandby = false } = options;
     this.#backups = new BackupClient({
       ...shared,
       bus: lanes.control,
@@ -410,7 +410,7 @@ export class ClusterClient implements KvClient, FeedSource {
     allowedBy?: number,
     route?: WriteRoute,
   ): Promise<WriteResult> {
-    const isExempt = allowedBy === undefined && this.#withSchemas.has(given.namespace);
+    const isExempt = allowedBy === undefined && this.#namespacesWithSchemas.has(given.namespace);
     const request = isExempt ? { ...given, schemas: EXEMPT } : given;
     const { clock } = this.#options;
     const sentMs = clock.monotonicMs();
@@ -423,7 +423,7 @@ export class ClusterClient implements KvClient, FeedSource {
       if (isFailure(result)) return result;
       if (result.kind === 'rejected' && result.code === RejectCode.schemasChanged) {
         if (allowedBy !== undefined) return { kind: 'decided', outcome: result };
-        this.#withSchemas.add(request.namespace);
+        this.#namespacesWithSchemas.add(request.namespace);
         return this.#write(
           request,
           Math.max(deadlineMs - clock.monotonicMs(), 1),
@@ -476,7 +476,7 @@ export class ClusterClient implements KvClient, FeedSource {
   }
 
   async status(timeoutMs: number): Promise<readonly NodeStatus[]> {
-    const nodes = await this.#nodes(timeoutMs);
+    const nodes = await this.#nodeStatuses(timeoutMs);
     if (this.#options.isAlone !== true) this.#features.see(nodes);
     const leader = nodes.find(({ node }) => node === this.#routing.leader);
     if (leader?.consensus === undefined) this.#routing.callForLeader();
@@ -488,7 +488,9 @@ export class ClusterClient implements KvClient, FeedSource {
     timeoutMs: number,
   ): Promise<readonly NodeStatus[] | Failure> {
     const level = request === 'reseal' ? ENCRYPTION_LEVEL : 0;
-    return this.#atLevel(level, timeoutMs, () => this.#nodes(timeoutMs, { encryption: request }));
+    return this.#atLevel(level, timeoutMs, () =>
+      this.#nodeStatuses(timeoutMs, { encryption: request }),
+    );
   }
 
   /**
@@ -554,7 +556,7 @@ export class ClusterClient implements KvClient, FeedSource {
   async #raise(level: number, sessions: readonly number[] | 'any'): Promise<boolean> {
     const command = { kind: 'raise-level', level, sessions } as const;
     const setsLimit = this.#workLimit !== undefined && level >= WORK_LIMIT_LEVEL;
-    const view = setsLimit ? workLimitView(await this.#nodes(RAISE_TIMEOUT_MS)) : undefined;
+    const view = setsLimit ? workLimitView(await this.#nodeStatuses(RAISE_TIMEOUT_MS)) : undefined;
     // Send both commands in one batch: until a work limit is set, the lowest limit applies, and
     // would refuse writes that were accepted before.
     const [outcome] = await Promise.all([
@@ -566,7 +568,7 @@ export class ClusterClient implements KvClient, FeedSource {
     return outcome.kind === 'level-raised';
   }
 
-  #nodes(timeoutMs: number, more: StatusRequest = {}): Promise<readonly NodeStatus[]> {
+  #nodeStatuses(timeoutMs: number, more: StatusRequest = {}): Promise<readonly NodeStatus[]> {
     const request = { gateway: this.#claim, ...more };
     return Promise.all(
       this.#routing.members.map((node) => this.#nodeStatus(node, request, timeoutMs)),

@@ -69,7 +69,10 @@ export function commonLevel({ participants }: FeatureView): number {
 }
 
 /** The processes that do not support `level`. */
-export function lacking({ participants }: FeatureView, level: number): readonly Participant[] {
+export function participantsBelow(
+  { participants }: FeatureView,
+  level: number,
+): readonly Participant[] {
   return participants.filter(({ knows }) => knows < level);
 }
 

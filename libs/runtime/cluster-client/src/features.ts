@@ -15,7 +15,7 @@ import {
   commonLevel,
   type FeatureView,
   featureView,
-  lacking,
+  participantsBelow,
   levelRequirement,
   namesOf,
 } from './feature-view.ts';
@@ -52,7 +52,7 @@ interface Waiter {
 }
 
 const LEVEL_MIN = 1;
-const ANSWER_MS = 1_000;
+const POLL_TIMEOUT_MS = 1_000;
 /**
  * Backoff between status polls: short for a cluster that is starting, and long for one that waits
  * for an operator.
@@ -72,8 +72,8 @@ export class Features {
   #view: FeatureView | undefined;
   #seenAtMs = Number.NEGATIVE_INFINITY;
   /** The time since which every poll has found a process that may not support this build's level. */
-  #heldSinceMs: number | undefined;
-  #isLooking = false;
+  #blockedSinceMs: number | undefined;
+  #isPolling = false;
   readonly #backoff = new Backoff(RETRY);
   #timer: Timer | undefined;
   #stopped = false;
@@ -89,7 +89,7 @@ export class Features {
   /** Names of the processes that keep the cluster below this build's level, as last seen. */
   get heldBy(): readonly string[] {
     if (this.#isDone || this.#view === undefined) return [];
-    return namesOf(lacking(this.#view, this.#options.knows));
+    return namesOf(participantsBelow(this.#view, this.#options.knows));
   }
 
   /** Records that the state has at least this level. */
@@ -104,7 +104,7 @@ export class Features {
   /** Called when this gateway has a new session, which the other members do not know yet. */
   sessionBegan(): void {
     this.#backoff.reset();
-    if (this.#hasReason) this.#lookNow();
+    if (this.#shouldRaise) this.#pollNow();
   }
 
   stop(): void {
@@ -119,24 +119,24 @@ export class Features {
     if (level <= this.#level) return Promise.resolve(undefined);
     const { clock, timers } = this.#options;
     const isFresh = clock.monotonicMs() - this.#seenAtMs < FRESH_MS;
-    if (this.#stopped || (isFresh && this.#isHeld(level))) {
-      return Promise.resolve(this.#why(level));
+    if (this.#stopped || (isFresh && this.#isBlocked(level))) {
+      return Promise.resolve(this.#unavailable(level));
     }
     if (this.#waiters.size >= WAITERS_MAX) {
       const detail = 'too many requests are waiting for the feature level of the cluster to rise';
       return Promise.resolve(failure('OVERLOADED', detail, { retryAfterMs: RETRY_AFTER_MS }));
     }
     return new Promise((resolve) => {
-      const late = timers.after(timeoutMs, () => this.#settle(waiter, this.#why(level)));
+      const timeout = timers.after(timeoutMs, () => this.#settle(waiter, this.#unavailable(level)));
       const waiter: Waiter = {
         level,
         settle: (why) => {
-          late.cancel();
+          timeout.cancel();
           resolve(why);
         },
       };
       this.#waiters.add(waiter);
-      if (!isFresh) this.#lookNow();
+      if (!isFresh) this.#pollNow();
     });
   }
 
@@ -144,7 +144,7 @@ export class Features {
     return this.#level >= this.#options.knows;
   }
 
-  get #hasReason(): boolean {
+  get #shouldRaise(): boolean {
     return !this.#options.isAlone || this.#waiters.size > 0 || this.#level > RELEASED_LEVEL;
   }
 
@@ -152,27 +152,27 @@ export class Features {
     if (this.#waiters.delete(waiter)) waiter.settle(why);
   }
 
-  #lookNow(): void {
-    if (this.#isLooking || this.#isDone || this.#stopped) return;
+  #pollNow(): void {
+    if (this.#isPolling || this.#isDone || this.#stopped) return;
     this.#timer?.cancel();
-    this.#isLooking = true;
-    this.#look().then(
-      () => this.#looked(),
+    this.#isPolling = true;
+    this.#poll().then(
+      () => this.#afterPoll(),
       (error: unknown) => this.#options.onFatal(error),
     );
   }
 
-  async #look(): Promise<void> {
+  async #poll(): Promise<void> {
     const { isAlone, ask, own, knows, raise } = this.#options;
     if (isAlone) {
       if (own() !== undefined && (await raise(knows, 'any'))) this.learned(knows);
       return;
     }
-    const view = this.see(await ask(ANSWER_MS));
+    const view = this.see(await ask(POLL_TIMEOUT_MS));
     const common = Math.min(knows, commonLevel(view));
     if (common <= this.#level || own() === undefined) return;
-    const able = view.claims.filter((claim) => claim.knows >= common);
-    const sessions = able.flatMap(({ session, formerSessions }) => [session, ...formerSessions]);
+    const capable = view.claims.filter((claim) => claim.knows >= common);
+    const sessions = capable.flatMap(({ session, formerSessions }) => [session, ...formerSessions]);
     if (await raise(common, sessions)) this.learned(common);
   }
 
@@ -183,34 +183,34 @@ export class Features {
     this.#view = view;
     this.#seenAtMs = nowMs;
     this.learned(view.level ?? LEVEL_MIN);
-    const isHeld = lacking(view, this.#options.knows).length > 0;
-    this.#heldSinceMs = isHeld ? (this.#heldSinceMs ?? nowMs) : undefined;
+    const isBlocked = participantsBelow(view, this.#options.knows).length > 0;
+    this.#blockedSinceMs = isBlocked ? (this.#blockedSinceMs ?? nowMs) : undefined;
     return view;
   }
 
-  #looked(): void {
-    this.#isLooking = false;
+  #afterPoll(): void {
+    this.#isPolling = false;
     for (const waiter of this.#waiters) {
-      if (this.#isHeld(waiter.level)) this.#settle(waiter, this.#why(waiter.level));
+      if (this.#isBlocked(waiter.level)) this.#settle(waiter, this.#unavailable(waiter.level));
     }
-    if (this.#isDone || this.#stopped || !this.#hasReason) return;
-    this.#timer = this.#options.timers.after(this.#backoff.nextMs(), () => this.#lookNow());
+    if (this.#isDone || this.#stopped || !this.#shouldRaise) return;
+    this.#timer = this.#options.timers.after(this.#backoff.nextMs(), () => this.#pollNow());
   }
 
   /** Whether waiting is useless, because a process has to be upgraded. */
-  #isHeld(level: number): boolean {
-    if (this.#view === undefined || this.#heldSinceMs === undefined) return false;
-    const those = lacking(this.#view, level);
-    const forMs = this.#options.clock.monotonicMs() - this.#heldSinceMs;
-    return those.some(({ isSure }) => isSure) || (those.length > 0 && forMs > STARTING_MS);
+  #isBlocked(level: number): boolean {
+    if (this.#view === undefined || this.#blockedSinceMs === undefined) return false;
+    const blockers = participantsBelow(this.#view, level);
+    const forMs = this.#options.clock.monotonicMs() - this.#blockedSinceMs;
+    return blockers.some(({ isSure }) => isSure) || (blockers.length > 0 && forMs > STARTING_MS);
   }
 
-  #why(level: number): Failure {
-    const those = this.#view === undefined ? [] : lacking(this.#view, level);
+  #unavailable(level: number): Failure {
+    const blockers = this.#view === undefined ? [] : participantsBelow(this.#view, level);
     const detail =
-      those.length === 0
+      blockers.length === 0
         ? 'timed out checking whether every process of the cluster is new enough for this'
-        : `this needs ${levelRequirement(namesOf(those))}`;
+        : `this needs ${levelRequirement(namesOf(blockers))}`;
     return failure('UNAVAILABLE', detail, { retryAfterMs: RETRY_AFTER_MS });
   }
 }

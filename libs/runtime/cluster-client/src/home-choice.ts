@@ -17,7 +17,7 @@ import { backoffMs, type Clock, type NodeId } from '@kvstore/std';
 /** The storage of the gateway's own node, or the gateway's zero-based number if it has no local storage. */
 export type PreferredHome = NodeId | number;
 
-const RETURN = { pauseMsMin: 2_000, pauseMsMax: 60_000 };
+const RETURN_BACKOFF = { pauseMsMin: 2_000, pauseMsMax: 60_000 };
 
 export class HomeChoice {
   readonly #preferred: PreferredHome;
@@ -25,7 +25,7 @@ export class HomeChoice {
   #home: NodeId | undefined;
   #best: NodeId | undefined;
   #bestSinceMs = 0;
-  #isBestHeard = false;
+  #hasBeaconFromBest = false;
   #returnedAtMs = Number.NEGATIVE_INFINITY;
   #failedReturns = 0;
   changes = 0;
@@ -41,7 +41,7 @@ export class HomeChoice {
    */
   heard(storage: NodeId, members: readonly NodeId[], good: readonly NodeId[]): void {
     this.#findBest(members, good);
-    if (storage === this.#best) this.#isBestHeard = true;
+    if (storage === this.#best) this.#hasBeaconFromBest = true;
   }
 
   /** Undefined if no storage is good. `good` is a subset of `members`. */
@@ -51,11 +51,11 @@ export class HomeChoice {
     if (this.#best === undefined || this.#best === this.#home) return this.#best;
     const nowMs = this.#clock.monotonicMs();
     if (good.some((node) => node === this.#home)) {
-      const waitMs = backoffMs(RETURN, this.#failedReturns);
-      if (!this.#isBestHeard || nowMs - this.#bestSinceMs < waitMs) return this.#home;
+      const waitMs = backoffMs(RETURN_BACKOFF, this.#failedReturns);
+      if (!this.#hasBeaconFromBest || nowMs - this.#bestSinceMs < waitMs) return this.#home;
       this.#returnedAtMs = nowMs;
     } else {
-      const failedAgain = nowMs - this.#returnedAtMs < RETURN.pauseMsMax;
+      const failedAgain = nowMs - this.#returnedAtMs < RETURN_BACKOFF.pauseMsMax;
       this.#failedReturns = failedAgain ? this.#failedReturns + 1 : 0;
     }
     this.#home = this.#best;
@@ -68,7 +68,7 @@ export class HomeChoice {
     if (best === this.#best) return;
     this.#best = best;
     this.#bestSinceMs = this.#clock.monotonicMs();
-    this.#isBestHeard = false;
+    this.#hasBeaconFromBest = false;
   }
 }
 
@@ -80,12 +80,12 @@ function bestHome(
   if (typeof preferred !== 'number' && good.includes(preferred)) return preferred;
   const all = members.toSorted(byName);
   const number = typeof preferred === 'number' ? preferred : Math.max(0, all.indexOf(preferred));
-  const place = number % all.length;
-  const first = all[place];
+  const index = number % all.length;
+  const first = all[index];
   if (first !== undefined && good.includes(first)) return first;
   // Gateways that prefer the same storage have different quotients, which spreads them over the
   // others.
-  return good.toSorted(byName)[(place + Math.floor(number / all.length)) % good.length];
+  return good.toSorted(byName)[(index + Math.floor(number / all.length)) % good.length];
 }
 
 /** node-2 comes before node-10. */

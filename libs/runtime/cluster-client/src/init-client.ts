@@ -20,7 +20,7 @@ export interface InitClientOptions {
   readonly timers: Timers;
 }
 
-const ANSWER_MS = 500;
+const REPLY_TIMEOUT_MS = 500;
 const PAUSE_MS = 100;
 /** Timeout of one attempt. After it, the caller learns which nodes are missing, and retries. */
 const ATTEMPT_MS_MAX = 3_000;
@@ -32,7 +32,7 @@ export class InitClient {
    * The number of results returned so far, used in the request id. The id must stay the same across
    * retries, because the nodes may found the cluster between two attempts.
    */
-  #results = 0;
+  #resultCount = 0;
 
   constructor(options: InitClientOptions) {
     this.#options = options;
@@ -40,18 +40,21 @@ export class InitClient {
 
   async run(nodes: readonly NodeId[], timeoutMs: number): Promise<InitResult> {
     const { ask, clock, timers } = this.#options;
-    const lastRoundMs = clock.monotonicMs() + Math.min(timeoutMs - 2 * ANSWER_MS, ATTEMPT_MS_MAX);
-    const id = `${this.#options.process}/${this.#results}`;
+    const lastRoundMs =
+      clock.monotonicMs() + Math.min(timeoutMs - 2 * REPLY_TIMEOUT_MS, ATTEMPT_MS_MAX);
+    const id = `${this.#options.process}/${this.#resultCount}`;
     for (;;) {
-      const answers = await Promise.all(nodes.map((node) => ask(node, { init: id }, ANSWER_MS)));
+      const answers = await Promise.all(
+        nodes.map((node) => ask(node, { init: id }, REPLY_TIMEOUT_MS)),
+      );
       if (answers.some(knowsCluster)) {
-        this.#results++;
+        this.#resultCount++;
         return { kind: 'initialized', founded: answers.some((each) => each?.foundedBy === id) };
       }
       if (clock.monotonicMs() >= lastRoundMs) {
         const silent = nodes.filter((_, i) => answers[i] === undefined);
-        const unheard = answers.flatMap((answer) => answer?.founding?.missing ?? []);
-        return notYet([...new Set([...silent, ...unheard])]);
+        const reportedMissing = answers.flatMap((answer) => answer?.founding?.missing ?? []);
+        return notReady([...new Set([...silent, ...reportedMissing])]);
       }
       await new Promise<void>((resolve) => timers.after(PAUSE_MS, resolve));
     }
@@ -62,7 +65,7 @@ function knowsCluster(answer: ConsensusStatus | undefined): boolean {
   return answer?.clusterId !== undefined || answer?.founding?.clusterAt !== undefined;
 }
 
-function notYet(missing: readonly string[]): Failure {
+function notReady(missing: readonly string[]): Failure {
   const detail =
     missing.length === 0
       ? 'The nodes are still starting. Try again.'

@@ -38,7 +38,7 @@ const RETRY_MS = 20;
 /** Timeout of one attempt, in case the leader stops while handling it. */
 const ATTEMPT_MS_MAX = 2_000;
 /** The part of the timeout that is reserved for the reply's transit. */
-const ANSWER_MS = 50;
+const REPLY_MARGIN_MS = 50;
 const RETRY_AFTER_MS = 1_000;
 
 export class MemberClient {
@@ -54,7 +54,7 @@ export class MemberClient {
     let mayBeDone = false;
     /** An attempt without an answer may still be carried out, whatever the answer to a later one. */
     let isUnanswered = false;
-    let last: Failure | undefined;
+    let lastFailure: Failure | undefined;
     for (;;) {
       const leftMs = deadlineMs - clock.monotonicMs();
       if (leftMs <= 0) break;
@@ -66,7 +66,8 @@ export class MemberClient {
       const answer = await this.#ask(leader, request, leftMs);
       if (answer === 'no-answer') isUnanswered = true;
       if (typeof answer !== 'string') {
-        if (answer.kind === 'members') return this.#byTheLeader(answer, leader, deadlineMs);
+        if (answer.kind === 'members')
+          return this.#refreshFromNewLeader(answer, leader, deadlineMs);
         if (answer.kind === 'unsettled') mayBeDone = true;
         // Use the hint only if it names a leader: a node that knows no leader must not make all
         // other requests forget theirs.
@@ -75,23 +76,27 @@ export class MemberClient {
         }
         if (isFailure(answer)) {
           // These failures are retried, because they may be transient.
-          const passes = answer.code === 'OVERLOADED' || isStoragesBehind(answer);
-          if (!passes) return isUnanswered ? unknown() : answer;
-          last = answer;
+          const isTransient = answer.code === 'OVERLOADED' || isStoragesBehind(answer);
+          if (!isTransient) return isUnanswered ? outcomeUnknown() : answer;
+          lastFailure = answer;
         }
       }
       await this.#pause(Math.min(RETRY_MS, Math.max(deadlineMs - clock.monotonicMs(), 0)));
     }
     return (mayBeDone || isUnanswered) && request.kind !== 'list'
-      ? unknown()
-      : (last ?? noLeader());
+      ? outcomeUnknown()
+      : (lastFailure ?? noLeader());
   }
 
   /**
    * If leadership has moved, fetches the list again from the new leader, which knows the members'
    * current state.
    */
-  async #byTheLeader(list: MemberList, asked: NodeId, deadlineMs: number): Promise<MemberList> {
+  async #refreshFromNewLeader(
+    list: MemberList,
+    asked: NodeId,
+    deadlineMs: number,
+  ): Promise<MemberList> {
     const { leader } = list;
     if (leader === asked || leader === undefined) return list;
     const leftMs = deadlineMs - this.#options.clock.monotonicMs();
@@ -103,7 +108,7 @@ export class MemberClient {
     const { bus, frames, subjects } = this.#options;
     const subject = subjects.control(SenderRole.consensus, leader, ControlOperation.members);
     const timeoutMs = Math.min(leftMs, ATTEMPT_MS_MAX);
-    const question: MemberQuestion = { request, waitMs: Math.max(timeoutMs - ANSWER_MS, 0) };
+    const question: MemberQuestion = { request, waitMs: Math.max(timeoutMs - REPLY_MARGIN_MS, 0) };
     return requestControl<MemberReply>(bus, frames, subject, question, timeoutMs);
   }
 
@@ -112,7 +117,7 @@ export class MemberClient {
   }
 }
 
-function unknown(): Failure {
+function outcomeUnknown(): Failure {
   return failure(
     'COMMIT_UNKNOWN',
     'The change was started, but its outcome is unknown: list the members, or retry, which is safe.',

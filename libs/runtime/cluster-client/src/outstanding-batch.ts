@@ -56,12 +56,12 @@ export interface OutstandingBatch {
 /** Answers all requests that still wait. */
 export function settleAll(
   batch: OutstandingBatch,
-  result: (place: number) => Outcome | Failure,
+  result: (index: number) => Outcome | Failure,
 ): void {
-  for (const [place, waiting] of batch.waiting.entries()) {
+  for (const [index, waiting] of batch.waiting.entries()) {
     if (waiting === undefined) continue;
-    batch.waiting[place] = undefined;
-    waiting.settle(result(place));
+    batch.waiting[index] = undefined;
+    waiting.settle(result(index));
   }
 }
 
@@ -72,7 +72,7 @@ export function routesOf(writes: readonly PendingWrite[]): readonly WriteRoute[]
 }
 
 /** Records that a copy of the batch was handed to the bus. */
-export function noteAttempt({ routes }: OutstandingBatch, home: NodeId, nowMs: number): void {
+export function recordAttempt({ routes }: OutstandingBatch, home: NodeId, nowMs: number): void {
   for (const route of routes) {
     const { firstMs = nowMs, attempts = 0 } = route.sent ?? {};
     route.sent = { firstMs, lastMs: nowMs, attempts: attempts + 1 };

@@ -49,8 +49,8 @@ function compacted(oldest: number): Failure {
   });
 }
 
-function future(asked: Revision | undefined, present: Revision): Failure {
-  const detail = `revision ${asked} is above the store's revision ${present}: it does not exist yet, or belongs to another history`;
+function future(requested: Revision | undefined, current: Revision): Failure {
+  const detail = `revision ${requested} is above the store's revision ${current}: it does not exist yet, or belongs to another history`;
   return failure('INVALID_ARGUMENT', detail);
 }
 

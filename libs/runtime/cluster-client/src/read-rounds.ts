@@ -121,7 +121,7 @@ export class ReadRounds {
 
   add(read: WaitingRead): void {
     const wasIdle = this.#round === undefined && this.#linearizable.length === 0;
-    this.#put(read);
+    this.#enqueue(read);
     this.#loneReads = wasIdle && this.#linearizable.length === 1 ? this.#loneReads + 1 : 0;
     if (this.#loneReads > LONE_READS_MIN) this.#startRound();
     else this.#gathering.begin();
@@ -159,7 +159,7 @@ export class ReadRounds {
     this.#gathering.begin();
   }
 
-  #put(read: WaitingRead): void {
+  #enqueue(read: WaitingRead): void {
     if (!read.isLinearizable) this.#direct.push(read);
     else if (read.mayUseLease && this.#options.lease !== undefined) this.#leased.push(read);
     else this.#linearizable.push(read);
@@ -201,7 +201,7 @@ export class ReadRounds {
     const isBusy =
       this.#lastReads + round.reads.length >= (this.#options.busyReadsMin ?? BUSY_READS_MIN);
     this.#lastReads = round.reads.length;
-    this.#askIndex(leader, isBusy).then(
+    this.#requestReadIndex(leader, isBusy).then(
       (index) => {
         if (index !== undefined) this.#grant(round, index);
         else if (this.#round === round) this.#abandon(round.reads);
@@ -225,7 +225,7 @@ export class ReadRounds {
   }
 
   /** The index that the leader has granted; undefined when there is no answer or a refusal. */
-  async #askIndex(leader: NodeId, isBusy: boolean): Promise<LogIndex | undefined> {
+  async #requestReadIndex(leader: NodeId, isBusy: boolean): Promise<LogIndex | undefined> {
     const { bus, frames, subjects, routing } = this.#options;
     const frame = frames.seal(
       FrameKind.readIndex,

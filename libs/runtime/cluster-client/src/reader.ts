@@ -29,7 +29,7 @@ export class Reader {
   readonly #options: ReaderOptions;
   readonly #rounds: ReadRounds;
   /** All unanswered reads, tracked to enforce their deadlines and `waitingReadsMax`. */
-  readonly #all = new Set<WaitingRead>();
+  readonly #pending = new Set<WaitingRead>();
   #queries = 0;
   readonly #sweeper: Sweeper;
   #stopped = false;
@@ -45,7 +45,7 @@ export class Reader {
   }
 
   get waiting(): number {
-    return this.#all.size;
+    return this.#pending.size;
   }
 
   start(): void {
@@ -56,8 +56,8 @@ export class Reader {
     this.#stopped = true;
     this.#rounds.stop();
     this.#sweeper.stop();
-    for (const read of this.#all) fail(read, stopping());
-    this.#all.clear();
+    for (const read of this.#pending) fail(read, stopping());
+    this.#pending.clear();
   }
 
   get(request: GetRequest, timeoutMs: number): Promise<GetResult> {
@@ -65,7 +65,7 @@ export class Reader {
     if (refusal !== undefined) return Promise.resolve(refusal);
     return new Promise((resolve) => {
       const read = waitingGet(request, this.#deadlineMs(timeoutMs), (result) => {
-        this.#all.delete(read);
+        this.#pending.delete(read);
         resolve(result);
       });
       this.#add(read);
@@ -82,7 +82,7 @@ export class Reader {
     if (refusal !== undefined) return Promise.resolve(refusal);
     return new Promise((resolve) => {
       const read = waitingQuery(query, options, this.#deadlineMs(timeoutMs), (answer) => {
-        this.#all.delete(read);
+        this.#pending.delete(read);
         this.#queries -= 1;
         // The cast is safe, because `decodeResult` accepts only a result of the query's kind.
         resolve(answer as QueryAnswer<Asked>);
@@ -98,7 +98,7 @@ export class Reader {
 
   #refusal(): Failure | undefined {
     if (this.#stopped) return stopping();
-    return this.#all.size >= this.#options.waitingReadsMax ? overloaded() : undefined;
+    return this.#pending.size >= this.#options.waitingReadsMax ? overloaded() : undefined;
   }
 
   #deadlineMs(timeoutMs: number): number {
@@ -106,24 +106,24 @@ export class Reader {
   }
 
   #add(read: WaitingRead): void {
-    this.#all.add(read);
+    this.#pending.add(read);
     this.#sweeper.wake();
     this.#rounds.add(read);
   }
 
   /** Returns whether any read is still waiting. */
   #sweep(): boolean {
-    if (this.#all.size === 0) return false;
+    if (this.#pending.size === 0) return false;
     const now = this.#options.clock.monotonicMs();
-    for (const read of this.#all) {
+    for (const read of this.#pending) {
       // Reads are in order of arrival, but have different time-outs, so all are checked.
-      if (read.deadlineMs <= now) fail(read, this.#late());
+      if (read.deadlineMs <= now) fail(read, this.#timeoutFailure());
     }
     this.#rounds.sweep();
-    return this.#all.size > 0;
+    return this.#pending.size > 0;
   }
 
-  #late(): Failure {
+  #timeoutFailure(): Failure {
     const { routing } = this.#options;
     if (routing.leader === undefined) {
       const detail = routing.conflict ?? 'no leader was found in time';

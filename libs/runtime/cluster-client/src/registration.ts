@@ -65,7 +65,7 @@ export class Registration {
    * True if any attempt of the current registration used the legacy form, which may be refused
    * regardless of this gateway's level.
    */
-  #isFirstForm = false;
+  #isLegacyForm = false;
   /** Batch numbers of recent registrations. */
   #batchNos: readonly number[] = [];
   /** Sessions of the last registrations. */
@@ -130,7 +130,7 @@ export class Registration {
       }
       if (batchNo !== this.#batchNo) continue;
       const isTooLow = outcome?.kind === 'rejected' && outcome.code === RejectCode.featureLevel;
-      if (isTooLow) this.#refused(outcome.detail);
+      if (isTooLow) this.#onRefused(outcome.detail);
     }
     return undefined;
   }
@@ -149,15 +149,15 @@ export class Registration {
 
   #remember(batchNo: number): number {
     this.#batchNos = [batchNo, ...this.#batchNos].slice(0, REMEMBERED_MAX);
-    this.#isFirstForm = false;
+    this.#isLegacyForm = false;
     return batchNo;
   }
 
-  #refused(detail: string): void {
+  #onRefused(detail: string): void {
     const { onLevel, knows } = this.#options;
     this.#batchNo = undefined;
     // Decide by the form that was sent, not by the level, which may have been learned since.
-    if (!this.#isFirstForm || knows === LEVEL_MIN) {
+    if (!this.#isLegacyForm || knows === LEVEL_MIN) {
       this.refusal = detail;
       return;
     }
@@ -169,10 +169,10 @@ export class Registration {
     const writer = new ByteWriter(64);
     beginBatch(writer, { session: 0, batchNo, doneBelow: 0, commands: 1 });
     const { sessionTtlMs: ttlMs, featureLevel, knows } = this.#options;
-    const isFirstForm = featureLevel() <= LEVEL_MIN;
-    this.#isFirstForm ||= isFirstForm;
-    const said = isFirstForm ? {} : { knows };
-    const command = { kind: 'register-session', ttlMs, ...said } as const;
+    const isLegacyForm = featureLevel() <= LEVEL_MIN;
+    this.#isLegacyForm ||= isLegacyForm;
+    const levelField = isLegacyForm ? {} : { knows };
+    const command = { kind: 'register-session', ttlMs, ...levelField } as const;
     appendCommand(writer, (into) => encodeCommand(into, command));
     return writer.finish();
   }

@@ -54,11 +54,11 @@ export interface RoutingOptions extends ClusterChoiceOptions {
  */
 const LEADER_SILENT_MS = 1_000;
 /** Minimum interval between two calls for a leader. */
-const CALL_MS = 100;
+const LEADER_CALL_INTERVAL_MS = 100;
 /** The gateway leaves a home that lags the most advanced storage by more than this many entries. */
 const LAG_ENTRIES_MAX = 2_000;
 /** How long the order of storages is cached while all are good. A silent one is noticed that much later. */
-const ORDER_MS = 50;
+const ORDER_CACHE_MS = 50;
 
 interface KnownStorage {
   readonly breaker: CircuitBreaker;
@@ -135,7 +135,7 @@ export class Routing {
   callForLeader(): void {
     const { lanes, frames, subjects, clock } = this.#options;
     const nowMs = clock.monotonicMs();
-    if (nowMs - this.#calledAtMs < CALL_MS) return;
+    if (nowMs - this.#calledAtMs < LEADER_CALL_INTERVAL_MS) return;
     this.#calledAtMs = nowMs;
     const question = frames.seal(FrameKind.readIndex, this.#term, new Uint8Array(0));
     for (const node of this.#members) {
@@ -171,7 +171,7 @@ export class Routing {
     const home = this.#home.choose(this.#members, good);
     this.#ordered =
       home === undefined ? others : [home, ...good.filter((node) => node !== home), ...others];
-    this.#orderedUntilMs = others.length === 0 ? nowMs + ORDER_MS : Number.NEGATIVE_INFINITY;
+    this.#orderedUntilMs = others.length === 0 ? nowMs + ORDER_CACHE_MS : Number.NEGATIVE_INFINITY;
     return this.#ordered;
   }
 
@@ -188,12 +188,12 @@ export class Routing {
   }
 
   #byState(): { readonly good: readonly NodeId[]; readonly others: readonly NodeId[] } {
-    const heard = this.#healthy();
-    const best = heard.reduce((most, { beacon }) => Math.max(most, beacon.applied), 0);
+    const candidates = this.#healthy();
+    const best = candidates.reduce((most, { beacon }) => Math.max(most, beacon.applied), 0);
     const isGood = ({ breaker, beacon }: KnownStorage): boolean =>
       breaker.allows && best - beacon.applied <= LAG_ENTRIES_MAX;
-    const good = heard.filter(isGood).map(({ node }) => node);
-    const others = heard.filter((each) => !isGood(each)).map(({ node }) => node);
+    const good = candidates.filter(isGood).map(({ node }) => node);
+    const others = candidates.filter((each) => !isGood(each)).map(({ node }) => node);
     return { good, others };
   }
 
@@ -272,7 +272,7 @@ export class Routing {
     const { incarnation } = received.frame.sender;
     const hasStarted = known?.incarnation !== incarnation && this.#members.includes(name);
     if (known === undefined) {
-      this.#forgetStrangers();
+      this.#dropFormerMembers();
       const breaker = new CircuitBreaker(clock);
       this.#storages.set(name, { breaker, beacon: received.body, incarnation, heardAtMs });
     } else {
@@ -289,7 +289,7 @@ export class Routing {
   }
 
   /** Drops former members, so that the map stays bounded. */
-  #forgetStrangers(): void {
+  #dropFormerMembers(): void {
     for (const node of this.#storages.keys()) {
       if (!this.#members.includes(node)) this.#storages.delete(node);
     }

@@ -37,7 +37,7 @@ import { getResultOf, overloaded, queryAnswerOf, readFailed } from './read-resul
 import type { Routing } from './routing.ts';
 import {
   fail,
-  noteTried,
+  recordTried,
   settleGet,
   settleQuery,
   type WaitingGet,
@@ -65,7 +65,7 @@ export interface ReadSource {
 }
 
 /** The index and revision that a storage must reach before it answers, and how long it may wait for them. */
-interface Awaited {
+interface WaitCondition {
   readonly minIndex: LogIndex;
   readonly minRevision: Revision;
   readonly waitMs: number;
@@ -82,7 +82,7 @@ interface Exchange<Answer extends Reply> {
   readonly isAboutRules?: boolean;
   /** The read counts towards `RANGES_SENT_MAX`. */
   readonly isLimited?: boolean;
-  frame(awaited: Awaited): Payload;
+  frame(awaited: WaitCondition): Payload;
   /** Undefined if the frame is refused. Throws `DecodeError`. */
   open(payload: Payload): OpenedAnswer<Answer> | undefined;
   /** Handles the answer of a storage that served the read. */
@@ -125,7 +125,7 @@ export class StorageReads {
    * delay other reads.
    */
   send(reads: readonly WaitingRead[], minIndex: LogIndex): void {
-    let together: WaitingGet[] = [];
+    let batch: WaitingGet[] = [];
     let keyBytes = 0;
     for (const read of reads) {
       if (read.settled) continue;
@@ -138,15 +138,15 @@ export class StorageReads {
         this.#sendGets([read], minIndex);
         continue;
       }
-      together.push(read);
+      batch.push(read);
       keyBytes += read.request.key.length;
-      if (together.length === this.#options.batchLimits.readsMax || keyBytes >= BATCH_KEY_BYTES) {
-        this.#sendGets(together, minIndex);
-        together = [];
+      if (batch.length === this.#options.batchLimits.readsMax || keyBytes >= BATCH_KEY_BYTES) {
+        this.#sendGets(batch, minIndex);
+        batch = [];
         keyBytes = 0;
       }
     }
-    if (together.length > 0) this.#sendGets(together, minIndex);
+    if (batch.length > 0) this.#sendGets(batch, minIndex);
     if (this.#ranges[0]?.read.settled)
       this.#ranges = this.#ranges.filter(({ read }) => !read.settled);
     this.#sendRanges();
@@ -187,8 +187,8 @@ export class StorageReads {
 
   /** A storage answers only as many reads as its time and one frame allow. The rest are sent again. */
   #resolveGets(gets: readonly WaitingGet[], reply: ReadReply, minIndex: LogIndex): void {
-    for (const [place, answer] of reply.answers.entries()) {
-      const get = gets[place];
+    for (const [index, answer] of reply.answers.entries()) {
+      const get = gets[index];
       if (get !== undefined) settleGet(get, getResultOf(answer, get.request, reply.revision));
     }
     if (reply.answers.length < gets.length) this.send(gets.slice(reply.answers.length), minIndex);
@@ -229,7 +229,7 @@ export class StorageReads {
       return;
     }
     if (exchange.isLimited) this.#rangesSent += 1;
-    this.#request(storage, this.#awaitedBy(reads, minIndex), exchange).then((answer) => {
+    this.#request(storage, this.#waitConditionOf(reads, minIndex), exchange).then((answer) => {
       // A late range query is not held against the local storage: it means that this thread is
       // busy, and a remote home would add to its work.
       const isExcused = exchange.isLimited === true && routing.isOwn(storage);
@@ -238,8 +238,8 @@ export class StorageReads {
       if (answer === undefined || answer.status === ReadStatus.behind) {
         // Queued range queries would fare no better at this storage.
         const waiting = exchange.isLimited ? this.#ranges.map(({ read }) => read) : [];
-        const unaware = waiting.filter(({ tried }) => !tried.includes(storage));
-        noteTried([...reads, ...unaware], storage, storages.length);
+        const notYetTried = waiting.filter(({ tried }) => !tried.includes(storage));
+        recordTried([...reads, ...notYetTried], storage, storages.length);
         this.#source.retryLater(reads, minIndex);
       } else if (answer.status === ReadStatus.overloaded) {
         for (const read of reads) fail(read, overloaded());
@@ -258,7 +258,7 @@ export class StorageReads {
   }
 
   /** The highest revision and the longest wait that any of the reads needs. */
-  #awaitedBy(reads: readonly WaitingRead[], minIndex: LogIndex): Awaited {
+  #waitConditionOf(reads: readonly WaitingRead[], minIndex: LogIndex): WaitCondition {
     let minRevision = revision(0);
     let deadlineMs = 0;
     for (const read of reads) {
@@ -271,7 +271,7 @@ export class StorageReads {
 
   async #request<Answer extends Reply>(
     storage: NodeId,
-    awaited: Awaited,
+    awaited: WaitCondition,
     exchange: Exchange<Answer>,
   ): Promise<Answer | undefined> {
     const { bus, subjects, access } = this.#options;

@@ -105,7 +105,7 @@ export function fail(read: WaitingRead, why: Failure): void {
 }
 
 /** Records that `storage` did not serve these reads. `count` is the total number of storages. */
-export function noteTried(reads: readonly WaitingRead[], storage: NodeId, count: number): void {
+export function recordTried(reads: readonly WaitingRead[], storage: NodeId, count: number): void {
   for (const read of reads) {
     read.tried = read.tried.length + 1 < count ? [...read.tried, storage] : NONE;
   }

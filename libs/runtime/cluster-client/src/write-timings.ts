@@ -26,7 +26,7 @@ export interface WriteTimingsOptions {
   readonly onFatal: (error: unknown) => void;
 }
 
-interface Answered {
+interface TracedWrite {
   /** The route may still be incomplete, because the leader's answer often arrives after the outcome. */
   readonly route: WriteRoute;
   readonly queuedMs: number;
@@ -43,8 +43,8 @@ export class WriteTimings {
    * The writes of this period. `#older` has those of the previous period, whose leader has had time
    * to answer.
    */
-  #newer: Answered[] = [];
-  #older: Answered[] = [];
+  #newer: TracedWrite[] = [];
+  #older: TracedWrite[] = [];
   #timer: Timer | undefined;
 
   constructor(options: WriteTimingsOptions) {
@@ -79,11 +79,11 @@ export class WriteTimings {
       const due = this.#older;
       [this.#older, this.#newer, this.#timer] = [this.#newer, [], undefined];
       if (this.#older.length > 0) this.#wake();
-      this.#complete(due).catch(this.#options.onFatal);
+      this.#fetchAndReport(due).catch(this.#options.onFatal);
     });
   }
 
-  async #complete(writes: readonly Answered[]): Promise<void> {
+  async #fetchAndReport(writes: readonly TracedWrite[]): Promise<void> {
     const routes = writes.map(({ route }) => route);
     const [leaders, homes] = await Promise.all([
       this.#askAll<ConsensusStatus>(SenderRole.consensus, routes, (it) => it.committed?.leader),
@@ -91,9 +91,10 @@ export class WriteTimings {
     ]);
     for (const each of writes) {
       const { committed, home } = each.route;
-      const isOwn = ({ index }: { readonly index: number }): boolean => index === committed?.index;
-      const commit = leaders.get(committed?.leader)?.times?.find(isOwn);
-      each.report({ ...timingOf(each), commit, apply: homes.get(home)?.times?.find(isOwn) });
+      const isThisEntry = ({ index }: { readonly index: number }): boolean =>
+        index === committed?.index;
+      const commit = leaders.get(committed?.leader)?.times?.find(isThisEntry);
+      each.report({ ...timingOf(each), commit, apply: homes.get(home)?.times?.find(isThisEntry) });
     }
   }
 
@@ -116,6 +117,6 @@ export class WriteTimings {
   }
 }
 
-function timingOf({ route, queuedMs, answeredMs }: Answered): WriteTiming {
+function timingOf({ route, queuedMs, answeredMs }: TracedWrite): WriteTiming {
   return { ...route, queuedMs, answeredMs };
 }

@@ -62,7 +62,7 @@ import { Deferrals } from './deferrals/deferrals.ts';
 import { RefusedBatches, waitsForRoom } from './refused-batches.ts';
 import { Gathering } from './gathering.ts';
 import {
-  noteAttempt,
+  recordAttempt,
   type OutstandingBatch,
   type PendingWrite,
   routesOf,
@@ -104,12 +104,12 @@ const KEEP_ALIVE_BYTES = 16;
  * Fraction of its TTL for which an unused session is certain to exist, given that log time may run
  * 10% fast.
  */
-const SESSION_SURE_SHARE = 0.8;
+const SESSION_SAFE_FRACTION = 0.8;
 const SWEEP_MS = 10;
 const IDLE_SWEEP_MS = 5_000;
-const OUTCOME_PATIENCE_MS = 20;
+const OUTCOME_WAIT_MS = 20;
 /** Timeout of an outcome query. A storage waits up to one second for the batch to be applied. */
-const OUTCOME_ANSWER_MS = 1_100;
+const OUTCOME_QUERY_TIMEOUT_MS = 1_100;
 const REPROPOSE = { pauseMsMin: 250, pauseMsMax: 2_000 };
 const LEADER_WAIT_MS = 20;
 const RETRY_AFTER_MS = 1_000;
@@ -131,7 +131,7 @@ export class Writer {
   /** Time of the last proposal by both clocks: the monotonic one stands still while a machine sleeps. */
   #lastSent = { atMs: 0, wallMs: 0 };
   /** A new term began. Its opening entry extends the session only by a few seconds, so a keep-alive is due. */
-  #owesKeepAlive = false;
+  #isKeepAliveDue = false;
   readonly #sweeper: Sweeper;
   #subscription: { unsubscribe(): void } | undefined;
   #stopped = false;
@@ -221,7 +221,7 @@ export class Writer {
     for (const batch of this.#outstanding.values()) {
       if (batch.committedAt === undefined && !waitsForRoom(batch)) this.#propose(batch);
     }
-    this.#owesKeepAlive = true;
+    this.#isKeepAliveDue = true;
     this.#sweeper.wake();
   }
 
@@ -233,7 +233,7 @@ export class Writer {
   // --- from requests to batches -----------------------------------------------------------------
 
   #flush(): void {
-    if (this.#isSessionDoubtful) this.#sessionLost();
+    if (this.#mayHaveExpired) this.#sessionLost();
     if (this.#session === undefined) return;
     if (this.#options.routing.leader === undefined) {
       this.#options.routing.callForLeader();
@@ -306,8 +306,8 @@ export class Writer {
     batch.copies += 1;
     batch.home = home;
     batch.nextActionMs = now + this.#backOff(batch.attempts);
-    noteAttempt(batch, home, now);
-    this.#noteSent();
+    recordAttempt(batch, home, now);
+    this.#recordSent();
     this.#requestProposal(leader, home, batch).then(
       (reply) => this.#onReply(batch, leader, reply),
       (error: unknown) => this.#options.onFatal(error),
@@ -362,7 +362,7 @@ export class Writer {
     switch (reply.kind) {
       case 'committed':
         batch.committedAt = reply.index;
-        batch.nextActionMs = now + OUTCOME_PATIENCE_MS;
+        batch.nextActionMs = now + OUTCOME_WAIT_MS;
         return;
       case 'not-leader':
         batch.copies -= 1;
@@ -422,7 +422,7 @@ export class Writer {
     switch (decided.kind) {
       case 'applied':
         assert(decided.outcomes.length === batch.waiting.length, 'outcomes of another batch');
-        this.#queueAgain(this.#deferrals.take(batch, decided.outcomes));
+        this.#requeue(this.#deferrals.take(batch, decided.outcomes));
         this.#finish(batch, (place) => decided.outcomes[place] as Outcome);
         return;
       case 'session-expired':
@@ -488,7 +488,7 @@ export class Writer {
     this.#askOutcomes(storage, body)
       .then(
         (answered) => {
-          if (answered) this.#answeredInstead(batch, storage);
+          if (answered) this.#onQueryAnswered(batch, storage);
           else routing.failed(storage);
         },
         (error: unknown) => this.#options.onFatal(error),
@@ -504,7 +504,7 @@ export class Writer {
     const frame = frames.seal(FrameKind.outcomesQuery, routing.term, body);
     const subject = subjects.storage(storage, StorageOperation.outcomes);
     try {
-      const answer = await bus.request(subject, frame, OUTCOME_ANSWER_MS);
+      const answer = await bus.request(subject, frame, OUTCOME_QUERY_TIMEOUT_MS);
       const opened = frames.unwrap(answer, OUTCOMES);
       if (opened !== undefined) this.#takeOutcomes(opened.body);
       return opened !== undefined;
@@ -515,7 +515,7 @@ export class Writer {
   }
 
   /** If another storage had the outcome before the home sent it, that counts as a failure of the home. */
-  #answeredInstead(batch: OutstandingBatch, storage: NodeId): void {
+  #onQueryAnswered(batch: OutstandingBatch, storage: NodeId): void {
     const { routing } = this.#options;
     routing.answered(storage);
     const ended = this.#outstanding.get(batch.batchNo) !== batch;
@@ -528,13 +528,13 @@ export class Writer {
     const id = this.#registration.take(batches);
     if (id === undefined) return;
     this.#session = new Session(id);
-    this.#owesKeepAlive = false;
-    this.#noteSent();
+    this.#isKeepAliveDue = false;
+    this.#recordSent();
     this.#gathering.begin();
     this.#options.onSession();
   }
 
-  #noteSent(): void {
+  #recordSent(): void {
     const { clock } = this.#options;
     this.#lastSent = { atMs: clock.monotonicMs(), wallMs: clock.wallMs() };
   }
@@ -544,12 +544,12 @@ export class Writer {
    * Such a session is replaced: with nothing outstanding that costs little, and a write under an
    * expired session would be answered with COMMIT_UNKNOWN.
    */
-  get #isSessionDoubtful(): boolean {
+  get #mayHaveExpired(): boolean {
     if (this.#session === undefined || this.#outstanding.size > 0) return false;
     const { clock, sessionTtlMs } = this.#options;
     const { atMs, wallMs } = this.#lastSent;
     const unusedMs = Math.max(clock.monotonicMs() - atMs, clock.wallMs() - wallMs);
-    return unusedMs > SESSION_SURE_SHARE * sessionTtlMs;
+    return unusedMs > SESSION_SAFE_FRACTION * sessionTtlMs;
   }
 
   #keepAlive(session: Session): void {
@@ -559,7 +559,7 @@ export class Writer {
     // writes overtake them.
     const isWaiting = this.#deferrals.isDraining || !this.#refusedBatches.isEmpty;
     if (isWaiting && this.#outstanding.size > 0) return;
-    this.#owesKeepAlive = false;
+    this.#isKeepAliveDue = false;
     const deadlineMs = this.#options.clock.monotonicMs() + this.#options.sessionTtlMs;
     const settle = (): void => undefined;
     this.#heldBytes += KEEP_ALIVE_BYTES;
@@ -580,12 +580,12 @@ export class Writer {
       return true;
     }
     const unusedMs = now - this.#lastSent.atMs;
-    if (this.#isSessionDoubtful) this.#sessionLost();
-    else if (this.#owesKeepAlive || unusedMs > this.#options.sessionTtlMs / 3) {
+    if (this.#mayHaveExpired) this.#sessionLost();
+    else if (this.#isKeepAliveDue || unusedMs > this.#options.sessionTtlMs / 3) {
       this.#keepAlive(this.#session);
     }
     if (this.#queue.length > 0) this.#gathering.begin();
-    return this.#queue.length > 0 || this.#outstanding.size > 0 || this.#owesKeepAlive;
+    return this.#queue.length > 0 || this.#outstanding.size > 0 || this.#isKeepAliveDue;
   }
 
   #sweepQueue(now: number): void {
@@ -602,7 +602,7 @@ export class Writer {
     if (waitsForRoom(batch)) return this.#retryRefused(batch, now);
     if (batch.earliestDeadlineMs <= now) {
       if (batch.copies === 0) {
-        this.#takeBack(batch, now);
+        this.#withdrawBatch(batch, now);
         return;
       }
       for (const [place, waiting] of batch.waiting.entries()) {
@@ -625,7 +625,7 @@ export class Writer {
    * and requests that still have time go back to the queue. The same bytes cannot be resent,
    * because they contain the write that is now answered as certainly not applied.
    */
-  #takeBack(batch: OutstandingBatch, now: number): void {
+  #withdrawBatch(batch: OutstandingBatch, now: number): void {
     this.#end(batch);
     const alive: PendingWrite[] = [];
     for (const waiting of batch.waiting) {
@@ -633,10 +633,10 @@ export class Writer {
       if (waiting.deadlineMs > now) alive.push(waiting);
       else waiting.settle(this.#notSent());
     }
-    this.#queueAgain(alive);
+    this.#requeue(alive);
   }
 
-  #queueAgain(writes: readonly PendingWrite[]): void {
+  #requeue(writes: readonly PendingWrite[]): void {
     if (writes.length === 0) return;
     this.#heldBytes += bytesOf(writes);
     this.#queue = [...writes, ...this.#queue];

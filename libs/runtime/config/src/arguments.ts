@@ -216,11 +216,11 @@ export function checkWords(
   mayBeEmpty: readonly string[] = [],
 ): void {
   const names = usage.split(/ \[?-- /)[0]?.match(/\[[^\]]*\]…?|\S+/g) ?? [];
-  const least = names.filter((name) => !name.startsWith('[')).length;
-  const most = names.some((name) => name.endsWith('…')) ? Infinity : names.length;
-  const missing = words.length < least ? names[words.length] : undefined;
+  const minCount = names.filter((name) => !name.startsWith('[')).length;
+  const maxCount = names.some((name) => name.endsWith('…')) ? Infinity : names.length;
+  const missing = words.length < minCount ? names[words.length] : undefined;
   if (missing !== undefined) throw new UsageError(`${missing.replace('…', '')} is missing`);
-  const surplus = words[most];
+  const surplus = words[maxCount];
   if (surplus !== undefined) {
     throw new UsageError(`unexpected argument ${JSON.stringify(surplus)}`);
   }

@@ -1,6 +1,6 @@
 /** The options that `--help` of each program shows first. */
 
-const ON_NATS = [
+const NATS_FLAGS = [
   '--cluster',
   '--cluster-secret-file',
   '--nats-url',
@@ -41,7 +41,7 @@ export const COMMON_FLAGS = {
     '--node-id',
     '--initial-cluster',
     '--wait-for-init',
-    ...ON_NATS,
+    ...NATS_FLAGS,
     '--metrics-port',
     '--log-level',
   ],
@@ -49,15 +49,15 @@ export const COMMON_FLAGS = {
     '--data-dir',
     '--node-id',
     '--initial-cluster',
-    ...ON_NATS,
+    ...NATS_FLAGS,
     '--memory-limit',
     '--metrics-port',
     '--log-level',
   ],
-  gateway: ['--gateway-name', ...ON_NATS, ...PORTS, ...CLIENT_ACCESS, '--log-level'],
+  gateway: ['--gateway-name', ...NATS_FLAGS, ...PORTS, ...CLIENT_ACCESS, '--log-level'],
   backup: [
     '--data-dir',
-    ...ON_NATS,
+    ...NATS_FLAGS,
     '--backup-folder',
     '--backup-bucket',
     '--backup-key-file',

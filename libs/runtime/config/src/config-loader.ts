@@ -30,7 +30,7 @@ import {
 } from './config-table.ts';
 import { type OtelSettings, readOtelSettings } from './otel/tracing-options.ts';
 import { type PathSources, pathValue } from './path-value.ts';
-import { isOfServiceLink, serviceLinkFault } from './service-links.ts';
+import { isServiceLinkVariable, serviceLinkFault } from './service-links.ts';
 import { refuseUnusedFlags } from './unused-flags.ts';
 import type { ValueFault } from './value-fault.ts';
 import { yamlLeaves } from './yaml-leaves.ts';
@@ -88,8 +88,8 @@ export async function loadConfig<Values>(
   const flags = readFlags(sources, table);
   if (flags.kind !== 'flags') return flags;
   const environment = readEnvironment(sources, table);
-  const named = configPath(sources, flags.configPath);
-  const found = findConfigFile(sources, named);
+  const explicitPath = configPath(sources, flags.configPath);
+  const found = findConfigFile(sources, explicitPath);
   const file = found && (await settingsIn(sources, found, table));
   const values: Partial<Record<ConfigField, unknown>> = {};
   const set = new Set<ConfigField>();
@@ -107,7 +107,7 @@ export async function loadConfig<Values>(
   // The entry point of the container image sets `KV_DEFAULT_HOST` for `start`.
   if (!set.has('host')) values.host = sources.env['KV_DEFAULT_HOST'] ?? values.host;
   if (!set.has('nodeId')) values.nodeId = nodeAtOwnAddress(values as Config);
-  const isOfSystem = named === undefined && found?.path === SYSTEM_FILE;
+  const isSystemFile = explicitPath === undefined && found?.path === SYSTEM_FILE;
   const config = values as Config & Values;
   const otel = readOtelSettings(config, set, sources);
   Object.assign(values, otel.options);
@@ -120,7 +120,7 @@ export async function loadConfig<Values>(
     set,
     otel,
     secretFiles,
-    ...(isOfSystem && { systemFile: SYSTEM_FILE }),
+    ...(isSystemFile && { systemFile: SYSTEM_FILE }),
   };
 }
 
@@ -221,7 +221,7 @@ function readEnvironment(sources: ConfigSources, table: readonly Entry[]): Setti
   for (const variable of variablesKnownElsewhere) known.add(variable);
   for (const [variable, value] of Object.entries(sources.env)) {
     if (!variable.startsWith('KVSTORE_') || known.has(variable)) continue;
-    if (isOfServiceLink(variable, value ?? '')) continue;
+    if (isServiceLinkVariable(variable, value ?? '')) continue;
     throw unknownName('environment variable', variable, known);
   }
   return settings;
@@ -232,13 +232,16 @@ interface ConfigFile {
   readonly content: string;
 }
 
-function findConfigFile(sources: ConfigSources, named: string | undefined): ConfigFile | undefined {
-  for (const path of named === undefined ? DEFAULT_FILES : [named]) {
+function findConfigFile(
+  sources: ConfigSources,
+  explicitPath: string | undefined,
+): ConfigFile | undefined {
+  for (const path of explicitPath === undefined ? DEFAULT_FILES : [explicitPath]) {
     const content = readFile(sources, path, decodeText);
     if (content !== undefined) return { path, content };
   }
-  if (named === undefined) return undefined;
-  throw configurationError(`there is no configuration file ${named}`);
+  if (explicitPath === undefined) return undefined;
+  throw configurationError(`there is no configuration file ${explicitPath}`);
 }
 
 async function settingsIn(
@@ -327,11 +330,13 @@ function readIfPresent(path: string): Uint8Array | undefined {
  */
 function unknownKey(path: string, key: string, table: readonly Entry[]): StartError {
   const options = table.map(([, option]) => option);
-  const meant = options.find(
+  const intended = options.find(
     (option) => option.key === (option.secret ? key.replace(/_file$/, '') : key),
   );
-  if (meant === undefined) return unknownName(`key of ${path}`, key, options.map(yamlPath));
-  return configurationError(`unknown key of ${path} "${key}"; the nearest is ${yamlPath(meant)}`);
+  if (intended === undefined) return unknownName(`key of ${path}`, key, options.map(yamlPath));
+  return configurationError(
+    `unknown key of ${path} "${key}"; the nearest is ${yamlPath(intended)}`,
+  );
 }
 
 function unknownName(what: string, given: string, known: Iterable<string>): StartError {

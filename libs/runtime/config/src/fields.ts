@@ -48,8 +48,8 @@ export class Fields {
     this.refuse(`there is no field ${JSON.stringify(unknown)}`, remedy);
   }
 
-  text(field: string, unset?: string): string {
-    const value = this.names.includes(field) ? this.#values[field] : unset;
+  text(field: string, fallback?: string): string {
+    const value = this.names.includes(field) ? this.#values[field] : fallback;
     if (value === undefined) return this.refuse(`${field} is missing`);
     if (typeof value === 'number') return String(value);
     if (typeof value !== 'string' || value === '')
@@ -60,17 +60,17 @@ export class Fields {
     });
   }
 
-  choice<const T extends string>(field: string, choices: readonly T[], unset?: T): T {
-    const given = this.names.includes(field) ? this.#values[field] : unset;
+  choice<const T extends string>(field: string, choices: readonly T[], fallback?: T): T {
+    const given = this.names.includes(field) ? this.#values[field] : fallback;
     const found = choices.find((choice) => choice === given);
     return found ?? this.refuse(`${field} must be ${choices.join(' or ')}`);
   }
 
-  size(field: string, unset: string): number {
-    const bytes = parseByteSize(this.text(field, unset)) ?? 0;
+  size(field: string, fallback: string): number {
+    const bytes = parseByteSize(this.text(field, fallback)) ?? 0;
     return bytes >= SIZE_MIN
       ? bytes
-      : this.refuse(`${field} must be a size of at least 64KB, such as ${unset}`);
+      : this.refuse(`${field} must be a size of at least 64KB, such as ${fallback}`);
   }
 
   path(field: string): string {

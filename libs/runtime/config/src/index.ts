@@ -30,4 +30,4 @@ export { pathValue } from './path-value.ts';
 export { serviceLinkFault } from './service-links.ts';
 export type { ValueFault } from './value-fault.ts';
 export type { ConfigSources } from './config-loader.ts';
-export { refuseClusterFlags, unusedAlone, unusedFlagWarnings } from './unused-flags.ts';
+export { refuseClusterFlags, standaloneFlagWarning, unusedFlagWarnings } from './unused-flags.ts';

@@ -11,11 +11,11 @@ export function keptByNpm(
   // Why: in another project, an option may be meant for another program of the script.
   if (env['npm_package_name'] !== 'kvstore') return undefined;
   // npm always sets a prefix of its own.
-  const kept = flags.filter(
+  const swallowed = flags.filter(
     (flag) =>
       flag !== '--prefix' && env[`npm_config_${flag.slice(2).replaceAll('-', '_')}`] !== undefined,
   );
-  const [first] = kept;
+  const [first] = swallowed;
   if (first === undefined) return undefined;
-  return `npm kept ${kept.join(', ')} for itself, and it has no effect: put -- first, as in ${command} -- ${first} …`;
+  return `npm kept ${swallowed.join(', ')} for itself, and it has no effect: put -- first, as in ${command} -- ${first} …`;
 }

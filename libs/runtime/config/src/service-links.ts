@@ -23,8 +23,8 @@ const ADDRESS = /^(tcp|udp|sctp):\/\//;
 const LINK = /^\/[^/]+\/[^/]+$/;
 
 /** Whether an unknown variable was set by a Service or a link. */
-export function isOfServiceLink(variable: string, value: string): boolean {
-  return NAMES.some((form) => form.test(variable)) || hitsOption(variable, value);
+export function isServiceLinkVariable(variable: string, value: string): boolean {
+  return NAMES.some((form) => form.test(variable)) || hasServiceLinkValue(variable, value);
 }
 
 /**
@@ -32,7 +32,7 @@ export function isOfServiceLink(variable: string, value: string): boolean {
  * for any other value.
  */
 export function serviceLinkFault(variable: string, value: string): ValueFault | undefined {
-  if (!hitsOption(variable, value)) return undefined;
+  if (!hasServiceLinkValue(variable, value)) return undefined;
   const service = variable
     .replace(/_(PORT|NAME)$/, '')
     .toLowerCase()
@@ -46,7 +46,7 @@ export function serviceLinkFault(variable: string, value: string): ValueFault | 
   };
 }
 
-function hitsOption(variable: string, value: string): boolean {
+function hasServiceLinkValue(variable: string, value: string): boolean {
   if (variable.endsWith('_PORT')) return ADDRESS.test(value);
   return variable.endsWith('_NAME') && LINK.test(value);
 }

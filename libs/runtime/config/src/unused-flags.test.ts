@@ -1,7 +1,7 @@
 import { FEATURE_OPTIONS } from '@kvstore/features/options';
 import { loadConfig } from './config-loader.ts';
 import { describeConfig } from './config-table.ts';
-import { refuseClusterFlags, unusedAlone, unusedFlagWarnings } from './unused-flags.ts';
+import { refuseClusterFlags, standaloneFlagWarning, unusedFlagWarnings } from './unused-flags.ts';
 
 async function load(argv: readonly string[], env: Readonly<Record<string, string>> = {}) {
   const outcome = await loadConfig(FEATURE_OPTIONS, {
@@ -47,8 +47,8 @@ test('a standalone node refuses the flags of a cluster', () => {
 });
 
 test('a standalone node warns of --backup-node', () => {
-  expect(unusedAlone(['--backup-node=a'])).toContain('flag --backup-node has no effect');
-  expect(unusedAlone(['--backup-name', 'a'])).toBeUndefined();
+  expect(standaloneFlagWarning(['--backup-node=a'])).toContain('flag --backup-node has no effect');
+  expect(standaloneFlagWarning(['--backup-name', 'a'])).toBeUndefined();
 });
 
 async function warningsOf(line: string, env = {}) {

@@ -157,7 +157,7 @@ export function refuseClusterFlags(argv: readonly string[]): void {
  * Returns a warning about `--backup-node` on a standalone node. This is not an error, because the
  * same command line is valid once the node has joined a cluster.
  */
-export function unusedAlone(argv: readonly string[]): string | undefined {
+export function standaloneFlagWarning(argv: readonly string[]): string | undefined {
   if (!hasFlag(argv, flagOf(CORE_OPTIONS.backupNode))) return undefined;
   return 'flag --backup-node has no effect on a node that runs alone';
 }

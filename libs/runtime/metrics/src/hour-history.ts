@@ -3,21 +3,21 @@
 export const HOUR_MINUTES = 60;
 export const MINUTE_MS = 60_000;
 /** One extra minute is kept, because readers skip the newest minute for a few seconds. */
-const KEPT = HOUR_MINUTES + 1;
+const MINUTES_KEPT = HOUR_MINUTES + 1;
 
-export class HourHistory<Figures extends object> {
-  readonly #measure: () => Figures;
-  readonly #minutes: (Figures & { readonly atMs: number })[] = [];
+export class HourHistory<Stats extends object> {
+  readonly #measure: () => Stats;
+  readonly #minutes: (Stats & { readonly atMs: number })[] = [];
   #minute: number;
 
   /** `measure` is called at the end of each minute, and returns that minute's statistics. */
-  constructor(nowMs: number, measure: () => Figures) {
+  constructor(nowMs: number, measure: () => Stats) {
     this.#measure = measure;
     this.#minute = Math.floor(nowMs / MINUTE_MS);
   }
 
   /** The recorded minutes, oldest first. `atMs` is the beginning of a minute. */
-  get minutes(): readonly (Figures & { readonly atMs: number })[] {
+  get minutes(): readonly (Stats & { readonly atMs: number })[] {
     return this.#minutes;
   }
 
@@ -26,7 +26,7 @@ export class HourHistory<Figures extends object> {
     const minute = Math.floor(nowMs / MINUTE_MS);
     if (minute === this.#minute) return;
     this.#minutes.push({ atMs: this.#minute * MINUTE_MS, ...this.#measure() });
-    if (this.#minutes.length > KEPT) this.#minutes.shift();
+    if (this.#minutes.length > MINUTES_KEPT) this.#minutes.shift();
     this.#minute = minute;
   }
 }

@@ -14,9 +14,9 @@ export function observeIo(registry: MetricRegistry): void {
   counter('disk_written', 'Bytes that the process has written to disks.', () =>
     diskBytes('write_bytes'),
   );
-  const whose = "by the process's container, or by the whole machine if there is none.";
-  counter('network_receive', `Bytes received over IPv4 ${whose}`, () => networkBytes('InOctets'));
-  counter('network_transmit', `Bytes sent over IPv4 ${whose}`, () => networkBytes('OutOctets'));
+  const scope = "by the process's container, or by the whole machine if there is none.";
+  counter('network_receive', `Bytes received over IPv4 ${scope}`, () => networkBytes('InOctets'));
+  counter('network_transmit', `Bytes sent over IPv4 ${scope}`, () => networkBytes('OutOctets'));
 }
 
 function diskBytes(name: string): number | undefined {

@@ -27,7 +27,7 @@ export interface Health {
 }
 
 /** The health of a process that serves no user requests: it is healthy whenever it responds. */
-const ANSWERS: Health = { notLive: () => undefined, notReady: () => undefined };
+const ALWAYS_HEALTHY: Health = { notLive: () => undefined, notReady: () => undefined };
 
 /** A registry, or the combined registries of a process's threads. */
 export interface MetricSource {
@@ -39,7 +39,7 @@ export class MetricsServer {
   readonly #health: Health;
   #server: Server | undefined;
 
-  constructor(source: MetricSource, health = ANSWERS) {
+  constructor(source: MetricSource, health = ALWAYS_HEALTHY) {
     this.#source = source;
     this.#health = health;
   }
@@ -85,9 +85,9 @@ export class MetricsServer {
   }
 }
 
-function answerHealth(response: ServerResponse, why: string | undefined): void {
-  const status = why === undefined ? 200 : 503;
-  response.writeHead(status, { 'content-type': 'text/plain' }).end(`${why ?? 'ok'}\n`);
+function answerHealth(response: ServerResponse, reason: string | undefined): void {
+  const status = reason === undefined ? 200 : 503;
+  response.writeHead(status, { 'content-type': 'text/plain' }).end(`${reason ?? 'ok'}\n`);
 }
 
 /** A value that cannot be read is a bug, which fails only this request. */

@@ -15,7 +15,7 @@ export interface RecordedHistogram {
 }
 
 const QUANTILES = ['0.5', '0.99', '0.999'] as const;
-const STRETCH_MS = 60_000;
+const INTERVAL_MS = 60_000;
 /** Quantiles of fewer values than this are meaningless. */
 const COUNT_MIN = 100;
 
@@ -29,7 +29,7 @@ export class RecentQuantiles {
   readonly #histogram: RecordedHistogram;
   readonly #now: () => number;
   #beganAt: number;
-  #before: Quantiles | undefined;
+  #previous: Quantiles | undefined;
 
   constructor(histogram: RecordedHistogram, now = () => performance.now()) {
     this.#histogram = histogram;
@@ -50,21 +50,21 @@ export class RecentQuantiles {
   }
 
   #read(): Quantiles {
-    const before = this.#before;
-    const present = this.#present();
-    if (this.#now() - this.#beganAt >= STRETCH_MS) {
-      this.#before = present;
+    const previous = this.#previous;
+    const current = this.#current();
+    if (this.#now() - this.#beganAt >= INTERVAL_MS) {
+      this.#previous = current;
       this.#histogram.reset();
       this.#beganAt = this.#now();
     }
-    return before === undefined ? present : larger(before, present);
+    return previous === undefined ? current : larger(previous, current);
   }
 
-  #present(): Quantiles {
+  #current(): Quantiles {
     const { count, max } = this.#histogram;
-    const isKnown = this.#before === undefined || count >= COUNT_MIN;
+    const isReportable = this.#previous === undefined || count >= COUNT_MIN;
     const values = QUANTILES.map((quantile) =>
-      isKnown ? this.#histogram.percentile(Number(quantile) * 100) : 0,
+      isReportable ? this.#histogram.percentile(Number(quantile) * 100) : 0,
     );
     return { values, max };
   }

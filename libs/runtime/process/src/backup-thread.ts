@@ -60,9 +60,9 @@ export class BackupThread {
     const { config, memory } = start;
     const { secret, localTag, nodes, clusterId, lanes, outside } = host;
     const ports = {
-      data: served(lanes.data),
-      control: served(lanes.control),
-      outside: served(outside),
+      data: exposeBus(lanes.data),
+      control: exposeBus(lanes.control),
+      outside: exposeBus(outside),
     };
     const dataPath = join(host.dataPath, 'backup');
     const data: BackupThreadData = {
@@ -121,8 +121,8 @@ export class BackupThread {
  * long as its port. It publishes the bus status only once, because the backup service does not read
  * the status.
  */
-function served(bus: Bus): PortEnd {
-  const [here, there] = openPort();
-  void new PortServer(here, bus);
-  return there;
+function exposeBus(bus: Bus): PortEnd {
+  const [localEnd, threadEnd] = openPort();
+  void new PortServer(localEnd, bus);
+  return threadEnd;
 }

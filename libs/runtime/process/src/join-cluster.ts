@@ -50,10 +50,10 @@ export interface NatsClusterConnection extends ClusterConnection {
  */
 export async function joinCluster(
   start: ServiceStart,
-  of: ProcessName,
+  processName: ProcessName,
 ): Promise<NatsClusterConnection> {
-  const connection = await connectToNats(start, of);
-  const { role, name } = of;
+  const connection = await connectToNats(start, processName);
+  const { role, name } = processName;
   observeProcess(connection.metrics, start.log, {
     [role === 'gateway' ? 'gateway' : 'node']: name,
   });

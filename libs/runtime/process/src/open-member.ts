@@ -56,8 +56,8 @@ export async function openMember(options: MemberOptions): Promise<NodeContext> {
     node,
   });
   const { incarnation, established } = directory.identity;
-  const beside = dataBeside(resolve(config.dataDir), options.folder);
-  if (beside !== undefined) log.event('warn', beside);
+  const otherDataWarning = dataBeside(resolve(config.dataDir), options.folder);
+  if (otherDataWarning !== undefined) log.event('warn', otherDataWarning);
   const directoryCheck = new DirectoryCheck(partPath, directory.identity);
   const probe = openProbe(partPath, directoryCheck, shutdown);
   await directoryCheck.pin(partPath);

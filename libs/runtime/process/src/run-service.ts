@@ -29,7 +29,7 @@ import type { FeatureOptions } from '@kvstore/options';
 import { crash } from '@kvstore/std';
 import { compileEarly } from './compile-early.ts';
 import { openKeyring } from './encryption/open-keyring.ts';
-import { withHeldMember } from './files/held-member.ts';
+import { withStoredMember } from './files/held-member.ts';
 import { chooseThreads } from './gateway-threads/thread-count.ts';
 import { tuneHeaps } from './memory/heap.ts';
 import { reExecForLowMemory } from './memory/re-exec.ts';
@@ -118,8 +118,8 @@ export function runService<Values>(
       : outcome.config;
     const { systemFile } = outcome;
     if (systemFile !== undefined) log.event('info', `using the configuration in ${systemFile}`);
-    const odd = oddFolderNotice(config.dataDir);
-    if (odd !== undefined) log.event('warn', odd);
+    const folderWarning = oddFolderNotice(config.dataDir);
+    if (folderWarning !== undefined) log.event('warn', folderWarning);
     for (const unused of unusedFlagWarnings(config, process.argv)) log.event('warn', unused);
     if (memory.warning !== undefined) log.event('warn', memory.warning);
     if (warning !== undefined) log.event('warn', warning);
@@ -149,7 +149,7 @@ async function withNames(
   set: ReadonlySet<ConfigField>,
   log: KvLogger,
 ): Promise<Config> {
-  const config = set.has('nodeId') ? given : await withHeldMember(given, log);
+  const config = set.has('nodeId') ? given : await withStoredMember(given, log);
   return set.has('gatewayName') ? config : withGatewayOfNode(config);
 }
 
@@ -174,7 +174,7 @@ function memoryOf(
 
 /** Returns the command that the user typed, for the help text. The installed package passes it in `argv`. */
 function commandOf(program: ServiceProgram): string {
-  const [, named = ''] = process.argv;
-  if (named.startsWith('kvstore ')) return named;
+  const [, invokedAs = ''] = process.argv;
+  if (invokedAs.startsWith('kvstore ')) return invokedAs;
   return program === 'start' ? 'npm start --' : `node apps/${program}/dist/main.js`;
 }

@@ -46,14 +46,14 @@ const HEAP_LIMITS = { maxYoungGenerationSizeMb: 24 };
 export class ServiceThread<To, From extends { readonly kind: string }> {
   readonly #name: string;
   readonly #worker: Worker;
-  readonly #asked = new Map<number, (result: unknown) => void>();
+  readonly #pendingRequests = new Map<number, (result: unknown) => void>();
   #lastId = 0;
   #isStopping = false;
   /** Set by a process that can keep serving without this thread. */
   mayEnd = false;
   #hasEnded = false;
 
-  constructor(name: string, program: URL, data: ThreadData, hear: (message: From) => void) {
+  constructor(name: string, program: URL, data: ThreadData, onMessage: (message: From) => void) {
     this.#name = name;
     const transferList = Object.values(data.ports).map(({ port }) => port);
     transferList.push(...(data.links?.ports.values() ?? []));
@@ -63,8 +63,8 @@ export class ServiceThread<To, From extends { readonly kind: string }> {
       resourceLimits: HEAP_LIMITS,
     });
     this.#worker.on('message', (message: From | ThreadAnswer) => {
-      if (isAnswer(message)) this.#asked.get(message.id)?.(message.result);
-      else hear(message);
+      if (isAnswer(message)) this.#pendingRequests.get(message.id)?.(message.result);
+      else onMessage(message);
     });
     this.#worker.on('exit', (code) => {
       this.#hasEnded = true;
@@ -82,19 +82,19 @@ export class ServiceThread<To, From extends { readonly kind: string }> {
 
   /** Undefined when the thread does not answer in time. */
   ask(
-    question: (id: number) => To | ToEveryThread,
+    makeRequest: (id: number) => To | ToEveryThread,
     timeoutMs = REPLY_TIMEOUT_MS,
   ): Promise<unknown> {
     return new Promise((resolve) => {
       const id = ++this.#lastId;
       const settle = (result: unknown): void => {
         clearTimeout(timer);
-        this.#asked.delete(id);
+        this.#pendingRequests.delete(id);
         resolve(result);
       };
       const timer = setTimeout(() => settle(undefined), timeoutMs);
-      this.#asked.set(id, settle);
-      this.post(question(id));
+      this.#pendingRequests.set(id, settle);
+      this.post(makeRequest(id));
     });
   }
 
@@ -134,11 +134,11 @@ export function statelessThreadStart<Values>({
   const log = serviceLogger(config);
   process.on('uncaughtException', stopOn(log));
   // Info lines are dropped, because the main thread already logs the shutdown.
-  const faults = {
+  const problemLog = {
     event: (...[level, ...line]: Parameters<typeof log.event>) => {
       if (level !== 'info') log.event(level, ...line);
     },
   };
   setDialDefaults();
-  return { config, memory, log, shutdown: new Shutdown({ log: faults }) };
+  return { config, memory, log, shutdown: new Shutdown({ log: problemLog }) };
 }

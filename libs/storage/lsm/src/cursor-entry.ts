@@ -12,14 +12,14 @@ export interface Referrer {
   valueOf(key: Uint8Array, value: SeparatedValue): Uint8Array;
 }
 
-const NOTHING = new Uint8Array(0);
+const EMPTY_BYTES = new Uint8Array(0);
 /** Up to this size, V8 allocates an array as cheaply as an object. */
 const KEY_BYTES = 64;
 
 export class CursorEntry implements PlacedEntry {
   key = new Uint8Array(KEY_BYTES);
   keyLength = 0;
-  bytes: Uint8Array = NOTHING;
+  bytes: Uint8Array = EMPTY_BYTES;
   valueAt = 0;
   valueLength = -1;
   isSeparated = false;

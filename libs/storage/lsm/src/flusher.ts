@@ -18,7 +18,7 @@ import { Compression } from './segment/segment-metadata.ts';
 import { openReaders } from './segment/open-readers.ts';
 import type { SegmentCaches, SegmentReader } from './segment/segment-reader.ts';
 import type { SegmentStore } from './segment/segment-store.ts';
-import { isWorthFile, valueOptions } from './value-options.ts';
+import { justifiesValueFile, valueOptions } from './value-options.ts';
 import type { Manifest, ManifestEdit } from './version/manifest.ts';
 
 export interface SealedMemtable {
@@ -58,7 +58,7 @@ export class Flusher {
   #running: Promise<void> | undefined;
   #error: Error | undefined;
   /** Whether something waits for the queued memtables. */
-  #hurried = false;
+  #isUrgent = false;
   #stopping = false;
   #ended = false;
   /**
@@ -92,7 +92,7 @@ export class Flusher {
    */
   hurry(): void {
     if (this.#queue.length === 0) return;
-    this.#hurried = true;
+    this.#isUrgent = true;
     this.#options.segments.hurry();
   }
 
@@ -123,7 +123,7 @@ export class Flusher {
       }
     }
     this.#running = undefined;
-    this.#hurried = false;
+    this.#isUrgent = false;
   }
 
   async #flush(sealed: SealedMemtable): Promise<void> {
@@ -152,7 +152,8 @@ export class Flusher {
     const { segments, caches, label, config, history } = this.#options;
     const { memtable, position, owner } = sealed;
     const { valueBytesMax, olderBytes } = memtable;
-    const hasValues = valueBytesMax >= config.valueThreshold || isWorthFile(config, olderBytes);
+    const hasValues =
+      valueBytesMax >= config.valueThreshold || justifiesValueFile(config, olderBytes);
     const ids = (this.#ids ??= {
       segment: this.#options.nextId(),
       values: owner.format === 2 && hasValues ? this.#options.nextId() : undefined,
@@ -169,7 +170,7 @@ export class Flusher {
       values: ids.values === undefined ? undefined : valueOptions(config, ids.values, olderBytes),
       mayEncrypt: owner.mayEncrypt,
     };
-    if (this.#hurried) segments.hurry();
+    if (this.#isUrgent) segments.hurry();
     return openReaders(segments, await segments.write(memtable.share(), options), caches);
   }
 

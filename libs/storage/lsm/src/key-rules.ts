@@ -67,12 +67,13 @@ type FilterPrefixLengthWithin = (key: Uint8Array, length?: number) => number;
 export function filterPrefixLengthOf({ filters }: KeyRules): FilterPrefixLengthWithin {
   // Index the rules by first byte: the function runs for every read and write, and most keys then
   // have only one candidate rule.
-  const byFirst = Array.from({ length: 256 }, (_, first) =>
+  const rulesByFirstByte = Array.from({ length: 256 }, (_, first) =>
     filters.filter(({ begins }) => begins.length === 0 || begins[0] === first),
   );
-  const ofEmptyKey = filters.filter(({ begins }) => begins.length === 0);
+  const emptyKeyRules = filters.filter(({ begins }) => begins.length === 0);
   return (key, length = key.length) => {
-    const rules = length === 0 ? ofEmptyKey : (byFirst[key[0] as number] as readonly FilterRule[]);
+    const rules =
+      length === 0 ? emptyKeyRules : (rulesByFirstByte[key[0] as number] as readonly FilterRule[]);
     for (const { begins, leavesOut } of rules) {
       if (length < begins.length || !startsWith(key, begins)) continue;
       return leavesOut === 'all' ? 0 : Math.max(0, length - leavesOut);

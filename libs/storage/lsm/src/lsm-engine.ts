@@ -104,12 +104,12 @@ export class LsmEngine {
       config: options.config,
       history: options.keys.history,
       nextId: () => live.nextId(),
-      onLive: (sealed, segments, edit) => this.#goLive(sealed, segments, edit),
+      onLive: (sealed, segments, edit) => this.#onFlushed(sealed, segments, edit),
       onEnd: (error) => this.#end(error),
       onFatal: (error) => options.onFatal(error),
     });
-    this.#heed(this.#ownerState());
-    live.onRemoved = () => this.#settle();
+    this.#applyOwnerState(this.#ownerState());
+    live.onRemoved = () => this.#settleWaiters();
     live.onCompacted = () => this.#compacted();
     live.onIdle = () => this.#resizeCache();
     live.start();
@@ -421,19 +421,19 @@ export class LsmEngine {
     this.#caches.blocks.resize(cacheLimit(config, { memtableBytes, flushingBytes, isMerging }));
   }
 
-  #goLive(sealed: SealedMemtable, segments: readonly SegmentReader[], edit: ManifestEdit): void {
+  #onFlushed(sealed: SealedMemtable, segments: readonly SegmentReader[], edit: ManifestEdit): void {
     assert(sealed.position.index > this.durable.index, 'durable grows');
-    this.#heed(sealed.owner);
+    this.#applyOwnerState(sealed.owner);
     this.#live.flushed(segments, edit);
     this.#version = this.#version.goLive(sealed.memtable, this.#live.levels);
     if (this.#ended === undefined) this.#garbage.flushed(sealed.memtable.bytes, sealed.logBytes);
     if (this.#sealWanted) this.#sealWhenPossible();
     this.#resizeCache();
-    this.#settle();
+    this.#settleWaiters();
     this.onDurable();
   }
 
-  #heed(durable: OwnerState): void {
+  #applyOwnerState(durable: OwnerState): void {
     this.#live.watermark = durable.watermark;
     this.#live.mayEncrypt = durable.mayEncrypt;
   }
@@ -441,7 +441,7 @@ export class LsmEngine {
   #compacted(): void {
     this.#version = this.#version.withLevels(this.#live.levels);
     if (this.#sealWanted) this.#sealWhenPossible();
-    this.#settle();
+    this.#settleWaiters();
   }
 
   #ownerState(): OwnerState {
@@ -456,17 +456,17 @@ export class LsmEngine {
     this.#ended ??= error;
     this.#burst.stop();
     this.#garbage.stop();
-    this.#settle();
+    this.#settleWaiters();
   }
 
   #wait(ready: () => boolean): Promise<void> {
     return new Promise((resolve, reject) => {
       this.#waiters.push({ ready, resolve, reject });
-      this.#settle();
+      this.#settleWaiters();
     });
   }
 
-  #settle(): void {
+  #settleWaiters(): void {
     const waiting = this.#waiters;
     this.#waiters = [];
     for (const waiter of waiting) {

@@ -1,7 +1,7 @@
 /** What the engine reports about itself. */
 import type { CompactionWork } from './compaction/compactor.ts';
 import type { WriteLimit } from './compaction/picker.ts';
-import { referredBytes, valueBytesOf } from './compaction/value-wear.ts';
+import { referencedBytes, valueBytesOf } from './compaction/value-wear.ts';
 import type { CacheStatistics } from './segment/byte-bounded-cache.ts';
 import { type SegmentMetadata, VALUE_LEVEL } from './segment/segment-metadata.ts';
 import { LEVELS_MAX } from './version/levels.ts';
@@ -58,6 +58,6 @@ export function valueFileStatistics(segments: readonly SegmentMetadata[]): Value
     segments: files.length,
     bytes: files.reduce((sum, { bytes }) => sum + bytes, 0),
     valueBytes: files.reduce((sum, file) => sum + valueBytesOf(file), 0),
-    neededBytes: [...referredBytes(segments).values()].reduce((sum, bytes) => sum + bytes, 0),
+    neededBytes: [...referencedBytes(segments).values()].reduce((sum, bytes) => sum + bytes, 0),
   };
 }

@@ -59,20 +59,20 @@ export class LsmStore {
   #damage: Error | undefined;
   #replacing: Promise<void> | undefined;
   /** The last call of `fence` or `unfence`. These run one after another. */
-  #marking: Promise<void> = Promise.resolve();
+  #fenceUpdate: Promise<void> = Promise.resolve();
 
   private constructor(options: LsmStoreOptions, open: OpenFiles, engine: LsmEngine) {
     this.#options = options;
     this.#open = open;
-    this.#engine = this.#heard(engine);
-    this.#scrubber = this.#scrub();
+    this.#engine = this.#forwardDurable(engine);
+    this.#scrubber = this.#startScrubber();
   }
 
   /** Rejects with `SegmentError`, `ManifestError` or `DiskError` if the store cannot be opened. */
   static async open(options: LsmStoreOptions): Promise<LsmStore> {
     const fatal = { current: options.onFatal };
     const onFatal = (error: Error): void => fatal.current(error);
-    const { open, engine, damage } = await openSound(options, onFatal).catch(
+    const { open, engine, damage } = await openOrSetAside(options, onFatal).catch(
       async (error: unknown) => {
         await options.files.close();
         throw error;
@@ -207,7 +207,7 @@ export class LsmStore {
   async close(): Promise<void> {
     await this.#replacing?.catch(() => undefined);
     this.#scrubber.stop();
-    await this.#marking;
+    await this.#fenceUpdate;
     try {
       if (this.#damage === undefined) {
         await this.#engine.close();
@@ -252,26 +252,26 @@ export class LsmStore {
   }
 
   /** Marks the data as not trusted. When this resolves, the mark survives a crash. */
-  fence(why: Error): Promise<void> {
-    this.#damage = why;
-    return this.#mark((files) => files.fence(why.message));
+  fence(reason: Error): Promise<void> {
+    this.#damage = reason;
+    return this.#queueFenceUpdate((files) => files.fence(reason.message));
   }
 
   /** Removes the mark: the data can be trusted. */
   unfence(): Promise<void> {
     this.#damage = undefined;
-    return this.#mark((files) => files.unfence());
+    return this.#queueFenceUpdate((files) => files.unfence());
   }
 
-  #mark(step: (files: EngineFiles) => Promise<void>): Promise<void> {
-    const marked = this.#marking.then(() => step(this.#options.files));
-    this.#marking = marked.catch(() => undefined);
+  #queueFenceUpdate(step: (files: EngineFiles) => Promise<void>): Promise<void> {
+    const marked = this.#fenceUpdate.then(() => step(this.#options.files));
+    this.#fenceUpdate = marked.catch(() => undefined);
     return marked;
   }
 
   /** Makes the store empty. The old data is moved aside, so that an operator can examine it. */
-  async setAside(why: Error): Promise<void> {
-    await this.fence(why);
+  async setAside(reason: Error): Promise<void> {
+    await this.fence(reason);
     return this.#replace(async () => {
       const { files } = this.#options;
       await closeFiles(this.#open);
@@ -339,23 +339,23 @@ export class LsmStore {
 
   async #reopen(): Promise<void> {
     const fatal = { current: this.#options.onFatal };
-    const opened = await openSound(this.#options, (error) => fatal.current(error));
+    const opened = await openOrSetAside(this.#options, (error) => fatal.current(error));
     const { open, engine, damage } = opened;
     fatal.current = (error) => this.#failed(engine, error);
     this.#open = open;
-    this.#engine = this.#heard(engine);
-    this.#scrubber = this.#scrub();
+    this.#engine = this.#forwardDurable(engine);
+    this.#scrubber = this.#startScrubber();
     if (damage === undefined) return;
     this.#damage = damage;
     throw damage;
   }
 
-  #heard(engine: LsmEngine): LsmEngine {
+  #forwardDurable(engine: LsmEngine): LsmEngine {
     engine.onDurable = () => this.onDurable();
     return engine;
   }
 
-  #scrub(): Scrubber {
+  #startScrubber(): Scrubber {
     const [engine, { segments }] = [this.#engine, this.#open];
     return new Scrubber({
       timers: this.#options.timers,
@@ -366,9 +366,9 @@ export class LsmStore {
   }
 
   #failed(engine: LsmEngine, error: Error): void {
-    const isGone = engine !== this.#engine || this.#replacing !== undefined;
+    const isReplaced = engine !== this.#engine || this.#replacing !== undefined;
     // Ignore damage to data that was replaced or is not served. A failed sync is still fatal.
-    if ((isGone || this.#damage !== undefined) && isDamage(error)) return;
+    if ((isReplaced || this.#damage !== undefined) && isDamage(error)) return;
     this.#options.onFatal(error);
   }
 }
@@ -379,7 +379,7 @@ interface Opened {
   readonly damage: Error | undefined;
 }
 
-async function openSound(
+async function openOrSetAside(
   options: LsmStoreOptions,
   onFatal: (error: Error) => void,
 ): Promise<Opened> {
@@ -401,10 +401,10 @@ async function openEngine(
   { files, config, timers, label, keys, onGarbage }: LsmStoreOptions,
   onFatal: (error: Error) => void,
 ): Promise<Pick<Opened, 'open' | 'engine'>> {
-  let early: Error | undefined;
-  const failure = { current: (error: Error): void => void (early ??= error) };
-  const heard = (error: Error): void => failure.current(error);
-  const open = await files.open(heard);
+  let errorWhileOpening: Error | undefined;
+  const failure = { current: (error: Error): void => void (errorWhileOpening ??= error) };
+  const reportFailure = (error: Error): void => failure.current(error);
+  const open = await files.open(reportFailure);
   try {
     const engine = await LsmEngine.open({
       ...open,
@@ -413,11 +413,11 @@ async function openEngine(
       label,
       keys,
       onGarbage,
-      onFatal: heard,
+      onFatal: reportFailure,
     });
-    if (early !== undefined) {
+    if (errorWhileOpening !== undefined) {
       await engine.discard();
-      throw early;
+      throw errorWhileOpening;
     }
     failure.current = onFatal;
     return { open, engine };
@@ -432,7 +432,7 @@ async function closeFiles({ manifest, segments }: OpenFiles): Promise<void> {
   await segments.close();
 }
 
-const DAMAGE: ReadonlySet<string> = new Set([
+const DAMAGE_CODES: ReadonlySet<string> = new Set([
   'SEGMENT_CORRUPT',
   'SEGMENT_MISSING',
   'MANIFEST_CORRUPT',
@@ -440,6 +440,6 @@ const DAMAGE: ReadonlySet<string> = new Set([
 ]);
 
 function isDamage(error: unknown): error is SegmentError | ManifestError {
-  const isOurs = error instanceof SegmentError || error instanceof ManifestError;
-  return isOurs && DAMAGE.has(error.code);
+  const isStorageError = error instanceof SegmentError || error instanceof ManifestError;
+  return isStorageError && DAMAGE_CODES.has(error.code);
 }

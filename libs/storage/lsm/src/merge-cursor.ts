@@ -59,39 +59,39 @@ export class MergeCursor implements Cursor {
   }
 
   next(sharing = 0): void {
-    const passed = this.#reverse ? 0 : sharing;
+    const skipLength = this.#reverse ? 0 : sharing;
     // Advance the heap's root last, because the other runs are compared with its key. If any run
     // must advance, so must a child of the root.
     for (;;) {
-      if (this.#isPassed(1, passed)) this.#advance(1, passed);
-      else if (this.#isPassed(2, passed)) this.#advance(2, passed);
+      if (this.#mustAdvance(1, skipLength)) this.#advance(1, skipLength);
+      else if (this.#mustAdvance(2, skipLength)) this.#advance(2, skipLength);
       else break;
     }
-    this.#advance(0, passed);
+    this.#advance(0, skipLength);
   }
 
   /**
-   * Whether the run at `place` is on the current key, or on a key that is skipped along with it.
+   * Whether the run at `heapIndex` is on the current key, or on a key that is skipped along with it.
    */
-  #isPassed(place: number, sharing: number): boolean {
-    if (place >= this.#heap.length) return false;
+  #mustAdvance(heapIndex: number, sharing: number): boolean {
+    if (heapIndex >= this.#heap.length) return false;
     const { key, keyLength } = this.entry;
-    const { entry } = this.#heap[place] as Run;
+    const { entry } = this.#heap[heapIndex] as Run;
     if (sharing > 0) return entry.begins(key, sharing);
     return entry.keyLength === keyLength && entry.begins(key, keyLength);
   }
 
-  /** `place` must refer to the heap's root or one of its children. */
-  #advance(place: number, sharing: number): void {
+  /** `heapIndex` must refer to the heap's root or one of its children. */
+  #advance(heapIndex: number, sharing: number): void {
     const heap = this.#heap;
-    const run = heap[place] as Run;
+    const run = heap[heapIndex] as Run;
     run.cursor.next(sharing);
     if (!this.#isWithin(run)) {
       const last = heap.pop() as Run;
-      if (place === heap.length) return;
-      heap[place] = last;
+      if (heapIndex === heap.length) return;
+      heap[heapIndex] = last;
     }
-    this.#siftDown(place);
+    this.#siftDown(heapIndex);
   }
 
   #isWithin({ cursor, entry }: Run): boolean {

@@ -23,13 +23,13 @@ export interface ScrubberOptions {
 export class Scrubber {
   readonly #options: ScrubberOptions;
   /** Ids of the segments that were read in the current pass. */
-  readonly #read = new Set<number>();
+  readonly #checkedIds = new Set<number>();
   #timer: Timer | undefined;
   #isStopped = false;
 
   constructor(options: ScrubberOptions) {
     this.#options = options;
-    this.#pause(0);
+    this.#scheduleNext(0);
   }
 
   /** A check in progress runs to completion, but its result is not reported. */
@@ -39,7 +39,7 @@ export class Scrubber {
   }
 
   /** Schedules the next check, after a file of size `bytes` was read. */
-  #pause(bytes: number): void {
+  #scheduleNext(bytes: number): void {
     const { timers, live } = this.#options;
     const pauseMs = Math.max(bytes / BYTES_PER_MS, PASS_MS_MIN / (live().length + 1));
     this.#timer = timers.after(Math.ceil(pauseMs), () => void this.#scrub().catch(crash));
@@ -47,10 +47,10 @@ export class Scrubber {
 
   async #scrub(): Promise<void> {
     // Choose the segment only after the pause, during which compactions may have deleted files.
-    const segment = this.#options.live().find(({ id }) => !this.#read.has(id));
-    if (segment === undefined) this.#read.clear();
+    const segment = this.#options.live().find(({ id }) => !this.#checkedIds.has(id));
+    if (segment === undefined) this.#checkedIds.clear();
     else {
-      this.#read.add(segment.id);
+      this.#checkedIds.add(segment.id);
       try {
         await this.#options.verify([segment]);
       } catch (error) {
@@ -58,6 +58,6 @@ export class Scrubber {
         return;
       }
     }
-    if (!this.#isStopped) this.#pause(segment?.bytes ?? 0);
+    if (!this.#isStopped) this.#scheduleNext(segment?.bytes ?? 0);
   }
 }

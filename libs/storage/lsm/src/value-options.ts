@@ -8,17 +8,17 @@ import type { ValueOptions } from './segment/segment-writer.ts';
  */
 const HISTORY_VALUE_BYTES = 64;
 /** The amount of data that justifies a value file, as a fraction of a full memtable. */
-const WORTH_A_FILE = 1 / 16;
+const VALUE_FILE_FRACTION_MIN = 1 / 16;
 
 /** `id` is the id of the value file. `bytes` is the size of the data that may contain older versions. */
 export function valueOptions(config: LsmConfig, id: number, bytes: number): ValueOptions {
   const { valueThreshold: threshold, compression } = config;
-  const historyThreshold = isWorthFile(config, bytes)
+  const historyThreshold = justifiesValueFile(config, bytes)
     ? Math.min(threshold, HISTORY_VALUE_BYTES)
     : threshold;
   return { id, threshold, historyThreshold, compression };
 }
 
-export function isWorthFile({ memtableBytes }: LsmConfig, historyBytes: number): boolean {
-  return historyBytes >= WORTH_A_FILE * memtableBytes;
+export function justifiesValueFile({ memtableBytes }: LsmConfig, historyBytes: number): boolean {
+  return historyBytes >= VALUE_FILE_FRACTION_MIN * memtableBytes;
 }

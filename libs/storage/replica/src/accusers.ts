@@ -5,7 +5,7 @@
  */
 import type { Chain, NodeId } from '@kvstore/std';
 
-const ACCUSERS = 2;
+const MISMATCHING_NODES_MIN = 2;
 
 export class Accusers {
   readonly #nodes = new Set<NodeId>();
@@ -13,13 +13,13 @@ export class Accusers {
 
   /**
    * Records that `node` sent an entry that does not continue `chain`. Returns true if the replica's
-   * own data is wrong: two nodes have sent such an entry, or the only node has. `nodes` is the
+   * own data is wrong: two nodes have sent such an entry, or the only node has. `nodeCount` is the
    * number of consensus nodes.
    */
-  accuse(node: NodeId, chain: Chain, nodes: number): boolean {
+  accuse(node: NodeId, chain: Chain, nodeCount: number): boolean {
     if (chain !== this.#chain) this.#nodes.clear();
     this.#chain = chain;
     this.#nodes.add(node);
-    return this.#nodes.size >= Math.min(ACCUSERS, nodes);
+    return this.#nodes.size >= Math.min(MISMATCHING_NODES_MIN, nodeCount);
   }
 }

@@ -14,7 +14,7 @@ type Answer = (startMs: number) => void;
  * several turns each, and would otherwise wait in every one. When there are no other requests, the
  * turns pass at once.
  */
-const RESTING_TURNS = 8;
+const YIELDED_TURNS = 8;
 const WAITING_MAX = 1024;
 
 export class AnswerQueue {
@@ -22,8 +22,8 @@ export class AnswerQueue {
   readonly #time: TurnTime;
 
   constructor(clock: Clock, timers: Timers) {
-    const onRenewed = (): void => this.#giveSome();
-    this.#time = new TurnTime({ clock, timers, restingTurns: RESTING_TURNS, onRenewed });
+    const onRenewed = (): void => this.#runQueued();
+    this.#time = new TurnTime({ clock, timers, restingTurns: YIELDED_TURNS, onRenewed });
   }
 
   /** Whether an answer may run now: the queue is empty, and this turn has time left. */
@@ -44,7 +44,7 @@ export class AnswerQueue {
     return true;
   }
 
-  #giveSome(): void {
+  #runQueued(): void {
     while (!this.#time.isUp) {
       const next = this.#waiting.shift();
       if (next === undefined) return;

@@ -6,32 +6,32 @@
 import type { Clock } from '@kvstore/std';
 import { SLICE_MS } from './turn-time.ts';
 
-const READS_PER_LOOK_MAX = 4;
+const READS_PER_CHECK_MAX = 4;
 /** The cached reads between two clock checks take less than this. A single disk read takes more. */
 const FAST_MS = 0.1;
 
 export class AnswerTime {
   readonly #clock: Clock;
   readonly #startMs: number;
-  #lookedMs: number;
-  #readsPerLook = 1;
-  #readsToLook = 1;
+  #checkedAtMs: number;
+  #readsPerCheck = 1;
+  #readsUntilCheck = 1;
 
   constructor(clock: Clock, startMs: number) {
     this.#clock = clock;
     this.#startMs = startMs;
-    this.#lookedMs = startMs;
+    this.#checkedAtMs = startMs;
   }
 
   /** Called after each read but the last one. */
   isUp(): boolean {
-    this.#readsToLook -= 1;
-    if (this.#readsToLook > 0) return false;
+    this.#readsUntilCheck -= 1;
+    if (this.#readsUntilCheck > 0) return false;
     const nowMs = this.#clock.monotonicMs();
-    const isFast = nowMs - this.#lookedMs < FAST_MS;
-    this.#readsPerLook = isFast ? Math.min(this.#readsPerLook * 2, READS_PER_LOOK_MAX) : 1;
-    this.#readsToLook = this.#readsPerLook;
-    this.#lookedMs = nowMs;
+    const isFast = nowMs - this.#checkedAtMs < FAST_MS;
+    this.#readsPerCheck = isFast ? Math.min(this.#readsPerCheck * 2, READS_PER_CHECK_MAX) : 1;
+    this.#readsUntilCheck = this.#readsPerCheck;
+    this.#checkedAtMs = nowMs;
     return nowMs - this.#startMs >= SLICE_MS;
   }
 }

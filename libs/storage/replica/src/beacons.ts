@@ -35,15 +35,15 @@ const BEHIND_MS = 20;
  * The interval between two unchanged beacons. They are repeated for processes that missed one or
  * have just started.
  */
-const SAME_MS = 750;
+const UNCHANGED_MS = 750;
 /** The interval between unchanged beacons while the leader rests: every third mark. */
 const RESTING_MS = 2_800;
 
 export class Beacons {
   readonly #options: BeaconsOptions;
-  readonly #next: Alarm;
+  readonly #alarm: Alarm;
   /** Content and time of the last beacon. */
-  #sent = '';
+  #lastSummary = '';
   #sentAtMs = Number.NEGATIVE_INFINITY;
   /** The time until which the leader has announced that it may be silent. */
   #restsUntilMs = Number.NEGATIVE_INFINITY;
@@ -52,7 +52,7 @@ export class Beacons {
 
   constructor(options: BeaconsOptions) {
     this.#options = options;
-    this.#next = new Alarm(options.clock, options.timers, () => this.#look(SAME_MS));
+    this.#alarm = new Alarm(options.clock, options.timers, () => this.#publishIfDue(UNCHANGED_MS));
   }
 
   start(): void {
@@ -61,23 +61,23 @@ export class Beacons {
 
   stop(): void {
     this.#stopped = true;
-    this.#next.cancel();
+    this.#alarm.cancel();
   }
 
   /** Called for each mark. `restMs` is how long the leader will rest, or 0. */
   answerMark(restMs: number): void {
     this.#restsUntilMs = this.#options.clock.monotonicMs() + restMs;
-    this.#look(restMs > 0 ? RESTING_MS : SAME_MS);
+    this.#publishIfDue(restMs > 0 ? RESTING_MS : UNCHANGED_MS);
   }
 
   /** Called when another storage looks for a snapshot and may not know the state of this one. */
   asked(): void {
-    this.#look(CHANGED_MS);
+    this.#publishIfDue(CHANGED_MS);
   }
 
   /** Called when the state may have changed between marks. */
   changed(): void {
-    this.#look(SAME_MS);
+    this.#publishIfDue(UNCHANGED_MS);
   }
 
   /**
@@ -86,7 +86,7 @@ export class Beacons {
    */
   behind(): void {
     this.#isBehind = true;
-    this.#look(SAME_MS);
+    this.#publishIfDue(UNCHANGED_MS);
   }
 
   publish(): void {
@@ -102,16 +102,16 @@ export class Beacons {
       return;
     }
     this.#sentAtMs = clock.monotonicMs();
-    this.#sent = this.#summary();
+    this.#lastSummary = this.#summary();
     this.#isBehind = false;
     bus.publish(subjects.beacon, frames.seal(FrameKind.beacon, term(0), encodeBeacon(beacon)));
   }
 
-  #look(sameMs: number): void {
+  #publishIfDue(unchangedMs: number): void {
     // Add a millisecond, because timers may fire that much early.
     const nowMs = this.#options.clock.monotonicMs() + 1;
-    const hasChanged = nowMs >= this.#changeDueMs && this.#summary() !== this.#sent;
-    if (hasChanged || nowMs >= this.#sentAtMs + sameMs) this.publish();
+    const hasChanged = nowMs >= this.#changeDueMs && this.#summary() !== this.#lastSummary;
+    if (hasChanged || nowMs >= this.#sentAtMs + unchangedMs) this.publish();
     this.#arm();
   }
 
@@ -130,9 +130,9 @@ export class Beacons {
   #arm(): void {
     if (this.#stopped) return;
     const nowMs = this.#options.clock.monotonicMs();
-    const sameAtMs = Math.max(this.#sentAtMs, this.#restsUntilMs) + SAME_MS;
-    const dueMs = this.#summary() === this.#sent ? sameAtMs : this.#changeDueMs;
+    const repeatAtMs = Math.max(this.#sentAtMs, this.#restsUntilMs) + UNCHANGED_MS;
+    const dueMs = this.#summary() === this.#lastSummary ? repeatAtMs : this.#changeDueMs;
     // An overdue beacon is one that could not be sent, so it is retried after a pause.
-    this.#next.set(dueMs > nowMs ? dueMs : nowMs + CHANGED_MS);
+    this.#alarm.set(dueMs > nowMs ? dueMs : nowMs + CHANGED_MS);
   }
 }

@@ -61,7 +61,7 @@ test('before the first mark a log that was cut may be in the archive', async () 
   catchUp.need(logIndex(10));
   await pass(1_000);
   expect({ applied, overtakenAt }).toEqual({ applied: 0, overtakenAt: [] });
-  catchUp.heardEpoch(1);
+  catchUp.recordEpoch(1);
   await pass(100);
   expect({ applied, overtakenAt }).toEqual({ applied: 10, overtakenAt: [] });
 });
@@ -72,7 +72,7 @@ test.each([
   ['the archive does not reach back', { archive: { read: async () => [] } }, 1],
 ])('where %s, it is overtaken by the cut', async (_, options, epoch) => {
   const catchUp = start(options);
-  if (epoch !== undefined) catchUp.heardEpoch(epoch);
+  if (epoch !== undefined) catchUp.recordEpoch(epoch);
   catchUp.need(logIndex(10));
   await pass(100);
   expect(overtakenAt[0]).toBe(BEGINS_AT);

@@ -2,7 +2,7 @@
  * Closes the gap between what this replica has applied and what it knows to be committed.
  *
  * Entries broadcast by the leader may get lost. When the target is above what is applied and
- * nothing was applied for `PATIENCE_MS`, entries are pulled: from the consensus of the local node,
+ * nothing was applied for `PULL_DELAY_MS`, entries are pulled: from the consensus of the local node,
  * then of the others in turn, then from the archive. After a full round without success there is a
  * pause. After two such rounds, if consensus says that its log begins above the needed entry, a
  * snapshot is requested.
@@ -29,20 +29,20 @@ export interface CatchUpOptions {
   readonly onFatal: (error: unknown) => void;
 }
 
-const PATIENCE_MS = 5;
+const PULL_DELAY_MS = 5;
 const PAUSE_MS = 50;
 /** Rounds without success before a snapshot is requested. */
-const CUT_ROUNDS = 2;
+const ROUNDS_BEFORE_SNAPSHOT = 2;
 
 export class CatchUp {
   readonly #options: CatchUpOptions;
   #target: LogIndex = logIndex(0);
-  #armedAt: LogIndex | undefined;
+  #appliedWhenArmed: LogIndex | undefined;
   #pulling = false;
   #source = 0;
   #stopped = false;
   /** The number of consecutive rounds in which the needed entry was already compacted. */
-  #cutRounds = 0;
+  #compactedRounds = 0;
   /**
    * Epoch of the archive, from the leader's latest mark (commit announcement). 0: there is none.
    * Undefined: no mark has come yet.
@@ -62,14 +62,18 @@ export class CatchUp {
   /** Records that entries up to `index` are committed, and this replica has to apply them. */
   need(index: LogIndex): void {
     if (index > this.#target) this.#target = index;
-    if (this.#target <= this.#options.applied() || this.#armedAt !== undefined || this.#pulling) {
+    if (
+      this.#target <= this.#options.applied() ||
+      this.#appliedWhenArmed !== undefined ||
+      this.#pulling
+    ) {
       return;
     }
-    this.#arm(PATIENCE_MS);
+    this.#arm(PULL_DELAY_MS);
   }
 
   /** Records the archive's newest epoch, as named by a mark. */
-  heardEpoch(epoch: number): void {
+  recordEpoch(epoch: number): void {
     this.#epoch = Math.max(epoch, this.#epoch ?? 0);
   }
 
@@ -98,17 +102,17 @@ export class CatchUp {
   }
 
   #arm(delayMs: number): void {
-    this.#armedAt = this.#options.applied();
+    this.#appliedWhenArmed = this.#options.applied();
     this.#options.timers.after(delayMs, () => this.#check());
   }
 
   #check(): void {
-    const armedAt = this.#armedAt;
-    this.#armedAt = undefined;
+    const appliedWhenArmed = this.#appliedWhenArmed;
+    this.#appliedWhenArmed = undefined;
     const applied = this.#options.applied();
     if (this.#stopped || applied >= this.#target) return;
-    if (applied !== armedAt || this.#options.paused()) {
-      this.#arm(applied !== armedAt ? PATIENCE_MS : PAUSE_MS);
+    if (applied !== appliedWhenArmed || this.#options.paused()) {
+      this.#arm(applied !== appliedWhenArmed ? PULL_DELAY_MS : PAUSE_MS);
       return;
     }
     this.#pulling = true;
@@ -124,22 +128,22 @@ export class CatchUp {
 
   /** Pulls until the target is reached or no source has more. */
   async #pullAll(): Promise<void> {
-    let fruitless = 0;
+    let failedSources = 0;
     let cutAt: LogIndex | undefined;
     while (!this.#stopped && !this.#options.paused() && this.#options.applied() < this.#target) {
       const before = this.#options.applied();
       const firstIndex = await this.#pullOnce(logIndex(before + 1));
       if (this.#options.applied() !== before) {
-        fruitless = 0;
+        failedSources = 0;
         cutAt = undefined;
-        this.#cutRounds = 0;
+        this.#compactedRounds = 0;
         continue;
       }
-      const isCut = firstIndex !== undefined && firstIndex > before + 1;
-      if (isCut && (cutAt === undefined || firstIndex < cutAt)) cutAt = firstIndex;
-      this.#source = (this.#source + 1) % this.#sources;
-      fruitless += 1;
-      if (fruitless >= this.#sources) return this.#endRound(cutAt);
+      const isCompacted = firstIndex !== undefined && firstIndex > before + 1;
+      if (isCompacted && (cutAt === undefined || firstIndex < cutAt)) cutAt = firstIndex;
+      this.#source = (this.#source + 1) % this.#sourceCount;
+      failedSources += 1;
+      if (failedSources >= this.#sourceCount) return this.#endRound(cutAt);
     }
   }
 
@@ -150,14 +154,14 @@ export class CatchUp {
    */
   async #endRound(cutAt: LogIndex | undefined): Promise<void> {
     if (this.#options.archive !== undefined && this.#epoch === undefined) return;
-    this.#cutRounds = cutAt === undefined ? 0 : this.#cutRounds + 1;
-    if (cutAt === undefined || this.#cutRounds < CUT_ROUNDS) return;
-    this.#cutRounds = 0;
+    this.#compactedRounds = cutAt === undefined ? 0 : this.#compactedRounds + 1;
+    if (cutAt === undefined || this.#compactedRounds < ROUNDS_BEFORE_SNAPSHOT) return;
+    this.#compactedRounds = 0;
     await this.#options.overtaken(cutAt);
   }
 
   /** The number of sources: the consensus nodes, then the archive. */
-  get #sources(): number {
+  get #sourceCount(): number {
     const { pulls, archive } = this.#options;
     return pulls.nodes.length + (archive === undefined || !this.#epoch ? 0 : 1);
   }

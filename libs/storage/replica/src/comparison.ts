@@ -4,7 +4,7 @@
  *
  * The storage on the leader's node asks the others for their checksums. If a checksum differs, it
  * notifies all storages. Each storage then compares that slice itself (a recheck, requested by a
- * `look` message), and decides only about itself: it discards its data if that differs from the
+ * `result` message), and decides only about itself: it discards its data if that differs from the
  * majority's. So a faulty storage cannot get a correct one rebuilt.
  *
  * Invariants
@@ -60,7 +60,7 @@ export interface ComparisonOptions extends SliceSumsOptions {
   readonly onNotice: ((notice: ReplicaNotice) => void) | undefined;
 }
 
-interface Look {
+interface SliceResult {
   readonly revision: Revision;
   readonly standing: Standing;
   /** Whether a member answered with a different checksum. */
@@ -82,22 +82,22 @@ export const REST_MS = 30_000;
  * The pause before each slice. For state without revisions, it is also used to measure how fast
  * entries arrive.
  */
-const LEAD_MS = 100;
+const SLICE_PAUSE_MS = 100;
 const SLICE = { pairs: 10_000, bytes: 1024 * 1024 };
 /** A slice of the state without revisions is small, because it is summed in one step. */
 const SLICE_WITHOUT_REVISION = { pairs: 250, bytes: 64 * 1024 };
 /**
  * The oldest part of the history is not compared: it could be dropped before the sum is complete.
- * That part is 1 / `LEFT_OUT` of the history.
+ * That part is 1 / `SKIPPED_HISTORY_DIVISOR` of the history.
  */
-const LEFT_OUT = 8;
-/** A peer's timeout is `LATE_MS` plus `LATE_TIMES` times the duration of the last local checksum. */
-const LATE_MS = 2_500;
-const LATE_TIMES = 4;
+const SKIPPED_HISTORY_DIVISOR = 8;
+/** A peer's timeout is `PEER_TIMEOUT_MS` plus `PEER_TIMEOUT_FACTOR` times the duration of the last local checksum. */
+const PEER_TIMEOUT_MS = 2_500;
+const PEER_TIMEOUT_FACTOR = 4;
 /** The number of attempts per slice before the pass skips it. */
 const TRIES_MAX = 5;
 /** The number of comparisons that must agree before a storage discards its data. */
-const LOOKS = 2;
+const RECHECKS = 2;
 /**
  * How many reminders a storage sends to the others while there is no majority, and the pause
  * between them.
@@ -105,20 +105,20 @@ const LOOKS = 2;
 const REMINDERS = 20;
 const REMINDER_MS = 3_000;
 /** How long the second recheck waits for a new revision. */
-const NEWS_MS = 2_000;
+const NEW_REVISION_WAIT_MS = 2_000;
 
 export class Comparison {
   readonly counters: ComparisonCounters = { slices: 0, differences: 0, passedAtMs: 0 };
   readonly #options: ComparisonOptions;
   readonly #sums: SliceSums;
-  #isBesideLeader = false;
-  #isPassing = false;
-  #isLooking = false;
+  #isOnLeaderNode = false;
+  #isRunningPasses = false;
+  #isRechecking = false;
   /** How long the last local checksum took. */
-  #ownMs = 0;
+  #localSumMs = 0;
   readonly #startedAtMs: number;
   /** When this storage found that there is no majority. */
-  #aloneAtMs = 0;
+  #noMajoritySinceMs = 0;
   /** Callbacks that end the current pauses early. */
   readonly #pauses = new Set<() => void>();
   #stopped = false;
@@ -138,13 +138,13 @@ export class Comparison {
    * Called for each mark (the leader's commit announcement). Only the storage on the leader's node
    * runs passes, so that job moves with the leadership.
    */
-  heardLeader(isBeside: boolean): void {
-    this.#isBesideLeader = isBeside;
-    if (this.#isPassing || !this.#compares) return;
-    this.#isPassing = true;
+  heardLeader(isOnLeaderNode: boolean): void {
+    this.#isOnLeaderNode = isOnLeaderNode;
+    if (this.#isRunningPasses || !this.#shouldCompare) return;
+    this.#isRunningPasses = true;
     this.#passes()
       .catch((error: unknown) => this.#options.served.failed(error))
-      .finally(() => (this.#isPassing = false));
+      .finally(() => (this.#isRunningPasses = false));
   }
 
   onRequest(message: BusMessage): void {
@@ -157,7 +157,7 @@ export class Comparison {
   }
 
   async #serve(message: BusMessage, request: CompareRequest): Promise<void> {
-    if (request.kind === 'look') await this.#look(request.from, request.revision);
+    if (request.kind === 'look') await this.#recheck(request.from, request.revision);
     else await this.#answer(message, request);
   }
 
@@ -167,7 +167,7 @@ export class Comparison {
     let reply: CompareReply = { kind: 'unavailable' };
     if (sum !== undefined) reply = { kind: 'sum', pairs: sum.pairs, hash: sum.hash };
     else if (hasNoMajority()) {
-      const sinceMs = Math.floor(clock.monotonicMs() - this.#aloneAtMs);
+      const sinceMs = Math.floor(clock.monotonicMs() - this.#noMajoritySinceMs);
       reply = { kind: 'no-majority', sinceMs };
     }
     message.respond(frames.seal(FrameKind.compareReply, term(0), encodeCompareReply(reply)));
@@ -175,15 +175,15 @@ export class Comparison {
 
   // --- passes -----------------------------------------------------------------------------------
 
-  get #compares(): boolean {
+  get #shouldCompare(): boolean {
     const { members, served, restMs } = this.#options;
-    if (!this.#isBesideLeader || this.#stopped || members() < 2 || restMs === Infinity)
+    if (!this.#isOnLeaderNode || this.#stopped || members() < 2 || restMs === Infinity)
       return false;
     return served.serves() && served.stateMachine().featureLevel >= COMPARING_LEVEL;
   }
 
   async #passes(): Promise<void> {
-    while (this.#compares) {
+    while (this.#shouldCompare) {
       if (await this.#pass()) this.counters.passedAtMs = this.#options.clock.wallMs();
       await this.#pause(this.#options.restMs);
     }
@@ -194,35 +194,35 @@ export class Comparison {
     let from: Uint8Array | undefined = STATE_START;
     let isWhole = true;
     while (from !== undefined) {
-      const look = await this.#compareSlice(from);
-      if (look === undefined) return false;
-      if (look.standing === 'majority') this.counters.slices += 1;
+      const result = await this.#compareSlice(from);
+      if (result === undefined) return false;
+      if (result.standing === 'majority') this.counters.slices += 1;
       else isWhole = false;
-      from = look.next;
+      from = result.next;
     }
     return isWhole;
   }
 
   /** Undefined if this storage cannot continue with the pass. */
-  async #compareSlice(from: Uint8Array): Promise<Look | undefined> {
-    let last: Look | undefined;
-    for (let tries = 0; tries < TRIES_MAX && this.#compares; tries++) {
-      const look = await this.#compare(from);
-      last = look ?? last;
-      if (look?.differs === true) {
-        await this.#notifyAll(from, look.revision);
-        return look;
+  async #compareSlice(from: Uint8Array): Promise<SliceResult | undefined> {
+    let last: SliceResult | undefined;
+    for (let tries = 0; tries < TRIES_MAX && this.#shouldCompare; tries++) {
+      const result = await this.#compare(from);
+      last = result ?? last;
+      if (result?.differs === true) {
+        await this.#notifyAll(from, result.revision);
+        return result;
       }
-      if (look?.standing === 'majority') return look;
+      if (result?.standing === 'majority') return result;
     }
-    return this.#compares ? last : undefined;
+    return this.#shouldCompare ? last : undefined;
   }
 
   async #notifyAll(from: Uint8Array, at: Revision): Promise<void> {
     this.counters.differences += 1;
     this.#options.onNotice?.({ kind: 'differing' });
     this.#notifyPeers(from, at);
-    await this.#look(from, at);
+    await this.#recheck(from, at);
   }
 
   #notifyPeers(from: Uint8Array, at: Revision): void {
@@ -239,21 +239,21 @@ export class Comparison {
   // --- rechecks ---------------------------------------------------------------------------------
 
   /** The slice differed between storages at revision `at`. Finds out whether the data here is wrong. */
-  async #look(from: Uint8Array, at: Revision): Promise<void> {
-    if (this.#isLooking) return;
-    this.#isLooking = true;
+  async #recheck(from: Uint8Array, at: Revision): Promise<void> {
+    if (this.#isRechecking) return;
+    this.#isRechecking = true;
     try {
-      const standing = await this.#lastingStanding(from, at);
+      const standing = await this.#confirmedStanding(from, at);
       const { onWrong } = this.#options;
       if (standing === 'minority') {
         onWrong(new DifferingError('the data here is not that of a majority of the storages'));
       } else if (standing === 'no-majority') {
-        this.#aloneAtMs = this.#options.clock.monotonicMs();
+        this.#noMajoritySinceMs = this.#options.clock.monotonicMs();
         onWrong(new NoMajorityError('no majority of the storages has the same data'));
         await this.#remind(from, at);
       }
     } finally {
-      this.#isLooking = false;
+      this.#isRechecking = false;
     }
   }
 
@@ -269,39 +269,39 @@ export class Comparison {
     }
   }
 
-  async #lastingStanding(from: Uint8Array, at: Revision): Promise<Standing> {
+  async #confirmedStanding(from: Uint8Array, at: Revision): Promise<Standing> {
     let standing: Standing = 'undecided';
     let seenAt = at;
-    for (let looks = 0; looks < LOOKS; looks++) {
-      await this.#laterThan(seenAt);
-      const look = await this.#compare(from);
-      if (look === undefined || this.#stopped) return 'undecided';
-      ({ standing, revision: seenAt } = look);
+    for (let rechecks = 0; rechecks < RECHECKS; rechecks++) {
+      await this.#waitForRevisionAfter(seenAt);
+      const result = await this.#compare(from);
+      if (result === undefined || this.#stopped) return 'undecided';
+      ({ standing, revision: seenAt } = result);
       if (standing === 'majority' || standing === 'undecided') return standing;
     }
     return standing;
   }
 
   /** Waits for another revision. Without a write, the same one is compared again. */
-  #laterThan(seen: Revision): Promise<void> {
+  #waitForRevisionAfter(seen: Revision): Promise<void> {
     const { waiters, served } = this.#options;
     const awaited = { index: logIndex(0), revision: revision(seen + 1) };
     return new Promise((resolve) => {
       if (this.#stopped || served.reached().revision > seen) resolve();
-      else if (!waiters.add(awaited, NEWS_MS, () => resolve())) resolve();
+      else if (!waiters.add(awaited, NEW_REVISION_WAIT_MS, () => resolve())) resolve();
     });
   }
 
   /** Undefined if this storage cannot compute its own sum. */
-  async #compare(from: Uint8Array): Promise<Look | undefined> {
+  async #compare(from: Uint8Array): Promise<SliceResult | undefined> {
     const { peers, members, clock } = this.#options;
     const request = await this.#requestFor(from);
     if (request === undefined) return undefined;
     const startMs = clock.monotonicMs();
-    const timeoutMs = LATE_MS + LATE_TIMES * this.#ownMs;
+    const timeoutMs = PEER_TIMEOUT_MS + PEER_TIMEOUT_FACTOR * this.#localSumMs;
     const asked = peers().map((node) => this.#ask(node, request, timeoutMs));
     const sum = await this.#sums.sumOf(request);
-    this.#ownMs = clock.monotonicMs() - startMs;
+    this.#localSumMs = clock.monotonicMs() - startMs;
     const answers = await Promise.all(asked);
     if (sum === undefined) return undefined;
     const own = `${sum.pairs} ${sum.hash}`;
@@ -317,12 +317,12 @@ export class Comparison {
   async #requestFor(from: Uint8Array): Promise<SumRequest | undefined> {
     const { served, clusterTag } = this.#options;
     const { index: before } = served.reached();
-    await this.#pause(LEAD_MS);
+    await this.#pause(SLICE_PAUSE_MS);
     const tag = clusterTag();
     if (tag === undefined || !served.serves()) return undefined;
     const { index } = served.reached();
     const { revision: now, oldest } = served.stateMachine().retained;
-    const leftOut = Math.ceil((now - oldest) / LEFT_OUT);
+    const leftOut = Math.ceil((now - oldest) / SKIPPED_HISTORY_DIVISOR);
     const isExact = hasNoRevision(from);
     return {
       kind: 'sum',
@@ -348,9 +348,9 @@ export class Comparison {
       if (received?.frame.sender.name !== node) return undefined;
       const { body } = received;
       if (body.kind === 'sum') return `${body.pairs} ${body.hash}`;
-      const isForUs =
+      const isSinceOurStart =
         body.kind === 'no-majority' && clock.monotonicMs() - body.sinceMs > this.#startedAtMs;
-      return isForUs ? `none with ${node}` : undefined;
+      return isSinceOurStart ? `none with ${node}` : undefined;
     } catch (error) {
       if (error instanceof BusError) return undefined;
       throw error;

@@ -45,7 +45,7 @@ export class ConsensusPulls {
   }
 
   /** Updates the nodes to pull from with the members named by a mark. */
-  heardMembers(members: readonly NodeId[]): void {
+  updateMembers(members: readonly NodeId[]): void {
     const own = this.#options.nodes.slice(0, 1);
     this.#nodes = [...own, ...members.filter((node) => !own.includes(node))];
   }

@@ -12,13 +12,13 @@ const BYTES_MAX = 16 * 1024 * 1024;
  * An entry that waits to be applied. `routes` names the gateways that wait for its outcomes, and is
  * empty for pulled entries.
  */
-export interface Arrived {
+export interface PendingEntry {
   readonly entry: LogEntry;
   readonly routes: readonly OutcomeRoute[];
 }
 
 export class EntryBuffer {
-  readonly #entries = new Map<LogIndex, Arrived>();
+  readonly #entries = new Map<LogIndex, PendingEntry>();
   readonly #bytesMax: number;
   #bytes = 0;
 
@@ -26,16 +26,16 @@ export class EntryBuffer {
     this.#bytesMax = bytesMax;
   }
 
-  hold(arrived: Arrived): void {
-    const { index, body } = arrived.entry;
+  hold(pending: PendingEntry): void {
+    const { index, body } = pending.entry;
     if (this.#entries.has(index)) return;
     if (this.#entries.size >= ENTRIES_MAX || this.#bytes + body.length > this.#bytesMax) return;
-    this.#entries.set(index, arrived);
+    this.#entries.set(index, pending);
     this.#bytes += body.length;
   }
 
   /** Takes the entry after `applied`, if it is here. Drops all entries at or below `applied`. */
-  takeAfter(applied: LogIndex): Arrived | undefined {
+  takeAfter(applied: LogIndex): PendingEntry | undefined {
     if (this.#entries.size === 0) return undefined;
     for (const index of this.#entries.keys()) if (index <= applied) this.#remove(index);
     return this.#remove(logIndex(applied + 1));
@@ -47,11 +47,11 @@ export class EntryBuffer {
     this.#bytes = 0;
   }
 
-  #remove(index: LogIndex): Arrived | undefined {
-    const arrived = this.#entries.get(index);
-    if (arrived === undefined) return undefined;
+  #remove(index: LogIndex): PendingEntry | undefined {
+    const pending = this.#entries.get(index);
+    if (pending === undefined) return undefined;
     this.#entries.delete(index);
-    this.#bytes -= arrived.entry.body.length;
-    return arrived;
+    this.#bytes -= pending.entry.body.length;
+    return pending;
   }
 }

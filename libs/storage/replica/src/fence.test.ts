@@ -7,7 +7,7 @@ const STEPS: Readonly<Record<string, (fence: Fence) => unknown>> = {
   'fence, keeping': (fence) => fence.fence(why, true),
   'fence, empty': (fence) => fence.fence(why, false),
   attend: (fence) => fence.state.kind === 'found' && fence.attend(),
-  'let pull': (fence) => !fence.keeps && fence.letPull(),
+  'let pull': (fence) => !fence.keeps && fence.startPulling(),
   'caught up': (fence) => fence.caughtUp(),
   'begin replacing': (fence) => fence.beginReplacing(),
   'end replacing': (fence) => fence.endReplacing(),
@@ -58,7 +58,7 @@ test('without a snapshot the replica is emptied, pulls, and is sound when it has
   expect(fence.caughtUp()).toBe(false);
   expect(fence.replaced('nothing')).toBe(false);
   expect(may(fence)).toBe('takes');
-  fence.letPull();
+  fence.startPulling();
   expect(may(fence)).toBe('takes pulls');
   expect(fence.why).toBe(why);
   expect(fence.caughtUp()).toBe(true);
@@ -69,14 +69,14 @@ test('the log is never applied to kept data', () => {
   const fence = new Fence();
   fence.fence(why, true);
   fence.attend();
-  expect(() => fence.letPull()).toThrow('the log is applied to what is damaged');
+  expect(() => fence.startPulling()).toThrow('the log is applied to what is damaged');
 });
 
 test('a replica that pulls becomes sound also by a snapshot that arrives first', () => {
   const fence = new Fence();
   fence.fence(why, false);
   fence.attend();
-  fence.letPull();
+  fence.startPulling();
   expect(fence.replaced('snapshot')).toBe(true);
 });
 

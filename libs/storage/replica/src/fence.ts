@@ -84,7 +84,7 @@ export class Fence {
   }
 
   /** Called when no snapshot is available. Switches to pulling the log, unless more damage was found. */
-  letPull(): void {
+  startPulling(): void {
     if (this.#state.kind !== 'asking') return;
     assert(!this.#state.keeps, 'the log is applied to what is damaged');
     this.#state = { kind: 'pulling', why: this.#state.why };

@@ -26,9 +26,9 @@ export function homeOutcomes(
   { batches, result }: Applied,
 ): readonly HomeOutcomes[] {
   const messages: (HomeOutcomes & { bytes: number })[] = [];
-  for (const [place, route] of routes.entries()) {
-    const batch = batches[place];
-    const bytes = result.encoded[place];
+  for (const [batchIndex, route] of routes.entries()) {
+    const batch = batches[batchIndex];
+    const bytes = result.encoded[batchIndex];
     if (route.home !== home || batch === undefined || bytes === undefined) continue;
     const { gateway } = route;
     const { session, batchNo } = batch;

@@ -30,7 +30,7 @@ export interface QueryServerOptions {
 }
 
 /** A query whose index and revision were reached. */
-interface Ready {
+interface ReadyQuery {
   readonly message: BusMessage;
   readonly request: QueryRequest;
   readonly awaited: Awaited;
@@ -38,7 +38,7 @@ interface Ready {
   readonly deadlineMs: number;
 }
 
-const NOTHING = new Uint8Array(0);
+const EMPTY_BYTES = new Uint8Array(0);
 
 export class QueryServer {
   readonly #options: QueryServerOptions;
@@ -66,12 +66,12 @@ export class QueryServer {
     });
   }
 
-  #enqueue(ready: Ready): void {
-    const takes = this.#queue.later((startMs) => this.#answer(ready, startMs));
-    if (!takes) this.#refuse(ready.message, ReadStatus.overloaded);
+  #enqueue(ready: ReadyQuery): void {
+    const isQueued = this.#queue.later((startMs) => this.#answer(ready, startMs));
+    if (!isQueued) this.#refuse(ready.message, ReadStatus.overloaded);
   }
 
-  #answer({ message, request, awaited, deadlineMs }: Ready, startMs: number): void {
+  #answer({ message, request, awaited, deadlineMs }: ReadyQuery, startMs: number): void {
     const { served, clock } = this.#options;
     if (startMs >= deadlineMs || !isReached(served, awaited)) {
       this.#refuse(message, ReadStatus.behind);
@@ -96,7 +96,7 @@ export class QueryServer {
 
   #refuse(message: BusMessage, status: ReadStatus): void {
     const { revision } = this.#options.served.stateMachine();
-    this.#reply(message, encodeQueryReply({ status, revision, result: NOTHING }));
+    this.#reply(message, encodeQueryReply({ status, revision, result: EMPTY_BYTES }));
   }
 
   #reply(message: BusMessage, body: Uint8Array): void {

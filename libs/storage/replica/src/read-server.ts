@@ -33,7 +33,7 @@ import { isReached, type Served, whenReached } from './served.ts';
 import type { Awaited, Waiters } from './waiters.ts';
 
 const OUTCOME_WAIT_MS = 1_000;
-const NOTHING = new Uint8Array(0);
+const EMPTY_BYTES = new Uint8Array(0);
 
 export class ReadServer {
   readonly #frames: FrameCodec;
@@ -113,7 +113,7 @@ export class ReadServer {
     try {
       return this.#read(read);
     } catch (error) {
-      if (this.#served.confine(error)) return { kind: AnswerKind.failed, bytes: NOTHING };
+      if (this.#served.confine(error)) return { kind: AnswerKind.failed, bytes: EMPTY_BYTES };
       throw error;
     }
   }
@@ -129,9 +129,9 @@ export class ReadServer {
         // receives the bytes without serialization.
         return { kind: AnswerKind.found, bytes: pooledCopy(found.record) };
       case 'not-found':
-        return { kind: AnswerKind.notFound, bytes: NOTHING };
+        return { kind: AnswerKind.notFound, bytes: EMPTY_BYTES };
       case 'future':
-        return { kind: AnswerKind.future, bytes: NOTHING };
+        return { kind: AnswerKind.future, bytes: EMPTY_BYTES };
       case 'compacted':
         return {
           kind: AnswerKind.compacted,
@@ -197,7 +197,7 @@ export class ReadServer {
     const others = query.batches.slice(found.length);
     const batches = [
       ...found,
-      ...others.map((batchNo) => ({ batchNo, status: OutcomeStatus.behind, bytes: NOTHING })),
+      ...others.map((batchNo) => ({ batchNo, status: OutcomeStatus.behind, bytes: EMPTY_BYTES })),
     ];
     message.respond(this.#frames.wrap(OUTCOMES, term(0), { session: query.session, batches }));
   }
@@ -205,9 +205,9 @@ export class ReadServer {
   #storedOutcome(session: number, batchNo: number): BatchOutcomeBytes {
     const stored = this.#served.stateMachine().storedOutcome(session, batchNo);
     if (stored === 'not-applied')
-      return { batchNo, status: OutcomeStatus.notApplied, bytes: NOTHING };
+      return { batchNo, status: OutcomeStatus.notApplied, bytes: EMPTY_BYTES };
     if (stored === 'unknown-session') {
-      return { batchNo, status: OutcomeStatus.unknownSession, bytes: NOTHING };
+      return { batchNo, status: OutcomeStatus.unknownSession, bytes: EMPTY_BYTES };
     }
     return { batchNo, status: OutcomeStatus.decided, bytes: stored };
   }

@@ -21,7 +21,7 @@ export interface RebuildOptions {
 
 /** The pause between two attempts, including while no storage has a sufficient snapshot. */
 const PAUSE_MS = 1_000;
-const FAILED_LATELY_MS = 10_000;
+const RECENT_FAILURE_MS = 10_000;
 /** The maximum number of transfers from one source within an attempt. */
 const TRANSFERS_MAX = 32;
 const INTERRUPTIONS: ReadonlySet<ReceiveOutcome> = new Set([
@@ -88,7 +88,7 @@ export class Rebuild {
     const { peers, clock, clusterTag, applied } = this.#options;
     // A snapshot must end above what is applied here.
     const minIndex = logIndex(Math.max(from, applied() + 1));
-    const sources = this.#inTurn(peers.sources(minIndex, clock.monotonicMs()));
+    const sources = this.#recentFailuresLast(peers.sources(minIndex, clock.monotonicMs()));
     if (sources.length === 0) this.waits += 1;
     for (const source of sources) {
       const tag = clusterTag();
@@ -121,13 +121,13 @@ export class Rebuild {
     }
   }
 
-  #inTurn(sources: readonly NodeId[]): readonly NodeId[] {
+  #recentFailuresLast(sources: readonly NodeId[]): readonly NodeId[] {
     const now = this.#options.clock.monotonicMs();
-    const failed = (node: NodeId): number => {
+    const failureTime = (node: NodeId): number => {
       const at = this.#failedAtMs.get(node);
-      return at === undefined || now - at > FAILED_LATELY_MS ? 0 : at;
+      return at === undefined || now - at > RECENT_FAILURE_MS ? 0 : at;
     };
-    return sources.toSorted((a, b) => failed(a) - failed(b));
+    return sources.toSorted((a, b) => failureTime(a) - failureTime(b));
   }
 
   #pause(): Promise<void> {

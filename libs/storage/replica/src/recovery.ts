@@ -64,9 +64,9 @@ export class Recovery {
   readonly #missingKeys = new Set<string>();
   #needs: LogIndex | undefined;
   /** Whether files of an unfinished transfer may be left over, possibly from an earlier process. */
-  #hasRests = true;
+  #mayHaveLeftovers = true;
   #isRunning = false;
-  #attendedAtMs: number | undefined;
+  #lastRecoveryAtMs: number | undefined;
   #stopped = false;
 
   constructor(options: RecoveryOptions) {
@@ -138,24 +138,24 @@ export class Recovery {
   fenceOff(why: Error, keeps: boolean): void {
     const { onNotice, onFatal, withdraw, changed } = this.#options;
     this.fence.fence(why, keeps);
-    const isRebuilt = !(why instanceof NoMajorityError);
-    onNotice?.({ kind: isRebuilt ? 'fenced' : 'no-majority', reason: why.message });
+    const canRebuild = !(why instanceof NoMajorityError);
+    onNotice?.({ kind: canRebuild ? 'fenced' : 'no-majority', reason: why.message });
     withdraw();
     changed();
     this.#rebuild.giveUp();
     // Without a majority, nothing is rebuilt: the other storages are no better, and most of them
     // may not have noticed yet.
-    if (!isRebuilt) this.#options.store.fence(why).catch(onFatal);
+    if (!canRebuild) this.#options.store.fence(why).catch(onFatal);
     else if (!this.#isRunning) this.#run().catch(onFatal);
   }
 
   /** Called when the replica has applied all entries that it knows to be committed. */
   caughtUp(): void {
     if (!this.fence.pulls || this.#rebuild.isRunning) return;
-    if (this.fence.caughtUp()) this.#becameSound();
+    if (this.fence.caughtUp()) this.#onRebuilt();
     this.#needs = undefined;
-    if (!this.#hasRests) return;
-    this.#hasRests = false;
+    if (!this.#mayHaveLeftovers) return;
+    this.#mayHaveLeftovers = false;
     const { store, failed } = this.#options;
     store.dropIncoming().catch(failed);
   }
@@ -188,13 +188,13 @@ export class Recovery {
       // Check again: the replica may have been fenced meanwhile, or an earlier attempt may have
       // succeeded.
       if (!this.#isAsking) return;
-      const isLogsTurn = tries >= FENCED_TRIES && (first === 1 || !this.fence.keeps);
-      if (isLogsTurn) {
+      const shouldPullLog = tries >= FENCED_TRIES && (first === 1 || !this.fence.keeps);
+      if (shouldPullLog) {
         if (this.fence.keeps) await this.#replace('nothing', () => store.setAside(why));
-        this.fence.letPull();
+        this.fence.startPulling();
         return;
       }
-      await this.#rebuild.attempt(this.#sufficient(first)).catch(failed);
+      await this.#rebuild.attempt(this.#snapshotIndexMin(first)).catch(failed);
     }
   }
 
@@ -206,16 +206,16 @@ export class Recovery {
    * The lowest index at which a snapshot may end to replace the data here, if the log begins at `first`. Entries that were
    * removed by log compaction may exist only here, so the data is not given up for a snapshot that lacks some of them.
    */
-  #sufficient(first: LogIndex | undefined): LogIndex {
+  #snapshotIndexMin(first: LogIndex | undefined): LogIndex {
     if (first !== undefined) return logIndex(first - 1);
     return logIndex(this.fence.keeps ? Number.MAX_SAFE_INTEGER : 0);
   }
 
   async #pause(): Promise<void> {
     const { clock, timers } = this.#options;
-    const before = this.#attendedAtMs;
-    this.#attendedAtMs = clock.monotonicMs();
-    if (before === undefined || this.#attendedAtMs - before > FENCE_PAUSE_MS) return;
+    const before = this.#lastRecoveryAtMs;
+    this.#lastRecoveryAtMs = clock.monotonicMs();
+    if (before === undefined || this.#lastRecoveryAtMs - before > FENCE_PAUSE_MS) return;
     await new Promise<void>((resolve) => void timers.after(FENCE_PAUSE_MS, resolve));
   }
 
@@ -230,12 +230,12 @@ export class Recovery {
       renew();
       this.fence.endReplacing();
     }
-    if (this.fence.replaced(by)) this.#becameSound();
+    if (this.fence.replaced(by)) this.#onRebuilt();
     changed();
     resume();
   }
 
-  #becameSound(): void {
+  #onRebuilt(): void {
     const { store, changed, failed, onNotice } = this.#options;
     store.unfence().catch(failed);
     onNotice?.({ kind: 'rebuilt', index: store.applied.index });
@@ -244,7 +244,7 @@ export class Recovery {
 
   #need(from: LogIndex | undefined): void {
     this.#needs = from;
-    if (from !== undefined) this.#hasRests = true;
+    if (from !== undefined) this.#mayHaveLeftovers = true;
     this.#options.changed();
   }
 }

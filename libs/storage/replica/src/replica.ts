@@ -50,7 +50,7 @@ import { Beacons } from './beacons.ts';
 import { CatchUp } from './catch-up.ts';
 import { Comparison, type ComparisonCounters, REST_MS } from './comparison.ts';
 import { ConsensusPulls } from './consensus-pulls.ts';
-import { type Arrived, EntryBuffer } from './entry-buffer.ts';
+import { type PendingEntry, EntryBuffer } from './entry-buffer.ts';
 import { EntryPace } from './entry-pace.ts';
 import type { Fence } from './fence.ts';
 import { homeOutcomes } from './home-outcomes.ts';
@@ -103,10 +103,10 @@ export class Replica {
   #stateMachine: StateMachine;
   #applier: Applier;
   readonly #waiters: Waiters;
-  readonly #ahead: EntryBuffer;
+  readonly #buffer: EntryBuffer;
   readonly #pace: EntryPace;
   #pulled = new PulledOutcomes();
-  readonly #accusers = new Accusers();
+  readonly #mismatches = new Accusers();
   readonly #sessionNames = new SessionNames();
   readonly #pulls: ConsensusPulls;
   readonly #catchUp: CatchUp;
@@ -123,7 +123,7 @@ export class Replica {
   /** When the last mark from this replica's cluster was received. */
   #markedAtMs = Number.NEGATIVE_INFINITY;
   #mark: Mark | undefined;
-  #foreign = false;
+  #hasForeignData = false;
   #resuming = false;
   #flushing = false;
   #started = false;
@@ -134,8 +134,8 @@ export class Replica {
   constructor(options: ReplicaOptions) {
     const { lanes, store, clock, timers, incarnation } = options;
     this.#options = options;
-    this.#ahead = new EntryBuffer(options.aheadBytesMax);
-    this.#pace = new EntryPace(options.store, clock, timers, () => this.#applyHeld());
+    this.#buffer = new EntryBuffer(options.aheadBytesMax);
+    this.#pace = new EntryPace(options.store, clock, timers, () => this.#applyBuffered());
     this.#clusterTag = options.clusterTag;
     this.#frames = new FrameCodec({
       cluster: options.cluster,
@@ -379,10 +379,10 @@ export class Replica {
     }
     if (live.entry.index === applied.index + 1 && this.#isReadyFor(live.entry)) {
       this.#apply(live);
-      this.#applyHeld();
+      this.#applyBuffered();
     } else {
-      this.#ahead.hold(live);
-      this.#applyHeld();
+      this.#buffer.hold(live);
+      this.#applyBuffered();
       this.#catchUp.need(live.entry.index);
     }
   }
@@ -394,11 +394,11 @@ export class Replica {
     // Why: a node that is refused membership, for example because it lacks the master key, must not
     // have fetched the data.
     if (this.#clusterTag === undefined && !mark.members.includes(this.#options.node)) return;
-    if (!this.#isOurs(mark, received.frame.sender.name)) return;
+    if (!this.#acceptsMark(mark, received.frame.sender.name)) return;
     const { applied } = this.#options.store;
     this.#mark = mark;
-    this.#catchUp.heardEpoch(mark.epoch);
-    this.#pulls.heardMembers(mark.members);
+    this.#catchUp.recordEpoch(mark.epoch);
+    this.#pulls.updateMembers(mark.members);
     const differs = mark.commitIndex === applied.index && mark.chain !== applied.chain;
     if (differs && this.#takes) {
       this.failed(new DivergedError(`the chain at ${applied.index} is not the leader's: rebuild`));
@@ -406,7 +406,7 @@ export class Replica {
     }
     this.#flushTo(mark.flushTo);
     this.#catchUp.need(mark.commitIndex);
-    this.#whenCaughtUp();
+    this.#checkCaughtUp();
     this.#beacons.answerMark(mark.restMs);
     const { name: leader } = received.frame.sender;
     this.#comparison.heardLeader(leader === this.#options.node);
@@ -437,7 +437,7 @@ export class Replica {
 
   /** Whether the store may be read and written: only while this storage follows its own cluster. */
   get #takes(): boolean {
-    const isOurs = !this.#foreign && this.#clusterTag !== undefined;
+    const isOurs = !this.#hasForeignData && this.#clusterTag !== undefined;
     return isOurs && !this.#stopped && this.#fence.takes;
   }
 
@@ -462,11 +462,11 @@ export class Replica {
    * Whether this storage serves and can receive requests. Beacons use the control lane, so they are
    * sent even when no request can arrive.
    */
-  get #canBeAsked(): boolean {
+  get #isAvailable(): boolean {
     return this.#serves && this.#options.lanes.data.status === 'connected';
   }
 
-  #isOurs({ clusterTag, members }: Mark, leader: string): boolean {
+  #acceptsMark({ clusterTag, members }: Mark, leader: string): boolean {
     if (this.#clusterTag === undefined) {
       this.#clusterTag = clusterTag;
       this.#options.onNotice?.({ kind: 'cluster-learned', clusterTag });
@@ -474,7 +474,7 @@ export class Replica {
     }
     const nowMs = this.#options.clock.monotonicMs();
     if (this.#clusterTag === clusterTag) {
-      this.#foreign = false;
+      this.#hasForeignData = false;
       this.#markedAtMs = nowMs;
       return true;
     }
@@ -483,8 +483,8 @@ export class Replica {
     // cluster that it is not a member of.
     if (!members.includes(this.#options.node)) return false;
     if (nowMs - this.#markedAtMs < CLUSTER_FORGOTTEN_MS) return false;
-    if (!this.#foreign) this.#options.onNotice?.({ kind: 'foreign-data', leader });
-    this.#foreign = true;
+    if (!this.#hasForeignData) this.#options.onNotice?.({ kind: 'foreign-data', leader });
+    this.#hasForeignData = true;
     return false;
   }
 
@@ -499,7 +499,7 @@ export class Replica {
       const applied = this.#isNext(entry) ? this.#apply({ entry, routes: [] }, node) : undefined;
       if (applied !== undefined) this.#pulled.keep(entry, applied);
     }
-    this.#applyHeld();
+    this.#applyBuffered();
   }
 
   #isNext({ index }: LogEntry): boolean {
@@ -522,13 +522,13 @@ export class Replica {
    * Applies buffered entries once the gap before them is closed, as long as the store accepts
    * writes and this event-loop turn has time left.
    */
-  #applyHeld(): void {
+  #applyBuffered(): void {
     const { store } = this.#options;
     while (this.#takes && !store.stalled) {
-      const next = this.#ahead.takeAfter(store.applied.index);
+      const next = this.#buffer.takeAfter(store.applied.index);
       if (next === undefined) return;
       if (!this.#pace.hasTimeFor(next.entry, this.#stateMachine)) {
-        this.#ahead.hold(next);
+        this.#buffer.hold(next);
         return;
       }
       this.#apply(next);
@@ -540,7 +540,7 @@ export class Replica {
       .whenWritable()
       .then(() => {
         this.#resuming = false;
-        this.#applyHeld();
+        this.#applyBuffered();
       })
       .catch((error: unknown) => this.failed(error));
   }
@@ -549,7 +549,7 @@ export class Replica {
    * Returns undefined if the entry was not applied. For a pulled entry, `node` is the consensus
    * process that sent it.
    */
-  #apply({ entry, routes }: Arrived, node?: NodeId): Applied | undefined {
+  #apply({ entry, routes }: PendingEntry, node?: NodeId): Applied | undefined {
     const { featureLevel } = this.#stateMachine;
     const startMs = this.#options.clock.monotonicMs();
     let applied: Applied;
@@ -566,11 +566,11 @@ export class Replica {
     if (this.#stateMachine.lastWork >= (this.#options.entryMonitor?.threshold ?? Infinity)) {
       this.#options.store.flush().catch((error: unknown) => this.failed(error));
     }
-    if (featureLevel < FEATURE_LEVEL) this.#heedLevel(featureLevel, routes, applied);
+    if (featureLevel < FEATURE_LEVEL) this.#reportFeatureLevel(featureLevel, routes, applied);
     if (routes.length > 0) this.#sendOutcomes(routes, applied);
     this.#waiters.reached(this.#reached());
     if (this.#stateMachine.isBehind) this.#beacons.behind();
-    this.#whenCaughtUp();
+    this.#checkCaughtUp();
     return applied;
   }
 
@@ -585,7 +585,7 @@ export class Replica {
   }
 
   /** Reports a higher feature level. Not called any more once the state has the level of this build. */
-  #heedLevel(before: number, routes: readonly OutcomeRoute[], applied: Applied): void {
+  #reportFeatureLevel(before: number, routes: readonly OutcomeRoute[], applied: Applied): void {
     this.#sessionNames.note(routes, applied);
     const { featureLevel: level, revision } = this.#stateMachine;
     if (level === before) return;
@@ -599,10 +599,10 @@ export class Replica {
    */
   #refuse(index: LogIndex, why: DivergedError, node: NodeId | undefined): void {
     this.counters.entriesRefused += 1;
-    this.#ahead.clear();
+    this.#buffer.clear();
     const { chain } = this.#options.store.applied;
     const isOurs =
-      node !== undefined && this.#accusers.accuse(node, chain, this.#pulls.nodes.length);
+      node !== undefined && this.#mismatches.accuse(node, chain, this.#pulls.nodes.length);
     if (isOurs) this.failed(why);
     else this.#catchUp.need(index);
   }
@@ -647,9 +647,9 @@ export class Replica {
       },
       changed: () => this.#beacons.publish(),
       resume: () => {
-        this.#applyHeld();
+        this.#applyBuffered();
         this.#catchUp.need(this.#catchUp.target);
-        this.#whenCaughtUp();
+        this.#checkCaughtUp();
       },
       onNotice,
       failed: (error) => this.failed(error),
@@ -665,10 +665,10 @@ export class Replica {
   }
 
   /** Called when this replica may have applied all that it knows to be committed. */
-  #whenCaughtUp(): void {
+  #checkCaughtUp(): void {
     const { applied } = this.#options.store;
-    const isThere = this.#mark !== undefined && applied.index >= this.#mark.commitIndex;
-    if (isThere && this.#takes) this.#recovery.caughtUp();
+    const isCaughtUp = this.#mark !== undefined && applied.index >= this.#mark.commitIndex;
+    if (isCaughtUp && this.#takes) this.#recovery.caughtUp();
   }
 
   // --- serving ----------------------------------------------------------------------------------
@@ -742,7 +742,7 @@ export class Replica {
               applied: store.applied.index,
               durable: store.durable.index,
               chain: store.applied.chain,
-              healthy: this.#canBeAsked,
+              healthy: this.#isAvailable,
               needs: this.#recovery.needs,
             },
       // A store that is damaged or being replaced must not be read.

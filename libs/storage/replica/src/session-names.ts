@@ -17,9 +17,9 @@ export class SessionNames {
    * send a batch's outcomes are guaranteed to receive its route, which names the gateway.
    */
   note(routes: readonly OutcomeRoute[], { batches, result }: Applied): void {
-    for (const [place, { session, batchNo }] of batches.entries()) {
-      const gateway = routes[place]?.gateway;
-      if (session === 0) this.#registered(result.encoded[place], batchNo);
+    for (const [batchIndex, { session, batchNo }] of batches.entries()) {
+      const gateway = routes[batchIndex]?.gateway;
+      if (session === 0) this.#registered(result.encoded[batchIndex], batchNo);
       else if (gateway !== undefined) this.#add({ id: session, gateway });
     }
   }

@@ -20,10 +20,10 @@ export interface SliceSumsOptions {
 
 const STEP_MS = 1;
 /** The share of the thread's time that one checksum may use: 1 %. */
-const SHARE = 0.01;
-const REST_MS_MIN = 10;
+const THREAD_SHARE = 0.01;
+const PAUSE_MS_MIN = 10;
 /** The longest pause after a step. A step may be slow only because the machine was busy with other work. */
-const REST_MS_MAX = 1_000;
+const PAUSE_MS_MAX = 1_000;
 /** Maximum number of concurrent checksums: one for each member of a large cluster, including this one. */
 const SUMS_MAX = 8;
 /** How long a checksum request waits for its index to be applied. */
@@ -53,26 +53,26 @@ export class SliceSums {
 
   async #sumOf(request: SumRequest): Promise<StateSum | undefined> {
     const { served, clock } = this.#options;
-    const begun = await this.#whenApplied(request, () => {
+    const started = await this.#whenApplied(request, () => {
       const machine = served.stateMachine();
       const sum = this.#canSum(request, machine) ? this.#begin(request) : undefined;
       return sum && { machine, sum };
     });
-    if (begun === undefined || hasNoRevision(request.from)) return begun?.sum;
+    if (started === undefined || hasNoRevision(request.from)) return started?.sum;
     for (;;) {
       const startMs = clock.monotonicMs();
-      const isDone = begun.sum.run(() => clock.monotonicMs() - startMs >= STEP_MS);
-      await this.#rest(clock.monotonicMs() - startMs);
-      if (isDone) return begun.sum;
-      if (!this.#canSum(request, begun.machine)) return undefined;
+      const isDone = started.sum.run(() => clock.monotonicMs() - startMs >= STEP_MS);
+      await this.#pauseAfterStep(clock.monotonicMs() - startMs);
+      if (isDone) return started.sum;
+      if (!this.#canSum(request, started.machine)) return undefined;
     }
   }
 
   /** Calls `begin` between two entries, as soon as the index is applied. */
-  #whenApplied<Begun>(
+  #whenApplied<Result>(
     { index }: SumRequest,
-    begin: () => Begun | undefined,
-  ): Promise<Begun | undefined> {
+    begin: () => Result | undefined,
+  ): Promise<Result | undefined> {
     const { served, waiters } = this.#options;
     return new Promise((resolve, reject) => {
       const done = (isReached: boolean): void => {
@@ -105,9 +105,9 @@ export class SliceSums {
     );
   }
 
-  #rest(workedMs: number): Promise<void> {
-    const neededMs = Math.max(REST_MS_MIN, workedMs / SHARE - workedMs);
-    const restMs = Math.min(neededMs, REST_MS_MAX);
-    return new Promise((resolve) => void this.#options.timers.after(restMs, resolve));
+  #pauseAfterStep(workedMs: number): Promise<void> {
+    const neededMs = Math.max(PAUSE_MS_MIN, workedMs / THREAD_SHARE - workedMs);
+    const pauseMs = Math.min(neededMs, PAUSE_MS_MAX);
+    return new Promise((resolve) => void this.#options.timers.after(pauseMs, resolve));
   }
 }

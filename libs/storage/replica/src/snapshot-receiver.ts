@@ -96,7 +96,7 @@ const LARGE_BYTES = 64 * 1024 * 1024;
 const MANIFEST_BYTES_MAX = 64 * 1024 * 1024;
 
 /** Thrown to end an attempt at any step. */
-class Ended extends Error {
+class AttemptAborted extends Error {
   override readonly name = 'Ended';
   readonly outcome: ReceiveOutcome;
 
@@ -140,7 +140,7 @@ export class SnapshotReceiver {
         const opened = await this.#open(source, clusterTag, from);
         const { position } = opened;
         transfer = opened.transfer;
-        if (position.index < from) throw new Ended(ReceiveOutcome.behind);
+        if (position.index < from) throw new AttemptAborted(ReceiveOutcome.behind);
         const incoming = await this.#fetchFiles(source, opened, generation);
         const mayRenew = round < ROUNDS_MAX && this.#isLarge(incoming);
         const base = mayRenew ? await this.#logBaseAbove(position.index) : undefined;
@@ -163,7 +163,7 @@ export class SnapshotReceiver {
 
   async #open(source: NodeId, clusterTag: number, minIndex: LogIndex): Promise<Opened> {
     const reply = await this.#ask(source, { kind: 'open', clusterTag, minIndex }, OPEN_TIMEOUT_MS);
-    if (reply.kind !== 'opened') throw new Ended(ReceiveOutcome.lost);
+    if (reply.kind !== 'opened') throw new AttemptAborted(ReceiveOutcome.lost);
     return reply;
   }
 
@@ -174,7 +174,8 @@ export class SnapshotReceiver {
 
   #checkWanted({ index }: LogPosition, generation: number): void {
     const isUseless = index <= this.#options.applied();
-    if (isUseless || generation !== this.#generation) throw new Ended(ReceiveOutcome.givenUp);
+    if (isUseless || generation !== this.#generation)
+      throw new AttemptAborted(ReceiveOutcome.givenUp);
   }
 
   /**
@@ -208,9 +209,9 @@ export class SnapshotReceiver {
     this.#checkWanted(position, generation);
     needs(logIndex(position.index + 1));
     await this.#confirm(position);
-    if (manifestBytes > MANIFEST_BYTES_MAX) throw new Ended(ReceiveOutcome.damaged);
+    if (manifestBytes > MANIFEST_BYTES_MAX) throw new AttemptAborted(ReceiveOutcome.damaged);
     const incoming = await store.receive(await manifestOf(manifestBytes, fetch));
-    if (!isSame(incoming.position, position)) throw new Ended(ReceiveOutcome.damaged);
+    if (!isSame(incoming.position, position)) throw new AttemptAborted(ReceiveOutcome.damaged);
     for (const file of incoming.files.keys()) await this.#receiveFile(incoming, file, fetch);
     return incoming;
   }
@@ -228,7 +229,7 @@ export class SnapshotReceiver {
       }
       if (await incoming.finish(file)) return;
     }
-    throw new Ended(ReceiveOutcome.damaged);
+    throw new AttemptAborted(ReceiveOutcome.damaged);
   }
 
   /** Checks the chain against the newest mark, or against the log of any consensus process at that index or the next. */
@@ -247,11 +248,11 @@ export class SnapshotReceiver {
       }
       const next = (await pulls.pull(node, logIndex(position.index + 1), 1))?.entries[0];
       if (next?.index !== position.index + 1) continue;
-      const { index, term: of, kind, body, chain } = next;
-      expectSame(chain, nextChain(position.chain, index, of, kind, body));
+      const { index, term: entryTerm, kind, body, chain } = next;
+      expectSame(chain, nextChain(position.chain, index, entryTerm, kind, body));
       return;
     }
-    throw new Ended(ReceiveOutcome.unconfirmed);
+    throw new AttemptAborted(ReceiveOutcome.unconfirmed);
   }
 
   async #piece(
@@ -268,7 +269,7 @@ export class SnapshotReceiver {
         const reply = await this.#ask(source, request, PIECE_TIMEOUT_MS);
         const isWhole = reply.kind === 'piece' && reply.bytes.length === length;
         // The file of the source is shorter than its manifest says.
-        if (!isWhole) throw new Ended(ReceiveOutcome.damaged);
+        if (!isWhole) throw new AttemptAborted(ReceiveOutcome.damaged);
         return reply.bytes;
       } catch (error) {
         const isLost = error instanceof BusError && error.code === 'TIMEOUT';
@@ -277,16 +278,16 @@ export class SnapshotReceiver {
     }
   }
 
-  /** Throws `Ended` for a refusal, and `BusError` when there is no answer. */
+  /** Throws `AttemptAborted` for a refusal, and `BusError` when there is no answer. */
   async #ask(source: NodeId, request: SnapshotRequest, timeoutMs: number): Promise<SnapshotReply> {
     const { bus, frames, subjects } = this.#options;
     const frame = frames.seal(FrameKind.snapshotRequest, term(0), encodeSnapshotRequest(request));
     const subject = subjects.storage(source, StorageOperation.snapshot);
     const answer = await bus.request(subject, frame, timeoutMs);
     const received = frames.receive(answer, FrameKind.snapshotReply, decodeSnapshotReply);
-    if (received?.frame.sender.name !== source) throw new Ended(ReceiveOutcome.lost);
+    if (received?.frame.sender.name !== source) throw new AttemptAborted(ReceiveOutcome.lost);
     const reply = received.body;
-    if (reply.kind === 'refused') throw new Ended(outcomeOfRefusal(reply.reason));
+    if (reply.kind === 'refused') throw new AttemptAborted(outcomeOfRefusal(reply.reason));
     return reply;
   }
 
@@ -308,8 +309,8 @@ async function manifestOf(bytes: number, fetch: Fetch): Promise<Uint8Array> {
   return manifest;
 }
 
-function expectSame(leaders: Chain, ours: Chain): void {
-  if (leaders !== ours) throw new Ended(ReceiveOutcome.diverged);
+function expectSame(leaderChain: Chain, snapshotChain: Chain): void {
+  if (leaderChain !== snapshotChain) throw new AttemptAborted(ReceiveOutcome.diverged);
 }
 
 function isSame(a: LogPosition, b: LogPosition): boolean {
@@ -330,7 +331,7 @@ function outcomeOfRefusal(reason: SnapshotRefusal): ReceiveOutcome {
 
 /** Maps an error to an outcome. Rethrows errors that are not the fault of a source. */
 function outcomeOf(error: unknown): ReceiveOutcome {
-  if (error instanceof Ended) return error.outcome;
+  if (error instanceof AttemptAborted) return error.outcome;
   if (error instanceof BusError) return ReceiveOutcome.lost;
   if (error instanceof KeyUnavailableError) return ReceiveOutcome.noKey;
   if (error instanceof DecodeError) return ReceiveOutcome.damaged;

@@ -115,7 +115,7 @@ export class SnapshotSender {
     }
     if (!serves(clusterTag)) return refused(SnapshotRefusal.unavailable);
     if (this.#transfers.size >= TRANSFERS_MAX) return refused(SnapshotRefusal.busy);
-    if (store.durable.index < minIndex && !(await this.#flushed(minIndex))) {
+    if (store.durable.index < minIndex && !(await this.#flushUpTo(minIndex))) {
       return refused(SnapshotRefusal.behind);
     }
     // Repeat both checks, because the state may have changed during the flush.
@@ -133,7 +133,7 @@ export class SnapshotSender {
   }
 
   /** Makes entries up to `minIndex` durable, if they are applied. Returns whether they are durable. */
-  async #flushed(minIndex: LogIndex): Promise<boolean> {
+  async #flushUpTo(minIndex: LogIndex): Promise<boolean> {
     const { store, timers } = this.#options;
     if (store.applied.index < minIndex) return false;
     let timer: Timer | undefined;

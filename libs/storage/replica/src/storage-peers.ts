@@ -5,42 +5,42 @@
 import { type Beacon, STORAGE_SILENT_MS } from '@kvstore/contract';
 import { type LogIndex, type NodeId } from '@kvstore/std';
 
-interface Heard {
+interface LastBeacon {
   readonly beacon: Beacon;
   readonly atMs: number;
 }
 
 export class StoragePeers {
-  readonly #own: NodeId;
-  readonly #heard = new Map<NodeId, Heard>();
+  readonly #self: NodeId;
+  readonly #lastBeacons = new Map<NodeId, LastBeacon>();
 
-  constructor(own: NodeId) {
-    this.#own = own;
+  constructor(self: NodeId) {
+    this.#self = self;
   }
 
   hear(node: NodeId, beacon: Beacon, nowMs: number): void {
-    if (node !== this.#own) this.#heard.set(node, { beacon, atMs: nowMs });
+    if (node !== this.#self) this.#lastBeacons.set(node, { beacon, atMs: nowMs });
   }
 
   /** Storages that sent a beacon recently, whether they serve or not. */
   heard(nowMs: number): readonly NodeId[] {
-    this.#forget(nowMs);
-    return [...this.#heard.keys()];
+    this.#dropSilent(nowMs);
+    return [...this.#lastBeacons.keys()];
   }
 
   /** Storages that serve and have applied `minIndex`, the highest durable index first. */
   sources(minIndex: LogIndex, nowMs: number): readonly NodeId[] {
-    this.#forget(nowMs);
-    return [...this.#heard]
+    this.#dropSilent(nowMs);
+    return [...this.#lastBeacons]
       .filter(([, { beacon }]) => beacon.healthy)
       .filter(([, { beacon }]) => beacon.applied >= minIndex)
       .toSorted(([a, one], [b, two]) => two.beacon.durable - one.beacon.durable || (a < b ? -1 : 1))
       .map(([node]) => node);
   }
 
-  #forget(nowMs: number): void {
-    for (const [node, { atMs }] of this.#heard) {
-      if (nowMs - atMs > STORAGE_SILENT_MS) this.#heard.delete(node);
+  #dropSilent(nowMs: number): void {
+    for (const [node, { atMs }] of this.#lastBeacons) {
+      if (nowMs - atMs > STORAGE_SILENT_MS) this.#lastBeacons.delete(node);
     }
   }
 }

@@ -24,7 +24,7 @@ export interface TurnTimeOptions {
 export class TurnTime {
   readonly #options: TurnTimeOptions;
   #usedMs = 0;
-  #isEnding = false;
+  #isRenewalScheduled = false;
 
   constructor(options: TurnTimeOptions) {
     this.#options = options;
@@ -49,19 +49,19 @@ export class TurnTime {
 
   /** Calls `onRenewed` at the end of this turn, or later if the time slice is used up. */
   renew(): void {
-    if (this.#isEnding) return;
-    this.#isEnding = true;
-    this.#pass(1);
+    if (this.#isRenewalScheduled) return;
+    this.#isRenewalScheduled = true;
+    this.#awaitEndOfTurn(1);
   }
 
-  #pass(turns: number): void {
+  #awaitEndOfTurn(turns: number): void {
     const { timers, restingTurns, onRenewed } = this.#options;
     timers.endOfTurn(() => {
       if (this.isUp && turns < restingTurns) {
-        this.#pass(turns + 1);
+        this.#awaitEndOfTurn(turns + 1);
         return;
       }
-      this.#isEnding = false;
+      this.#isRenewalScheduled = false;
       this.#usedMs = 0;
       onRenewed();
     });

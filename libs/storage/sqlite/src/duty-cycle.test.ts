@@ -1,4 +1,4 @@
-import { DutyCycle, Hurry } from './duty-cycle.ts';
+import { DutyCycle, WorkControl } from './duty-cycle.ts';
 
 function stepUntil(duty: DutyCycle, rested: boolean): void {
   while (duty.step() !== rested);
@@ -11,7 +11,7 @@ function work(): void {
 }
 
 test('pauses after every slice, and not while a thread waits for the work', () => {
-  const hurry = new Hurry();
+  const hurry = new WorkControl();
   const duty = new DutyCycle(hurry.shared);
   work();
   expect(duty.step()).toBe(true);
@@ -27,7 +27,7 @@ test('pauses after every slice, and not while a thread waits for the work', () =
 });
 
 test('work that was given up fails at its next step, even if it is hurried', () => {
-  const hurry = new Hurry();
+  const hurry = new WorkControl();
   const duty = new DutyCycle(hurry.shared);
   hurry.giveUp();
   hurry.begin();

@@ -7,42 +7,42 @@
  * When something waits for the work, a flag in shared memory disables the pauses.
  */
 const SLICE_MS = 1;
-const REST_MS = 2;
-const AT_EASE = 0;
-const HURRIED = 1;
-const GIVEN_UP = 2;
+const PAUSE_MS = 2;
+const THROTTLED = 0;
+const UNTHROTTLED = 1;
+const CANCELLED = 2;
 
 /** The handle with which the requesting thread speeds up or cancels the work. */
-export class Hurry {
+export class WorkControl {
   readonly shared = new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT);
   readonly #state = new Int32Array(this.shared);
 
   get isWanted(): boolean {
-    return Atomics.load(this.#state, 0) === HURRIED;
+    return Atomics.load(this.#state, 0) === UNTHROTTLED;
   }
 
   /** No pauses from now on. Also ends a pause that is in progress. */
   begin(): void {
-    Atomics.compareExchange(this.#state, 0, AT_EASE, HURRIED);
+    Atomics.compareExchange(this.#state, 0, THROTTLED, UNTHROTTLED);
     Atomics.notify(this.#state, 0);
   }
 
   end(): void {
-    Atomics.compareExchange(this.#state, 0, HURRIED, AT_EASE);
+    Atomics.compareExchange(this.#state, 0, UNTHROTTLED, THROTTLED);
   }
 
   /** Cancels the work, which fails at its next step. */
   giveUp(): void {
-    Atomics.store(this.#state, 0, GIVEN_UP);
+    Atomics.store(this.#state, 0, CANCELLED);
     Atomics.notify(this.#state, 0);
   }
 }
 
 export class DutyCycle {
   readonly #state: Int32Array;
-  #sliceFrom = performance.now();
+  #sliceStartMs = performance.now();
 
-  /** `shared` is the memory of the `Hurry`. */
+  /** `shared` is the memory of the `WorkControl`. */
   constructor(shared: SharedArrayBuffer) {
     this.#state = new Int32Array(shared);
   }
@@ -52,10 +52,10 @@ export class DutyCycle {
    * if the work is no longer needed.
    */
   step(): boolean {
-    if (performance.now() - this.#sliceFrom < SLICE_MS) return false;
-    const ended = Atomics.wait(this.#state, 0, AT_EASE, REST_MS);
-    if (Atomics.load(this.#state, 0) === GIVEN_UP) throw new Error('the work was cancelled');
-    this.#sliceFrom = performance.now();
-    return ended !== 'not-equal';
+    if (performance.now() - this.#sliceStartMs < SLICE_MS) return false;
+    const waitResult = Atomics.wait(this.#state, 0, THROTTLED, PAUSE_MS);
+    if (Atomics.load(this.#state, 0) === CANCELLED) throw new Error('the work was cancelled');
+    this.#sliceStartMs = performance.now();
+    return waitResult !== 'not-equal';
   }
 }

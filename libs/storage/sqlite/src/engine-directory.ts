@@ -75,7 +75,7 @@ export class EngineDirectory implements EngineFiles {
       openSegmentBytes,
       this.#keys,
     );
-    this.#fence = await classified('opening the storage', () => readFence(this.#marker));
+    this.#fence = await withDiskErrors('opening the storage', () => readFence(this.#markerPath));
     await disk.makeDirectory(directory);
     const manifest = await SqliteManifest.open({
       path: join(root, directory, MANIFEST_FILE),
@@ -88,7 +88,7 @@ export class EngineDirectory implements EngineFiles {
       await disk.syncDirectory(directory);
       await segments.prepare(recovered.segments);
       for (const name of [directory, `${directory}/segments`]) {
-        await classified('opening the storage', () => access(join(root, name), constants.W_OK));
+        await withDiskErrors('opening the storage', () => access(join(root, name), constants.W_OK));
       }
       const verified = this.incoming.takeAdopted();
       segments.verify(recovered.segments.filter(({ file }) => !verified.has(file))).catch(onDamage);
@@ -109,38 +109,38 @@ export class EngineDirectory implements EngineFiles {
   }
 
   fence(why: string): Promise<void> {
-    return classified('fencing the storage', () => this.#writeFence(why));
+    return withDiskErrors('fencing the storage', () => this.#writeFence(why));
   }
 
   unfence(): Promise<void> {
-    return classified('unfencing the storage', () => this.#endFence());
+    return withDiskErrors('unfencing the storage', () => this.#endFence());
   }
 
   setAside(): Promise<void> {
-    return classified('setting the storage aside', () => this.#setAside());
+    return withDiskErrors('setting the storage aside', () => this.#setAside());
   }
 
   keepAside(): Promise<void> {
-    return classified('keeping a copy of the storage', () => this.#keepAside());
+    return withDiskErrors('keeping a copy of the storage', () => this.#keepAside());
   }
 
   async #writeFence(why: string): Promise<void> {
-    this.#fence ??= await readFence(this.#marker);
+    this.#fence ??= await readFence(this.#markerPath);
     const { aside = '' } = this.#fence ?? {};
     if (aside !== '') return;
-    const fence = { aside: await this.#freeName(), why };
-    await writeFence(this.#marker, fence);
+    const fence = { aside: await this.#unusedAsideName(), why };
+    await writeFence(this.#markerPath, fence);
     await this.#syncParent();
     this.#fence = fence;
   }
 
   async #endFence(): Promise<void> {
-    const asides = await this.#asides();
+    const asides = await this.#listSetAside();
     const kept = this.#fence?.aside ?? '';
     if (asides.includes(kept)) {
       for (const name of asides) if (name !== kept) await this.#remove(name);
     }
-    await rm(this.#marker, { force: true });
+    await rm(this.#markerPath, { force: true });
     await this.#syncParent();
     this.#fence = undefined;
   }
@@ -148,18 +148,18 @@ export class EngineDirectory implements EngineFiles {
   async #setAside(): Promise<void> {
     const { aside } = this.#fenceOrThrow;
     const { root, directory } = this.#options;
-    if ((await this.#asides()).includes(aside)) await this.#remove(basename(directory));
-    else await rename(join(root, directory), this.#beside(aside));
+    if ((await this.#listSetAside()).includes(aside)) await this.#remove(basename(directory));
+    else await rename(join(root, directory), this.#siblingPath(aside));
     await this.#syncParent();
   }
 
   async #keepAside(): Promise<void> {
     const { aside } = this.#fenceOrThrow;
     const { disk, root, directory } = this.#options;
-    if ((await this.#asides()).includes(aside)) return;
+    if ((await this.#listSetAside()).includes(aside)) return;
     const copy = `${aside}.new`;
     await this.#remove(copy);
-    const target = this.#beside(copy);
+    const target = this.#siblingPath(copy);
     await mkdir(join(target, 'segments'), { recursive: true });
     await copyFile(join(root, directory, MANIFEST_FILE), join(target, MANIFEST_FILE));
     for (const name of await readdir(join(root, directory, 'segments'))) {
@@ -168,7 +168,7 @@ export class EngineDirectory implements EngineFiles {
     const relative = join(dirname(directory), copy);
     await disk.syncDirectory(join(relative, 'segments'));
     await disk.syncDirectory(relative);
-    await rename(target, this.#beside(aside));
+    await rename(target, this.#siblingPath(aside));
     await this.#syncParent();
   }
 
@@ -177,29 +177,29 @@ export class EngineDirectory implements EngineFiles {
     return this.#fence;
   }
 
-  get #marker(): string {
-    return this.#beside(`${basename(this.#options.directory)}.fenced`);
+  get #markerPath(): string {
+    return this.#siblingPath(`${basename(this.#options.directory)}.fenced`);
   }
 
-  #beside(name: string): string {
+  #siblingPath(name: string): string {
     const { root, directory } = this.#options;
     return join(root, dirname(directory), name);
   }
 
   async #remove(name: string): Promise<void> {
-    await rm(this.#beside(name), { recursive: true, force: true });
+    await rm(this.#siblingPath(name), { recursive: true, force: true });
   }
 
   /** Everything that was set aside, by any fence, and unfinished copies that a crash has left. */
-  async #asides(): Promise<readonly string[]> {
+  async #listSetAside(): Promise<readonly string[]> {
     const prefix = `${basename(this.#options.directory)}.aside-`;
-    return (await readdir(this.#beside(''))).filter((name) => name.startsWith(prefix));
+    return (await readdir(this.#siblingPath(''))).filter((name) => name.startsWith(prefix));
   }
 
-  async #freeName(): Promise<string> {
+  async #unusedAsideName(): Promise<string> {
     const { directory, clock } = this.#options;
     const time = new Date(clock.wallMs()).toISOString().replaceAll(/[-:]|\.\d+/g, '');
-    const taken = await this.#asides();
+    const taken = await this.#listSetAside();
     for (let copy = 0; ; copy++) {
       const name = `${basename(directory)}.aside-${time}${copy === 0 ? '' : `-${copy}`}`;
       if (!taken.includes(name)) return name;
@@ -213,7 +213,7 @@ export class EngineDirectory implements EngineFiles {
 }
 
 /** Runs a step that does not use `Disk`, and turns its errors into `DiskError`, too. */
-async function classified<Result>(what: string, step: () => Promise<Result>): Promise<Result> {
+async function withDiskErrors<Result>(what: string, step: () => Promise<Result>): Promise<Result> {
   try {
     return await step();
   } catch (error) {

@@ -40,16 +40,17 @@ export class IncomingDirectory implements IncomingFiles {
     await keys.open(segments);
     await disk.makeDirectory(directory);
     const wanted = new Map(segments.map((segment) => [segment.sha256, segment]));
-    const here = new Map<string, number>();
+    const receivedBytes = new Map<string, number>();
     for (const name of await disk.list(directory)) {
       const sha256 = name.slice(0, name.indexOf('.'));
       const size = (await this.#size(name)) ?? 0;
       const bytes = wanted.get(sha256)?.bytes ?? 0;
       const isUsable = name.endsWith(WHOLE) ? size === bytes : size <= bytes;
-      if (isUsable && bytes > 0) here.set(sha256, Math.max(size, here.get(sha256) ?? 0));
+      if (isUsable && bytes > 0)
+        receivedBytes.set(sha256, Math.max(size, receivedBytes.get(sha256) ?? 0));
       else await disk.unlink(this.#path(name));
     }
-    return segments.map(({ sha256 }) => here.get(sha256) ?? 0);
+    return segments.map(({ sha256 }) => receivedBytes.get(sha256) ?? 0);
   }
 
   async write({ sha256 }: SnapshotSegment, offset: number, bytes: Uint8Array): Promise<void> {
@@ -77,7 +78,7 @@ export class IncomingDirectory implements IncomingFiles {
     } finally {
       await file.close();
     }
-    if (!(await this.#isSound(partial, segment))) {
+    if (!(await this.#isIntact(partial, segment))) {
       await disk.unlink(this.#path(partial));
       return false;
     }
@@ -91,7 +92,7 @@ export class IncomingDirectory implements IncomingFiles {
     const taken = new Set(await disk.list(target));
     const adopted: SegmentMetadata[] = [];
     for (const segment of segments) {
-      const file = freeName(segment.id, taken);
+      const file = unusedName(segment.id, taken);
       taken.add(file);
       await disk.rename(this.#path(segment.sha256 + WHOLE), `${target}/${file}`);
       adopted.push({ ...segment, file });
@@ -117,7 +118,7 @@ export class IncomingDirectory implements IncomingFiles {
     for (const name of await disk.list(directory)) await disk.unlink(this.#path(name));
   }
 
-  async #isSound(name: string, { bytes, sha256 }: SnapshotSegment): Promise<boolean> {
+  async #isIntact(name: string, { bytes, sha256 }: SnapshotSegment): Promise<boolean> {
     if ((await this.#size(name)) !== bytes) return false;
     const { root, directory } = this.#options;
     return (await this.#options.thread.hash(join(root, directory, name))) === sha256;
@@ -155,7 +156,7 @@ export class IncomingDirectory implements IncomingFiles {
 }
 
 /** The usual name of the segment, with a number if the old state has a file of that name. */
-function freeName(id: number, taken: ReadonlySet<string>): string {
+function unusedName(id: number, taken: ReadonlySet<string>): string {
   const name = segmentName(id);
   for (let copy = 0; ; copy++) {
     const file = copy === 0 ? name + SEGMENT_SUFFIX : `${name}-${copy}${SEGMENT_SUFFIX}`;

@@ -32,15 +32,15 @@ export function formatFor({ format, segments }: ManifestState): TableFormat {
 export async function changeFormat(manager: EntityManager, format: TableFormat): Promise<void> {
   const { queryRunner: runner } = manager;
   assert(runner !== undefined, 'the format changes within a transaction');
-  const present = await formatOf(manager);
+  const currentFormat = await formatOf(manager);
   for (const { to, timestamp, migration } of STEPS) {
-    if (to <= present || to > format) continue;
+    if (to <= currentFormat || to > format) continue;
     await migration.up(runner);
     const insert = 'INSERT INTO migrations (timestamp, name) VALUES (?, ?)';
     await manager.query(insert, [timestamp, migration.name]);
   }
   for (const { to, migration } of STEPS.toReversed()) {
-    if (to > present || to <= format) continue;
+    if (to > currentFormat || to <= format) continue;
     await migration.down(runner);
     await manager.query('DELETE FROM migrations WHERE name = ?', [migration.name]);
   }

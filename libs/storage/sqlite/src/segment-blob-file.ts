@@ -29,7 +29,7 @@ import {
   type StoredBytes,
 } from './segment-layout.ts';
 
-interface Opened {
+interface OpenFile {
   readonly descriptor: number;
   readonly compression: Compression;
   readonly directory: BlockDirectory;
@@ -37,7 +37,7 @@ interface Opened {
 }
 
 export class SegmentBlobFile implements SegmentSource {
-  readonly #handle: SegmentHandle<Opened>;
+  readonly #handle: SegmentHandle<OpenFile>;
   /** Size of the file. No read goes beyond it. */
   readonly #bytes: number;
 
@@ -73,30 +73,30 @@ export class SegmentBlobFile implements SegmentSource {
     this.#handle.close();
   }
 
-  #read(opened: Opened, stored: StoredBytes, kind: string, number: number): ChecksummedBytes {
+  #read(opened: OpenFile, stored: StoredBytes, kind: string, number: number): ChecksummedBytes {
     const { descriptor, compression, cipher } = opened;
     const { place, storedLength, length, checksum } = stored;
     const bytes = this.#handle.reading(`${kind} ${number}`, () => {
       const found =
         cipher === undefined
-          ? this.#data(descriptor, place, storedLength)
-          : cipher.decrypt(number, this.#data(descriptor, place, storedLength + TAG_BYTES));
+          ? this.#readData(descriptor, place, storedLength)
+          : cipher.decrypt(number, this.#readData(descriptor, place, storedLength + TAG_BYTES));
       return storedLength === length ? found : decompress(compression, found, length);
     });
     return { bytes, checksum };
   }
 
-  #open(path: string, secret: Uint8Array | undefined): Opened {
+  #open(path: string, secret: Uint8Array | undefined): OpenFile {
     const descriptor = openSync(path, 'r');
     try {
-      const header = decodeHeader(this.#at(descriptor, HEADER_AT, HEADER_BYTES));
+      const header = decodeHeader(this.#readAt(descriptor, HEADER_AT, HEADER_BYTES));
       const { compression, salt, directoryAt, blocks, directoryChecksum } = header;
       if ((salt === undefined) !== (secret === undefined)) {
         throw new DecodeError('encryption does not match the manifest');
       }
       const cipher = secret && new SegmentCipher(secret, salt);
       const length = directoryBytes(blocks) + (cipher === undefined ? 0 : TAG_BYTES);
-      const stored = this.#data(descriptor, directoryAt, length);
+      const stored = this.#readData(descriptor, directoryAt, length);
       if (crc32c(stored) !== directoryChecksum)
         throw new DecodeError('directory checksum mismatch');
       const entries = cipher?.decrypt(DIRECTORY_NUMBER, stored) ?? stored;
@@ -108,12 +108,12 @@ export class SegmentBlobFile implements SegmentSource {
   }
 
   /** Reads from the segment's data area, and strips the SQLite page links that interrupt it. */
-  #data(descriptor: number, place: number, length: number): Uint8Array {
+  #readData(descriptor: number, place: number, length: number): Uint8Array {
     const page = Math.floor(place / PAGE_DATA_BYTES);
     const inPage = place % PAGE_DATA_BYTES;
     const links = Math.max(0, Math.ceil((inPage + length) / PAGE_DATA_BYTES) - 1);
     const from = HEAD_BYTES + page * PAGE_BYTES + LINK_BYTES + inPage;
-    const bytes = this.#at(descriptor, from, length + links * LINK_BYTES);
+    const bytes = this.#readAt(descriptor, from, length + links * LINK_BYTES);
     if (links === 0) return bytes;
     let to = PAGE_DATA_BYTES - inPage;
     for (let link = 1; link <= links; link++) {
@@ -124,7 +124,7 @@ export class SegmentBlobFile implements SegmentSource {
     return bytes.subarray(0, length);
   }
 
-  #at(descriptor: number, offset: number, length: number): Uint8Array {
+  #readAt(descriptor: number, offset: number, length: number): Uint8Array {
     if (offset + length > this.#bytes) throw new DecodeError('beyond the end of the file');
     const bytes = Buffer.allocUnsafeSlow(length);
     const read = readSync(descriptor, bytes, 0, length, offset);

@@ -14,7 +14,7 @@ import { assert, InvariantError } from '@kvstore/std';
 import { openConnection, type Connection } from './driver.ts';
 import { DutyCycle } from './duty-cycle.ts';
 import type { FilePiece } from './segment-blob-writer.ts';
-import { hashed, SegmentFiles, type BuiltSegment } from './segment-files.ts';
+import { withSha256, SegmentFiles, type BuiltSegment } from './segment-files.ts';
 import { SEGMENT_SCHEMA } from './segment-schema.ts';
 
 const PIECE_BYTES = 1024 * 1024;
@@ -29,8 +29,8 @@ export function buildSegment(
   const duty = new DutyCycle(hurry);
   if (options.formatVersion === 1) {
     assert(secret === undefined, 'format 1 has no encryption');
-    const { properties, file } = database(memtable, options, duty);
-    return [{ properties, ...hashed(copied(file, duty), duty) }];
+    const { properties, file } = buildDatabase(memtable, options, duty);
+    return [{ properties, ...withSha256(copyToPieces(file, duty), duty) }];
   }
   const files = new SegmentFiles(options, duty, secret);
   return files.finish(writeSegment(new Memtable(memtable), options, files));
@@ -40,7 +40,7 @@ export function buildSegment(
  * Builds a format 1 segment as an in-memory SQLite database. The database is closed before this
  * returns, so that at most two copies of the bytes exist at a time.
  */
-function database(
+function buildDatabase(
   memtable: SharedMemtable,
   options: SegmentOptions,
   duty: DutyCycle,
@@ -63,7 +63,7 @@ function database(
 }
 
 /** Copies the file into transferable memory. */
-function copied(file: Uint8Array, duty: DutyCycle): readonly FilePiece[] {
+function copyToPieces(file: Uint8Array, duty: DutyCycle): readonly FilePiece[] {
   const pieces: FilePiece[] = [];
   for (let at = 0; at < file.length; at += PIECE_BYTES) {
     pieces.push(new Uint8Array(file.subarray(at, at + PIECE_BYTES)));

@@ -18,7 +18,7 @@ import {
 } from '@kvstore/lsm';
 import { DiskError, type Disk, type DiskFile } from '@kvstore/std';
 import { DataKeys, type NewFileKey } from './data-keys.ts';
-import { Hurry } from './duty-cycle.ts';
+import { WorkControl } from './duty-cycle.ts';
 import { OpenSegments } from './open-segments.ts';
 import { isLost } from './read-with-retries.ts';
 import type { BuiltSegment } from './segment-files.ts';
@@ -47,7 +47,7 @@ export class SegmentDirectory implements SegmentStore {
   readonly #keys: DataKeys;
   /** Files that `verify` has yet to compare. */
   readonly #unverified = new Set<string>();
-  readonly #merges = new Map<Hurry, Promise<unknown>>();
+  readonly #merges = new Map<WorkControl, Promise<unknown>>();
   /** Files that `remove` could not delete. The deletion is retried before the next file is written. */
   readonly #leftovers = new Set<string>();
   #closed = false;
@@ -102,13 +102,13 @@ export class SegmentDirectory implements SegmentStore {
   }
 
   async merge(task: MergeTask): Promise<MergeResult> {
-    const merging = new Hurry();
-    const merged = this.#merge(task, merging);
-    this.#merges.set(merging, merged);
+    const control = new WorkControl();
+    const merged = this.#merge(task, control);
+    this.#merges.set(control, merged);
     try {
       return await merged;
     } finally {
-      this.#merges.delete(merging);
+      this.#merges.delete(control);
     }
   }
 
@@ -129,7 +129,7 @@ export class SegmentDirectory implements SegmentStore {
 
   /** Cancels this directory's merges, but not those of other directories that share the thread. */
   abandonMerge(): void {
-    for (const merging of this.#merges.keys()) merging.giveUp();
+    for (const control of this.#merges.keys()) control.giveUp();
   }
 
   async open(segment: SegmentMetadata): Promise<SegmentSource> {
@@ -177,13 +177,13 @@ export class SegmentDirectory implements SegmentStore {
     await Promise.allSettled(this.#merges.values());
   }
 
-  async #merge(task: MergeTask, merging: Hurry): Promise<MergeResult> {
+  async #merge(task: MergeTask, control: WorkControl): Promise<MergeResult> {
     const key = this.#keyFor(task.options);
     const inputs = [...task.runs.flat(), ...task.worn].map(
       ({ file, dataKey }) => [file, this.#keys.secretOf(dataKey)] as const,
     );
     const secrets = { inputs: new Map(inputs), output: key?.secret };
-    const { segments, next } = await this.#thread.merge(task, this.#absolute(''), merging, secrets);
+    const { segments, next } = await this.#thread.merge(task, this.#absolute(''), control, secrets);
     // Why: once this directory is closed, its successor may reuse the segment's id.
     if (this.#closed) throw new SegmentThreadError('the directory was closed');
     return { segments: await this.#publishAll(segments, key), next };
@@ -207,7 +207,7 @@ export class SegmentDirectory implements SegmentStore {
       // Delete the files published so far. On a full disk, they would take the space that the next
       // attempt needs.
       for (const { file } of published) {
-        await this.#unlinkIfThere(this.#path(file)).catch(() => undefined);
+        await this.#unlinkIfExists(this.#path(file)).catch(() => undefined);
       }
       throw error;
     }
@@ -239,8 +239,8 @@ export class SegmentDirectory implements SegmentStore {
     const file = name + SEGMENT_SUFFIX;
     const path = this.#path(name + TEMPORARY_SUFFIX);
     await this.#removeLeftovers().catch(() => undefined);
-    await this.#unlinkIfThere(path);
-    let present = path;
+    await this.#unlinkIfExists(path);
+    let currentPath = path;
     try {
       const handle = await this.#disk.create(path);
       let bytes = 0;
@@ -258,12 +258,12 @@ export class SegmentDirectory implements SegmentStore {
         await handle.close();
       }
       await this.#disk.rename(path, this.#path(file));
-      present = this.#path(file);
+      currentPath = this.#path(file);
       await syncing(file, () => this.#disk.syncDirectory(this.#directory));
       return { ...properties, file, bytes, sha256 };
     } catch (error) {
       // Why: on a full disk, the unfinished file would take the space that the next attempt needs.
-      await this.#unlinkIfThere(present).catch(() => undefined);
+      await this.#unlinkIfExists(currentPath).catch(() => undefined);
       throw error;
     }
   }
@@ -273,7 +273,7 @@ export class SegmentDirectory implements SegmentStore {
     const failures: unknown[] = [];
     for (const file of this.#leftovers) {
       try {
-        await this.#unlinkIfThere(this.#path(file));
+        await this.#unlinkIfExists(this.#path(file));
         this.#leftovers.delete(file);
       } catch (error) {
         failures.push(error);
@@ -282,7 +282,7 @@ export class SegmentDirectory implements SegmentStore {
     if (failures.length > 0) throw failures[0];
   }
 
-  async #unlinkIfThere(path: string): Promise<void> {
+  async #unlinkIfExists(path: string): Promise<void> {
     try {
       await this.#disk.unlink(path);
     } catch (error) {

@@ -18,7 +18,7 @@ export interface BuiltSegment extends SegmentContent {
 }
 
 /** The bytes hashed per step, which takes a fraction of a millisecond. */
-const HASHED_BYTES = 256 * 1024;
+const HASH_STEP_BYTES = 256 * 1024;
 
 export class SegmentFiles implements SegmentSinks {
   readonly segment: SegmentBlobWriter;
@@ -48,16 +48,16 @@ export class SegmentFiles implements SegmentSinks {
     const writers = this.#values === undefined ? [this.segment] : [this.segment, this.#values];
     return properties.map((each, n) => ({
       properties: each,
-      ...hashed((writers[n] as SegmentBlobWriter).finish(), this.#duty),
+      ...withSha256((writers[n] as SegmentBlobWriter).finish(), this.#duty),
     }));
   }
 }
 
-export function hashed(pieces: readonly FilePiece[], duty: DutyCycle): SegmentContent {
+export function withSha256(pieces: readonly FilePiece[], duty: DutyCycle): SegmentContent {
   const hash = createHash('sha256');
   for (const piece of pieces) {
-    for (let at = 0; at < piece.length; at += HASHED_BYTES) {
-      hash.update(piece.subarray(at, at + HASHED_BYTES));
+    for (let at = 0; at < piece.length; at += HASH_STEP_BYTES) {
+      hash.update(piece.subarray(at, at + HASH_STEP_BYTES));
       duty.step();
     }
   }

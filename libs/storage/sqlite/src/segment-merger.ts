@@ -36,7 +36,7 @@ export function mergeSegments(
   const duty = new DutyCycle(hurry);
   const openSegments = new OpenSegments(OPEN_SEGMENTS_MAX);
   const sourceOf = (segment: SegmentMetadata): SegmentSource =>
-    openedWhenRead(
+    lazySource(
       () => openSegment(directory, segment, secrets?.inputs.get(segment.file), openSegments),
       duty,
     );
@@ -56,7 +56,7 @@ export function mergeSegments(
  * segments. Also pauses before each block, because a merge that drops a lot of data reads many
  * blocks for each one it writes.
  */
-function openedWhenRead(open: () => SegmentSource, duty: DutyCycle): SegmentSource {
+function lazySource(open: () => SegmentSource, duty: DutyCycle): SegmentSource {
   let source: SegmentSource | undefined;
   return {
     block: (number) => {

@@ -14,7 +14,7 @@ import {
   type SharedMemtable,
 } from '@kvstore/lsm';
 import { crash, DiskError } from '@kvstore/std';
-import { Hurry } from './duty-cycle.ts';
+import { WorkControl } from './duty-cycle.ts';
 import type { BuiltSegment } from './segment-files.ts';
 import type { BuiltMerge, MergeSecrets } from './segment-merger.ts';
 import type { SegmentTask, SegmentTaskResult } from './segment-worker.ts';
@@ -47,8 +47,8 @@ export class SegmentThread {
   };
   #isBusy = false;
   #closed = false;
-  readonly #hurry = new Hurry();
-  readonly #merging = new Set<Hurry>();
+  readonly #hurry = new WorkControl();
+  readonly #mergeControls = new Set<WorkControl>();
   /** The additional workers, keyed by compaction part number, starting at 1. */
   readonly #helpers = new Map<number, SegmentThread>();
 
@@ -59,7 +59,7 @@ export class SegmentThread {
     secret?: Uint8Array,
   ): Promise<readonly BuiltSegment[]> {
     const hurry = this.#hurry.shared;
-    const result = await this.#inTurn({ kind: 'build', memtable, options, secret, hurry });
+    const result = await this.#enqueue({ kind: 'build', memtable, options, secret, hurry });
     if (result.kind === 'built') return result.segments;
     throw unexpected(result);
   }
@@ -71,15 +71,15 @@ export class SegmentThread {
   async merge(
     merge: MergeTask,
     directory: string,
-    merging = new Hurry(),
+    merging = new WorkControl(),
     secrets?: MergeSecrets,
   ): Promise<BuiltMerge> {
     if (this.#hurry.isWanted) merging.begin();
-    this.#merging.add(merging);
+    this.#mergeControls.add(merging);
     const hurry = merging.shared;
     const task = { kind: 'merge', merge, directory, secrets, hurry } as const;
     const thread = this.#threadOf(merge.part ?? 0);
-    const result = await thread.#inTurn(task).finally(() => this.#merging.delete(merging));
+    const result = await thread.#enqueue(task).finally(() => this.#mergeControls.delete(merging));
     if (result.kind === 'merged') return result.merge;
     throw unexpected(result);
   }
@@ -90,7 +90,7 @@ export class SegmentThread {
    */
   hurry(): void {
     this.#hurry.begin();
-    for (const merging of this.#merging) merging.begin();
+    for (const merging of this.#mergeControls) merging.begin();
   }
 
   /**
@@ -98,7 +98,7 @@ export class SegmentThread {
    * `DiskError`.
    */
   async hash(path: string): Promise<string> {
-    const result = await this.#inTurn({ kind: 'hash', path });
+    const result = await this.#enqueue({ kind: 'hash', path });
     if (result.kind === 'hashed') return result.sha256;
     throw unexpected(result);
   }
@@ -109,7 +109,7 @@ export class SegmentThread {
    */
   async close(): Promise<void> {
     this.#hurry.giveUp();
-    for (const merging of this.#merging) merging.giveUp();
+    for (const merging of this.#mergeControls) merging.giveUp();
     await Promise.all([this, ...this.#helpers.values()].map((thread) => thread.#end()));
   }
 
@@ -131,14 +131,14 @@ export class SegmentThread {
     await ended;
   }
 
-  #inTurn(task: Task): Promise<SegmentTaskResult> {
+  #enqueue(task: Task): Promise<SegmentTaskResult> {
     return new Promise((resolve, reject) => {
       this.#queues[task.kind].push({ task, resolve, reject });
-      if (!this.#isBusy) this.#work().catch(crash);
+      if (!this.#isBusy) this.#drainQueues().catch(crash);
     });
   }
 
-  async #work(): Promise<void> {
+  async #drainQueues(): Promise<void> {
     this.#isBusy = true;
     for (let next = this.#next(); next !== undefined; next = this.#next()) {
       const { task, resolve, reject } = next;
@@ -164,10 +164,10 @@ export class SegmentThread {
     const worker = (this.#worker ??= this.#start());
     return new Promise((resolve, reject) => {
       const settle = (): void => {
-        worker.off('message', answered).off('error', failed).off('exit', ended);
+        worker.off('message', onMessage).off('error', onError).off('exit', ended);
         if (!this.#closed) worker.unref();
       };
-      const answered = (result: SegmentTaskResult): void => {
+      const onMessage = (result: SegmentTaskResult): void => {
         settle();
         resolve(result);
       };
@@ -176,9 +176,9 @@ export class SegmentThread {
         if (this.#worker === worker) this.#worker = undefined;
         reject(new SegmentThreadError(`the segment worker ${reason}`, { cause }));
       };
-      const failed = (error: unknown): void => lost(`failed: ${String(error)}`, error);
+      const onError = (error: unknown): void => lost(`failed: ${String(error)}`, error);
       const ended = (code: number): void => lost(`exited with code ${code}`);
-      worker.on('message', answered).on('error', failed).on('exit', ended);
+      worker.on('message', onMessage).on('error', onError).on('exit', ended);
       worker.ref();
       worker.postMessage(task, []);
     });

@@ -20,7 +20,7 @@ import { dirname, join } from 'node:path';
 import { asDiskError, DiskError, type DiskErrorCode } from '@kvstore/std';
 import { sqliteCode } from './driver.ts';
 
-interface Meaning {
+interface ErrorMapping {
   readonly pattern: RegExp;
   readonly code: DiskErrorCode;
   /** The code after a failed write, if that differs. */
@@ -36,7 +36,7 @@ interface Meaning {
  * The first match decides. For reads, SQLite distinguishes EIO from other errors; for writes it
  * does not. A failed write counts as lost data, even if the disk can write again.
  */
-const MEANINGS: readonly Meaning[] = [
+const ERROR_MAPPINGS: readonly ErrorMapping[] = [
   { pattern: /^SQLITE_FULL/, code: 'DISK_FULL', asks: false },
   {
     pattern: /^SQLITE_(NOMEM|BUSY|LOCKED|PROTOCOL)|^SQLITE_IOERR_(NOMEM|.*LOCK)$/,
@@ -66,14 +66,14 @@ export function diskErrorOf(
   const known = asDiskError(error, what);
   if (known instanceof DiskError) return known;
   const sqlite = sqliteCode(error) ?? '';
-  const meaning = MEANINGS.find(({ pattern }) => pattern.test(sqlite));
-  if (meaning === undefined) return undefined;
+  const mapping = ERROR_MAPPINGS.find(({ pattern }) => pattern.test(sqlite));
+  if (mapping === undefined) return undefined;
   const message = `${what}: ${sqlite}`;
-  const reason = meaning.asks ? reasonOf(access, path) : undefined;
+  const reason = mapping.asks ? reasonOf(access, path) : undefined;
   if (reason instanceof DiskError) {
     return new DiskError(reason.code, `${message}, ${reason.message}`, reason);
   }
-  const code = access === 'write' ? (meaning.writing ?? meaning.code) : meaning.code;
+  const code = access === 'write' ? (mapping.writing ?? mapping.code) : mapping.code;
   return new DiskError(code, message, error);
 }
 
@@ -94,15 +94,15 @@ function probeReading(path: string): unknown {
  * hold locks on it.
  */
 function probeWriting(path: string): unknown {
-  const beside = join(dirname(path), `probe-${process.pid}.tmp`);
+  const probePath = join(dirname(path), `probe-${process.pid}.tmp`);
   try {
-    return probe(beside, 'w', (file) => {
+    return probe(probePath, 'w', (file) => {
       writeFileSync(file, new Uint8Array(PROBE_BYTES));
       fsyncSync(file);
       if (existsSync(path)) accessSync(path, constants.R_OK | constants.W_OK);
     });
   } finally {
-    rmSync(beside, { force: true });
+    rmSync(probePath, { force: true });
   }
 }
 

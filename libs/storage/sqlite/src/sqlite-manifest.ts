@@ -65,7 +65,7 @@ export class SqliteManifest implements Manifest {
   #state: ManifestState;
   /** Whether the last write failed. The state that is read may then be only in the page cache. */
   #isInDoubt = false;
-  #last: Promise<unknown> = Promise.resolve();
+  #queueTail: Promise<unknown> = Promise.resolve();
 
   private constructor(options: Options, source: DataSource, state: ManifestState) {
     this.#options = options;
@@ -89,8 +89,8 @@ export class SqliteManifest implements Manifest {
   }
 
   commit(edit: ManifestEdit): Promise<void> {
-    return this.#inTurn(async () => {
-      const source = await this.#connected();
+    return this.#enqueue(async () => {
+      const source = await this.#ensureConnected();
       const next = applyEdit(this.#state, edit);
       // Remove the added segments too, because the state may already contain this edit.
       const removed = [...edit.removed, ...edit.added.map(({ id }) => id)];
@@ -99,32 +99,32 @@ export class SqliteManifest implements Manifest {
   }
 
   replace(state: ManifestState): Promise<void> {
-    return this.#inTurn(async () => {
-      const source = await this.#connected();
+    return this.#enqueue(async () => {
+      const source = await this.#ensureConnected();
       await this.#write(source, state, { removed: 'all', added: state.segments });
     });
   }
 
   vacuum(): Promise<void> {
-    return this.#inTurn(async () => {
-      const source = await this.#connected();
-      await this.#writing(source, () => source.query('VACUUM'));
+    return this.#enqueue(async () => {
+      const source = await this.#ensureConnected();
+      await this.#guardWrite(source, () => source.query('VACUUM'));
     });
   }
 
   close(): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       await this.#source?.destroy();
       this.#source = undefined;
     });
   }
 
   async #write(source: DataSource, next: ManifestState, change: SegmentChange): Promise<void> {
-    await this.#writing(source, () => writeState(source, this.#options, next, change));
+    await this.#guardWrite(source, () => writeState(source, this.#options, next, change));
     this.#state = next;
   }
 
-  async #writing(source: DataSource, step: () => Promise<unknown>): Promise<void> {
+  async #guardWrite(source: DataSource, step: () => Promise<unknown>): Promise<void> {
     try {
       await step();
     } catch (error) {
@@ -137,7 +137,7 @@ export class SqliteManifest implements Manifest {
     }
   }
 
-  async #connected(): Promise<DataSource> {
+  async #ensureConnected(): Promise<DataSource> {
     if (this.#source === undefined) {
       const { source, state } = await openChecked(this.#options);
       this.#source = source;
@@ -147,15 +147,15 @@ export class SqliteManifest implements Manifest {
     if (this.#isInDoubt) {
       // Use VACUUM instead of rewriting the rows, because SQLite does not write pages whose bytes
       // are unchanged.
-      await this.#writing(source, () => source.query('VACUUM'));
+      await this.#guardWrite(source, () => source.query('VACUUM'));
       this.#isInDoubt = false;
     }
     return source;
   }
 
-  #inTurn<Result>(step: () => Promise<Result>): Promise<Result> {
-    const result = this.#last.then(step);
-    this.#last = result.catch(() => undefined);
+  #enqueue<Result>(step: () => Promise<Result>): Promise<Result> {
+    const result = this.#queueTail.then(step);
+    this.#queueTail = result.catch(() => undefined);
     return result;
   }
 }
@@ -171,11 +171,11 @@ async function openChecked(
 ): Promise<{ readonly source: DataSource; readonly state: ManifestState }> {
   const source = await openManifestSource(options.path);
   const { path, keys } = options;
-  const classified = (error: unknown): never => {
+  const throwClassified = (error: unknown): never => {
     throw manifestFailure(error, path);
   };
   try {
-    const rows = await readRows(source, options).catch(classified);
+    const rows = await readRows(source, options).catch(throwClassified);
     if (rows === undefined) return { source, state: EMPTY_MANIFEST };
     // Keyring errors are not classified as manifest failures, because they say nothing about this
     // file.

@@ -8,13 +8,13 @@ import { namespaceArgument } from './quotas.ts';
 
 type Active = NonNullable<ReplyOf<'ActiveAdd'>['active']>;
 
-const DEFAULT = 'NAMESPACE defaults to the value of --namespace.';
+const NAMESPACE_HELP = 'NAMESPACE defaults to the value of --namespace.';
 
 const add: ClientCommand = {
   name: 'active add',
   usage: '[NAMESPACE]',
   operations: ['ActiveAdd'],
-  details: DEFAULT,
+  details: NAMESPACE_HELP,
   async run(session, given) {
     const namespace = namespaceArgument(session, given);
     const { active = {} } = await session.kv.call('ActiveAdd', { namespace });
@@ -38,7 +38,7 @@ const remove: ClientCommand = {
   name: 'active remove',
   usage: '[NAMESPACE]',
   operations: ['ActiveRemove'],
-  details: `${DEFAULT} Writes still in the backlog will never be sent, so first wait until \`active list\` shows an empty backlog.`,
+  details: `${NAMESPACE_HELP} Writes still in the backlog will never be sent, so first wait until \`active list\` shows an empty backlog.`,
   async run(session, given) {
     const namespace = namespaceArgument(session, given);
     const { existed = false } = await session.kv.call('ActiveRemove', { namespace });

@@ -86,16 +86,16 @@ const top: ClientCommand = {
     const request = { limit, only_namespace: given.text('namespace') ?? '' };
     await session.refuseUnrelatedEndpoints();
     const clients = session.clientOfEachEndpoint();
-    const asked = await Promise.allSettled(clients.map(([, kv]) => kv.call('HotKeys', request)));
-    const answers = asked.flatMap((each) => (each.status === 'fulfilled' ? each.value : []));
-    for (const [i, each] of asked.entries()) {
+    const results = await Promise.allSettled(clients.map(([, kv]) => kv.call('HotKeys', request)));
+    const answers = results.flatMap((each) => (each.status === 'fulfilled' ? each.value : []));
+    for (const [i, each] of results.entries()) {
       if (each.status === 'fulfilled') continue;
       if (answers.length === 0) throw each.reason;
       notice(`warning: ${clients[i]?.[0]} is not counted: ${(each.reason as Error).message}`);
     }
     // Two addresses may lead to one gateway.
     const reports = new Map(answers.map((each) => [each.gateway, each]));
-    const keys = addedUp([...reports.values()]).slice(0, limit);
+    const keys = mergeHotKeys([...reports.values()]).slice(0, limit);
     const gateways = [...reports.keys()];
     if (session.output.isJson) return session.output.json({ gateways, keys });
     await session.output.rows(keys);
@@ -105,7 +105,7 @@ const top: ClientCommand = {
 
 export const analyticsCommands: readonly ClientCommand[] = [du, aggregate, top];
 
-function addedUp(reports: readonly ReplyOf<'HotKeys'>[]) {
+function mergeHotKeys(reports: readonly ReplyOf<'HotKeys'>[]) {
   const sums = new Map<string, { reads: number; writes: number; namespace: string; key: string }>();
   for (const each of reports.flatMap(({ keys = [] }) => keys)) {
     const { namespace = '', key = '', reads = 0, writes = 0 } = each;

@@ -40,9 +40,9 @@ export const auditVerify: ClientCommand = {
     },
   },
   async run(session, given) {
-    const named = keyFilesOf(given);
-    const former = named.flatMap(formerSecretsOf).filter((path) => !named.includes(path));
-    const secrets = [...named, ...former].map(readSecret);
+    const keyPaths = keyFilesOf(given);
+    const former = keyPaths.flatMap(formerSecretsOf).filter((path) => !keyPaths.includes(path));
+    const secrets = [...keyPaths, ...former].map(readSecret);
     for (const path of former)
       notice(`${path}, the secret from before a recovery, is also used as a key`);
     const { AuditKey, verifyFiles } = await import('@kvstore/audit');
@@ -52,7 +52,10 @@ export const auditVerify: ClientCommand = {
     const opened: (readonly [string, FileHandle])[] = [];
     try {
       for (const name of new Set(given.words)) {
-        opened.push([name, await open(name).catch((error: unknown) => unreadable(name, error))]);
+        opened.push([
+          name,
+          await open(name).catch((error: unknown) => throwReadError(name, error)),
+        ]);
       }
       const files = opened.map(([name, file]) => ({ name, lines: linesOf(name, file) }));
       const keys = secrets.map((secret) => new AuditKey(secret));
@@ -80,8 +83,8 @@ async function report(verdict: Verdict, { output }: Session): Promise<void> {
 
 function keyFilesOf(given: Arguments): readonly string[] {
   if (given.has('audit-key-file')) return given.all('audit-key-file');
-  const named = process.env['KVSTORE_AUDIT_KEY_FILE'];
-  if (named) return [named];
+  const keyPaths = process.env['KVSTORE_AUDIT_KEY_FILE'];
+  if (keyPaths) return [keyPaths];
   throw new UsageError(
     '--audit-key-file is missing: pass audit.key_file or, if that is not set, the cluster secret, such as data/cluster-secret',
   );
@@ -105,7 +108,7 @@ function readSecret(path: string): string {
     const secret = decodeLine(readFileSync(path));
     if (secret !== '') return secret;
   } catch (error) {
-    return unreadable(path, error);
+    return throwReadError(path, error);
   }
   throw new CommandError(`${path} has no key`);
 }
@@ -129,12 +132,12 @@ async function* linesOf(name: string, file: FileHandle): AsyncGenerator<string> 
       yield* lines;
     }
   } catch (error) {
-    unreadable(name, error);
+    throwReadError(name, error);
   }
   yield rest;
 }
 
-function unreadable(path: string, error: unknown): never {
+function throwReadError(path: string, error: unknown): never {
   if (error instanceof DecodeError) throw new CommandError(`${path}: ${error.message}`);
   const code = error instanceof CommandError ? undefined : systemCodeOf(error);
   throw code === undefined ? error : new CommandError(`cannot read ${path} (${code})`);

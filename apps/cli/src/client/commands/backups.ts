@@ -6,23 +6,23 @@ import type { ClientCommand } from '../client-command.ts';
 import { ExitCode } from '../exit-codes.ts';
 import type { Row } from '../output.ts';
 import type { Session } from '../session.ts';
-import { shownProgress } from './restore.ts';
+import { formatProgress } from './restore.ts';
 
 const POLL_MS = 100;
 /** The maximum number of consecutive replies that report neither progress nor a result. */
-const QUIET_MAX = 10;
-const UNEXPLAINED = {
+const IDLE_POLLS_MAX = 10;
+const UNKNOWN_FAILURE = {
   code: 'UNAVAILABLE',
   message: 'the job failed: see the log of the backup service for the cause',
   remedy: 'Retry the command',
 };
 
-async function backupsOf({ kv }: Session) {
+async function fetchBackups({ kv }: Session) {
   const { backups: { backups: entries = [], ...state } = {} } = await kv.call('BackupList', {});
   return { entries, ...state };
 }
 
-type Backups = Awaited<ReturnType<typeof backupsOf>>;
+type Backups = Awaited<ReturnType<typeof fetchBackups>>;
 type Entry = Backups['entries'][number];
 type Destination = ReturnType<typeof destinationsOf>[number];
 type Period = Readonly<Record<'destination' | 'from' | 'to' | 'backup', string>> & {
@@ -37,17 +37,17 @@ const list: ClientCommand = {
     ranges: { text: 'lists the restorable time ranges and their gaps instead of the backups' },
   },
   async run(session, given) {
-    const backups = await backupsOf(session);
+    const backups = await fetchBackups(session);
     if (given.has('ranges')) return listRanges(session, backups);
     const { entries, running, trouble, restore, copy } = backups;
     await session.output.rows(entries.map(rowOf));
     if (running) {
-      const progress = running.job === 'restore' && restore ? `: ${shownProgress(restore)}` : '';
+      const progress = running.job === 'restore' && restore ? `: ${formatProgress(restore)}` : '';
       process.stderr.write(`running: ${running.job}, since ${running.since}${progress}\n`);
     }
-    if (copy) process.stderr.write(`copy: ${shownCopy(copy)}\n`);
-    for (const each of destinationsOf(backups)) process.stderr.write(`${shownHealth(each)}\n`);
-    for (const each of periodsOf(backups)) process.stderr.write(`${shownPeriod(each)}\n`);
+    if (copy) process.stderr.write(`copy: ${formatCopy(copy)}\n`);
+    for (const each of destinationsOf(backups)) process.stderr.write(`${formatHealth(each)}\n`);
+    for (const each of periodsOf(backups)) process.stderr.write(`${formatPeriod(each)}\n`);
     if (trouble) notice(`${trouble.message}. ${trouble.remedy}`);
     if (copy?.trouble) notice(`copying fails: ${copy.trouble.message}. ${copy.trouble.remedy}`);
   },
@@ -59,11 +59,11 @@ const now: ClientCommand = {
   operations: ['Backup'],
   summary: 'Makes a backup of the cluster, and waits for it',
   async run(session) {
-    let before = await backupsOf(session);
+    let before = await fetchBackups(session);
     // Wait for a backup that is already running, because it may not include the latest writes.
     while (before.running?.job === 'backup') {
       await sleep(POLL_MS);
-      before = await backupsOf(session);
+      before = await fetchBackups(session);
     }
     if (before.entries.length === 0 && before.trouble?.code === 'TARGET_UNREACHABLE') {
       // Why: without the list, an old backup would be mistaken for the new one.
@@ -84,7 +84,7 @@ const verify: ClientCommand = {
     'Proves that the latest state can be restored from each destination, or verifies one backup',
   async run(session, { words: [id] }) {
     if (id === undefined) return verifyAll(session);
-    const { entries: before, health } = await backupsOf(session);
+    const { entries: before, health } = await fetchBackups(session);
     const last = before.find((each) => each.id === id)?.verified_at;
     await session.kv.call('BackupVerify', { id });
     const verified = await untilDone(
@@ -106,7 +106,7 @@ export const backupCommands: readonly ClientCommand[] = [list, now, verify];
 /** Fails if the ranges of a destination are unknown, because empty output would suggest that it has none. */
 async function listRanges({ output }: Session, backups: Backups): Promise<void> {
   await output.rows(periodsOf(backups));
-  for (const each of destinationsOf(backups)) if (each.trouble) notice(shownHealth(each));
+  for (const each of destinationsOf(backups)) if (each.trouble) notice(formatHealth(each));
   for (const each of [backups, backups.copy]) {
     if (each?.restorable && !each.restorable.ranges?.length)
       notice(`${each.target}: nothing can be restored`);
@@ -136,7 +136,7 @@ function periodsOf(backups: Backups): Period[] {
   });
 }
 
-function shownPeriod({ destination, state, from, to, backup }: Period): string {
+function formatPeriod({ destination, state, from, to, backup }: Period): string {
   if (state === 'gap') {
     return `${destination}: GAP: nothing between ${from} and ${to || 'the next backup'} can be restored`;
   }
@@ -146,7 +146,7 @@ function shownPeriod({ destination, state, from, to, backup }: Period): string {
 
 /** Fails unless every destination was read after the request, and is restorable. */
 async function verifyAll(session: Session): Promise<void> {
-  const before = destinationsOf(await backupsOf(session));
+  const before = destinationsOf(await fetchBackups(session));
   if (before.length === 0) {
     throw new CommandError(
       'the backup service does not verify its destinations. Set backup_verify to true, and upgrade the service if it is older than this command',
@@ -158,7 +158,7 @@ async function verifyAll(session: Session): Promise<void> {
   let backups: Backups;
   do {
     await sleep(POLL_MS);
-    backups = await backupsOf(session);
+    backups = await fetchBackups(session);
   } while (backups.verifying_all);
   const destinations = destinationsOf(backups);
   await session.output.rows(
@@ -170,14 +170,14 @@ async function verifyAll(session: Session): Promise<void> {
     })),
   );
   for (const each of periodsOf(backups)) {
-    if (each.state === 'gap') notice(`warning: ${shownPeriod(each)}`);
+    if (each.state === 'gap') notice(`warning: ${formatPeriod(each)}`);
   }
-  for (const [place, old] of before.entries()) {
-    const found = destinations[place] ?? old;
+  for (const [index, old] of before.entries()) {
+    const found = destinations[index] ?? old;
     if (found.repaired_at !== old.repaired_at)
       notice(`${found.target} was repaired: ${found.repaired}`);
     if (found.trouble) throw errorOf(found.trouble);
-    if (found.verified_at === old.verified_at) throw errorOf(backups.trouble ?? UNEXPLAINED);
+    if (found.verified_at === old.verified_at) throw errorOf(backups.trouble ?? UNKNOWN_FAILURE);
   }
   const trouble = backups.trouble ?? backups.copy?.trouble;
   if (trouble) notice(`warning: ${trouble.message}. ${trouble.remedy}`);
@@ -200,7 +200,7 @@ function destinationsOf(backups: Backups) {
   );
 }
 
-function shownHealth({ target, restorable_to: time, backup, trouble }: Destination): string {
+function formatHealth({ target, restorable_to: time, backup, trouble }: Destination): string {
   const point = time ? `restorable up to ${time}, from ${backup}` : 'nothing is proven restorable';
   if (!trouble) return `${target}: ${point}`;
   return `${target}: FAILING: ${trouble.message}. At the last check: ${point}. ${trouble.remedy}`;
@@ -215,19 +215,19 @@ async function untilDone(
   find: (entries: readonly Entry[]) => Entry | undefined,
   explain: (health: Backups['health']) => Backups['trouble'] = () => undefined,
 ): Promise<Entry> {
-  for (let quiet = 0; ;) {
-    const { entries, running, trouble, health } = await backupsOf(session);
+  for (let idlePolls = 0; ;) {
+    const { entries, running, trouble, health } = await fetchBackups(session);
     const done = find(entries);
     if (done !== undefined) return done;
     if (!running && trouble) throw errorOf(trouble);
     // The error may have been cleared before it was seen.
-    quiet = running ? 0 : quiet + 1;
-    if (quiet === QUIET_MAX) throw errorOf(explain(health) ?? UNEXPLAINED);
+    idlePolls = running ? 0 : idlePolls + 1;
+    if (idlePolls === IDLE_POLLS_MAX) throw errorOf(explain(health) ?? UNKNOWN_FAILURE);
     await sleep(POLL_MS);
   }
 }
 
-function shownCopy({ target, newest, lag_ms: lagMs = 0 }: NonNullable<Backups['copy']>): string {
+function formatCopy({ target, newest, lag_ms: lagMs = 0 }: NonNullable<Backups['copy']>): string {
   if (!newest) return `${target}, no backup is known there yet`;
   return `${target}, newest backup ${newest}, ${Math.round(lagMs / 1_000)} s behind`;
 }

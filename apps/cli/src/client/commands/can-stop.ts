@@ -7,8 +7,8 @@ import type { ClientCommand } from '../client-command.ts';
 import { ExitCode, exitCodeOf } from '../exit-codes.ts';
 import { durationOf } from '../session.ts';
 
-const AGAIN_MS = 1_000;
-const OLD_GATEWAY =
+const RETRY_MS = 1_000;
+const OLD_GATEWAY_WARNING =
   'The gateway is older than 0.4.0 and makes no test write. In an idle cluster, a disk that has stalled in the last 20 s may be missed.';
 
 export const canStop: ClientCommand = {
@@ -22,7 +22,7 @@ export const canStop: ClientCommand = {
   async run({ kv, output }, given) {
     const [node = ''] = given.words;
     const waitMs = millisecondsOf(durationOf(given.text('wait') ?? '0'));
-    const verdict = await untilYes(() => verdictOn(kv, node), performance.now() + waitMs);
+    const verdict = await untilYes(() => fetchVerdict(kv, node), performance.now() + waitMs);
     if (!verdict.can_stop) process.exitCode = ExitCode.unmet;
     if (output.isJson) return output.json(verdict);
     const lines = [
@@ -34,8 +34,8 @@ export const canStop: ClientCommand = {
   },
 };
 
-async function untilYes(ask: () => Promise<StopVerdict>, endMs: number): Promise<StopVerdict> {
-  while (performance.now() < endMs) {
+async function untilYes(ask: () => Promise<StopVerdict>, deadlineMs: number): Promise<StopVerdict> {
+  while (performance.now() < deadlineMs) {
     try {
       const verdict = await ask();
       if (verdict.can_stop) return verdict;
@@ -43,12 +43,12 @@ async function untilYes(ask: () => Promise<StopVerdict>, endMs: number): Promise
       // A gateway that has just restarted may not be serving yet.
       if (exitCodeOf(error) !== ExitCode.noServer) throw error;
     }
-    await pause(AGAIN_MS);
+    await pause(RETRY_MS);
   }
   return ask();
 }
 
-async function verdictOn(kv: KvClient, node: string): Promise<StopVerdict> {
+async function fetchVerdict(kv: KvClient, node: string): Promise<StopVerdict> {
   try {
     const reply = await kv.call('MemberCanStop', { node });
     return { can_stop: false, reasons: [], warnings: [], ...reply };
@@ -68,5 +68,7 @@ async function verdictWithOldGateway(kv: KvClient, node: string): Promise<StopVe
   if (verdict === undefined) {
     throw new CommandError(`${node} is not a member: see kvstore member list`, ExitCode.usage);
   }
-  return verdict.can_stop ? { ...verdict, warnings: [...verdict.warnings, OLD_GATEWAY] } : verdict;
+  return verdict.can_stop
+    ? { ...verdict, warnings: [...verdict.warnings, OLD_GATEWAY_WARNING] }
+    : verdict;
 }

@@ -27,30 +27,33 @@ export function nameOf(operation: Declared): string {
 }
 
 /** Fields that the client sets itself. */
-const OWN = ['namespace', 'idempotency_key'];
+const CLIENT_SET_FIELDS = ['namespace', 'idempotency_key'];
 
 export function declaredCommand(name: OperationName): ClientCommand {
   const { request, routes } = operationOf(name) as Operation;
   const path = routes[0]?.path ?? '';
-  const fields = request.fields.filter((field) => !OWN.includes(field.name));
+  const fields = request.fields.filter((field) => !CLIENT_SET_FIELDS.includes(field.name));
   const inPath = (field: FieldSchema): boolean => new RegExp(`\\{${field.name}\\W`).test(path);
-  const isWord = (field: FieldSchema): boolean => inPath(field) || field.rule === 'required';
+  const isPositional = (field: FieldSchema): boolean => inPath(field) || field.rule === 'required';
   const words = [
     ...fields.filter(inPath),
-    ...fields.filter((each) => !inPath(each) && isWord(each)),
+    ...fields.filter((each) => !inPath(each) && isPositional(each)),
   ];
-  const others = fields.filter((field) => !isWord(field));
-  const shown = words.map((field) => ({ field, text: commentOf(`${request.name}.${field.name}`) }));
-  const details = shown.flatMap(({ field, text }) =>
-    text === '' ? [] : `${wordOf(field)}: ${text}`,
+  const optionFields = fields.filter((field) => !isPositional(field));
+  const documented = words.map((field) => ({
+    field,
+    text: commentOf(`${request.name}.${field.name}`),
+  }));
+  const details = documented.flatMap(({ field, text }) =>
+    text === '' ? [] : `${placeholderOf(field)}: ${text}`,
   );
   return {
     name: nameOf(name),
-    usage: words.map(wordOf).join(' '),
+    usage: words.map(placeholderOf).join(' '),
     operations: [name],
     ...(details.length > 0 && { details: details.join('\n') }),
     options: Object.fromEntries(
-      others.map((field) => [
+      optionFields.map((field) => [
         optionName(field),
         optionOf(field, commentOf(`${request.name}.${field.name}`)),
       ]),
@@ -59,15 +62,16 @@ export function declaredCommand(name: OperationName): ClientCommand {
       if (given.has('namespace') && !request.byName.has('namespace')) {
         throw new UsageError('--namespace has no effect here: use --only-namespace');
       }
-      const asked: Record<string, unknown> = {};
+      const requestFields: Record<string, unknown> = {};
       for (const [i, field] of words.entries()) {
-        Object.assign(asked, await fieldsOf(field, [given.words[i] ?? '']));
+        Object.assign(requestFields, await fieldsOf(field, [given.words[i] ?? '']));
       }
-      for (const field of others) {
+      for (const field of optionFields) {
         const option = optionName(field);
-        if (given.has(option)) Object.assign(asked, await fieldsOf(field, given.all(option)));
+        if (given.has(option))
+          Object.assign(requestFields, await fieldsOf(field, given.all(option)));
       }
-      const { members, ...reply } = (await session.kv.call(name, asked)) as Row;
+      const { members, ...reply } = (await session.kv.call(name, requestFields)) as Row;
       const { warning, ...listed } = (members ?? {}) as Row;
       await session.output.document({ ...listed, ...reply });
       if (typeof warning === 'string') notice(warning);
@@ -78,7 +82,7 @@ export function declaredCommand(name: OperationName): ClientCommand {
 const isDuration = ({ name }: FieldSchema): boolean => name.endsWith('_seconds');
 const optionName = ({ name }: FieldSchema): string =>
   name.replace(/_seconds$/, '').replaceAll('_', '-');
-const wordOf = (field: FieldSchema): string => optionName(field).toUpperCase();
+const placeholderOf = (field: FieldSchema): string => optionName(field).toUpperCase();
 
 function optionOf(field: FieldSchema, text: string): Option {
   if (field.type === 'bool') return { text };
@@ -90,7 +94,7 @@ function optionOf(field: FieldSchema, text: string): Option {
     };
   }
   return {
-    value: isDuration(field) ? 'DURATION' : wordOf(field),
+    value: isDuration(field) ? 'DURATION' : placeholderOf(field),
     text,
     isRepeatable: field.rule === 'list' && field.type === 'text',
     mayBeEmpty: field.type === 'bytes',
@@ -102,7 +106,8 @@ async function fieldsOf(field: FieldSchema, texts: readonly string[]): Promise<R
   const { name, type, rule } = field;
   const [text = ''] = texts.slice(-1);
   if (type === 'bool') return { [name]: true };
-  if (isDuration(field)) return { [name]: text === 'none' ? 0 : secondsOf(text, wordOf(field)) };
+  if (isDuration(field))
+    return { [name]: text === 'none' ? 0 : secondsOf(text, placeholderOf(field)) };
   if (type === 'bytes') {
     const value = await readValue(text);
     if (typeof value === 'string') return { [name]: value };
@@ -110,7 +115,7 @@ async function fieldsOf(field: FieldSchema, texts: readonly string[]): Promise<R
   }
   if (rule === 'list' && type === 'text') return { [name]: texts };
   if (typeof type === 'object' && type.is === 'message')
-    return { [name]: await readObject(text, wordOf(field)) };
+    return { [name]: await readObject(text, placeholderOf(field)) };
   if (typeof type === 'object' || type === 'text') return { [name]: text };
-  return { [name]: wholeNumber(text, wordOf(field)) };
+  return { [name]: wholeNumber(text, placeholderOf(field)) };
 }

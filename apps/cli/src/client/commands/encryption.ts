@@ -12,7 +12,7 @@ import type { Session } from '../session.ts';
 
 const POLL_MS = 500;
 
-async function ask(
+async function callEncryption(
   { kv }: Session,
   operation: 'EncryptionStatus' | 'EncryptionReseal',
   request: { readonly discard_unarchived?: true } = {},
@@ -21,13 +21,13 @@ async function ask(
   return { processes: [], warnings: [], never_encrypted: [], ...encryption };
 }
 
-type Encryption = Awaited<ReturnType<typeof ask>>;
+type Encryption = Awaited<ReturnType<typeof callEncryption>>;
 
 const status: ClientCommand = {
   name: 'encryption status',
   usage: '',
   operations: ['EncryptionStatus'],
-  run: async (session) => show(session, await ask(session, 'EncryptionStatus')),
+  run: async (session) => show(session, await callEncryption(session, 'EncryptionStatus')),
 };
 
 const reseal: ClientCommand = {
@@ -42,14 +42,14 @@ const reseal: ClientCommand = {
   },
   async run(session, given) {
     const discards = given.has('discard-unarchived');
-    let state = await ask(
+    let state = await callEncryption(
       session,
       'EncryptionReseal',
       discards ? { discard_unarchived: true } : {},
     );
     while (state.processes.some(({ resealing }) => resealing)) {
       await sleep(POLL_MS);
-      state = await ask(session, 'EncryptionStatus');
+      state = await callEncryption(session, 'EncryptionStatus');
     }
     await show(session, state);
     const failed = state.processes.find(({ reseal_error }) => reseal_error !== undefined);

@@ -4,8 +4,8 @@ import { type KvClient, KvError } from '@kvstore/client';
 import { notice } from '../../terminal.ts';
 import type { ClientCommand } from '../client-command.ts';
 
-const JOIN_MS = 120_000;
-const PAUSE_MS = 250;
+const JOIN_TIMEOUT_MS = 120_000;
+const POLL_MS = 250;
 
 export const init: ClientCommand = {
   name: 'init',
@@ -13,7 +13,7 @@ export const init: ClientCommand = {
   operations: ['Init'],
   async run({ kv, output }) {
     const { founded = false, members } = await kv.call('Init', {});
-    if (members !== undefined && !(await untilVoters(kv, members))) {
+    if (members !== undefined && !(await waitForVoters(kv, members))) {
       notice(
         `warning: not all of the ${members} nodes have joined yet: see their logs for the cause`,
       );
@@ -26,16 +26,16 @@ export const init: ClientCommand = {
 };
 
 /** Waits for `count` voters. Returns false on timeout. */
-async function untilVoters(kv: KvClient, count: number): Promise<boolean> {
-  const endMs = performance.now() + JOIN_MS;
-  while (performance.now() < endMs) {
-    if ((await votersOf(kv)) >= count) return true;
-    await pause(PAUSE_MS);
+async function waitForVoters(kv: KvClient, count: number): Promise<boolean> {
+  const deadlineMs = performance.now() + JOIN_TIMEOUT_MS;
+  while (performance.now() < deadlineMs) {
+    if ((await countVoters(kv)) >= count) return true;
+    await pause(POLL_MS);
   }
   return false;
 }
 
-async function votersOf(kv: KvClient): Promise<number> {
+async function countVoters(kv: KvClient): Promise<number> {
   try {
     const { members } = await kv.call('MemberList', {});
     return members?.members?.filter(({ role }) => role === 'voter').length ?? 0;

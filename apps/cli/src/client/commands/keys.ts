@@ -7,7 +7,7 @@ import type { ClientCommand } from '../client-command.ts';
 import { ExitCode } from '../exit-codes.ts';
 import type { Row } from '../output.ts';
 import { durationOf } from '../session.ts';
-import { jsonIn, plainParts, readValue, VALUE_HELP } from '../values.ts';
+import { validatedJson, plainParts, readValue, VALUE_HELP } from '../values.ts';
 import { lacksMergePatch } from './earlier-release.ts';
 
 const VERSION_CONDITIONS: Options = {
@@ -30,7 +30,7 @@ function conditionsOf(given: Arguments): WriteConditions {
   };
 }
 
-const missing = (keys: readonly string[]): CommandError =>
+const keyNotFoundError = (keys: readonly string[]): CommandError =>
   new CommandError(`there is no key ${keys.join(', ')}`, ExitCode.unmet, 'KEY_NOT_FOUND');
 
 const get: ClientCommand = {
@@ -69,7 +69,7 @@ const get: ClientCommand = {
       await (isPlain ? output.value(first.bytes()) : output.valueInParts(plainParts(first)));
     } else await output.rows(found.map((entry) => rowOf(entry, output)));
     const absent = given.words.filter((_key, i) => entries[i] === undefined);
-    if (absent.length > 0) throw missing(absent);
+    if (absent.length > 0) throw keyNotFoundError(absent);
   },
 };
 
@@ -129,7 +129,7 @@ const put: ClientCommand = {
     const values = await Promise.all(
       keys.map(async (key, i) => {
         const value = await readValue(words[2 * i + 1] as string);
-        return given.has('json') ? jsonIn(value, `the value of ${key}`) : value;
+        return given.has('json') ? validatedJson(value, `the value of ${key}`) : value;
       }),
     );
     const untyped: string[] = [];
@@ -188,7 +188,7 @@ async function warnOfNewType(
 /** Numbers do not count as JSON here, because counters and settings are usually stored as text. */
 function looksLikeJson(value: string | Uint8Array): boolean {
   try {
-    return /^[[{tfn]/.test(jsonIn(value, 'the value'));
+    return /^[[{tfn]/.test(validatedJson(value, 'the value'));
   } catch (error) {
     if (error instanceof UsageError) return false;
     throw error;
@@ -225,7 +225,7 @@ const patch: ClientCommand = {
     const [ifRevision, ifVersion] = [given.number('if-revision', 1), given.number('if-version')];
     const request = {
       key,
-      patch: jsonIn(await readValue(word, 'the patch'), 'the patch'),
+      patch: validatedJson(await readValue(word, 'the patch'), 'the patch'),
       conditions: {
         ...(ifRevision !== undefined && { mod_revision_in: [ifRevision] }),
         ...(ifVersion !== undefined && { version: ifVersion }),
@@ -268,7 +268,7 @@ const del: ClientCommand = {
     const existed = await Promise.all(given.words.map((key) => kv.delete(key, conditions)));
     await output.rows(given.words.map((key, i) => ({ key, existed: existed[i] })));
     const absent = given.words.filter((_key, i) => existed[i] === false);
-    if (given.has('strict') && absent.length > 0) throw missing(absent);
+    if (given.has('strict') && absent.length > 0) throw keyNotFoundError(absent);
   },
 };
 
@@ -299,10 +299,10 @@ const ttl: ClientCommand = {
   async run({ kv, output }, { words: [key = '', duration] }) {
     if (duration !== undefined) {
       const exists = await kv.expire(key, duration === 'none' ? null : durationOf(duration));
-      if (!exists) throw missing([key]);
+      if (!exists) throw keyNotFoundError([key]);
     }
     const entry = await kv.get(key);
-    if (entry === undefined) throw missing([key]);
+    if (entry === undefined) throw keyNotFoundError([key]);
     const { expires_at, lease } = entry.toJSON();
     await output.rows([{ key, expires_at: expires_at ?? 'never', ...(lease && { lease }) }]);
   },

@@ -79,16 +79,16 @@ export async function* folder(
   kv: KvClient,
   { limit = Infinity, ...request }: RequestOf<'List'>,
 ): AsyncGenerator<string, void> {
-  let left = limit;
+  let remaining = limit;
   let cursor: string | undefined = '';
-  while (cursor !== undefined && left > 0) {
+  while (cursor !== undefined && remaining > 0) {
     const page = { ...request, delimiter: '/', keys_only: true, limit: Math.min(limit, 1_000) };
     const reply: ReplyOf<'List'> = await kv.call('List', { ...page, cursor });
     const { entries = [], prefixes = [] } = reply;
     const names = [...entries.map(({ key = '' }) => key), ...prefixes].sort();
     if (request.reverse === true) names.reverse();
-    yield* names.slice(0, left);
-    left -= names.length;
+    yield* names.slice(0, remaining);
+    remaining -= names.length;
     cursor = reply.next_cursor;
   }
 }

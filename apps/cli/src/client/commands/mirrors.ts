@@ -13,7 +13,7 @@ type Mirror = NonNullable<ReplyOf<'MirrorStatus'>['mirror']>;
 
 const POLL_MS = 250;
 /** The fields that a table leaves out. */
-const UNLISTED = new Set([
+const HIDDEN_FIELDS = new Set([
   'detail',
   'plan',
   'lineage',
@@ -126,7 +126,7 @@ const exportWrites: ClientCommand = {
     const from = given.number('from', 1) ?? mirror.lost_from;
     if (typeof from !== 'number') notice('all writes of this store were copied');
     else await session.output.jsonLines(changesFrom(session.kv, from), (change) => change);
-    await nameDifferingSettings(session);
+    await reportDifferingSettings(session);
   },
 };
 
@@ -162,7 +162,7 @@ async function afterIndexBuilds<Reply>(call: () => Promise<Reply>): Promise<Repl
   }
 }
 
-async function nameDifferingSettings({ kv }: Session): Promise<void> {
+async function reportDifferingSettings({ kv }: Session): Promise<void> {
   try {
     const { mirror } = await kv.call('MirrorFollow', { dry_run: true });
     for (const difference of mirror?.plan?.would_lose ?? []) notice(difference);
@@ -197,7 +197,7 @@ async function show({ output }: Session, { mirror = {} }: ReplyOf<'MirrorStatus'
         waits_for: plan.waits_for?.join(' ') || 'nothing',
         would_lose: plan.would_lose?.join(' ') || 'nothing',
       }
-    : Object.fromEntries(Object.entries(mirror).filter(([name]) => !UNLISTED.has(name)));
+    : Object.fromEntries(Object.entries(mirror).filter(([name]) => !HIDDEN_FIELDS.has(name)));
   await output.document(output.isJson ? { ...mirror } : shown);
   if (detail) notice(detail);
 }

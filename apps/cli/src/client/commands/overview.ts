@@ -17,13 +17,13 @@ type Status = ReplyOf<'Status'>;
 type Member = NonNullable<NonNullable<Status['groups']>[number]['members']>[number];
 type Amount = number | null | undefined;
 
-const WHOLE = '-o json prints all fields of the reply.';
+const JSON_HINT = '-o json prints all fields of the reply.';
 
 const status: ClientCommand = {
   name: 'status',
   usage: '',
   operations: ['Status'],
-  details: WHOLE,
+  details: JSON_HINT,
   async run({ kv, output }) {
     const reply = await kv.call('Status', {});
     await output.document(output.isJson ? { ...reply } : statusRow(reply));
@@ -34,7 +34,7 @@ const metrics: ClientCommand = {
   name: 'metrics',
   usage: '',
   operations: ['Metrics'],
-  details: WHOLE,
+  details: JSON_HINT,
   async run({ kv, output }) {
     const reply = await kv.call('Metrics', {});
     await output.document(output.isJson ? { ...reply } : metricsRow(reply));
@@ -94,7 +94,7 @@ export function statusRow(reply: Status): Row {
     ...(reply.failover && { failover: reply.failover }),
     leader: leader || 'none, so nothing is written',
     healthy: `${healthy.length} of ${members.length} members`,
-    ...(reply.backups && { backups: backupsOf(reply.backups) }),
+    ...(reply.backups && { backups: describeBackups(reply.backups) }),
     term,
     commit_index,
     revision,
@@ -112,13 +112,13 @@ export function statusRow(reply: Status): Row {
     })),
     capacity: byNode(reply.capacity).map((each) => {
       const { node, resource, level, used, limit, used_percent, warning_in_days } = each;
-      const shown = resource === 'storage' ? size : rate;
+      const format = resource === 'storage' ? size : rate;
       return {
         node,
         resource,
         level,
-        used: shown(used),
-        limit: shown(limit),
+        used: format(used),
+        limit: format(limit),
         used_percent,
         warning_in_days,
       };
@@ -158,14 +158,18 @@ function metricsRow({ gateway, at, operations = [], nodes }: ReplyOf<'Metrics'>)
   };
 }
 
-function backupsOf(backups: NonNullable<Status['backups']>): string {
-  const troubles = (backups.troubles ?? []).map(
+function describeBackups(backups: NonNullable<Status['backups']>): string {
+  const failures = (backups.troubles ?? []).map(
     ({ node, message }) => `FAILING on ${node}: ${message}`,
   );
-  return [dutiesOf(backups), ...troubles].join('; ');
+  return [describeBackupNodes(backups), ...failures].join('; ');
 }
 
-function dutiesOf({ running, node, standby = [] }: NonNullable<Status['backups']>): string {
+function describeBackupNodes({
+  running,
+  node,
+  standby = [],
+}: NonNullable<Status['backups']>): string {
   const waiting = standby.length === 0 ? '' : `; on standby: ${standby.join(', ')}`;
   if (running) return `made by ${node || 'a node'}${waiting}`;
   if (waiting === '') return 'none: no backup service runs';

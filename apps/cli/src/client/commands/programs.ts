@@ -6,7 +6,7 @@ import { isLinux } from '@kvstore/system';
 import { notice } from '../../terminal.ts';
 import type { ClientCommand } from '../client-command.ts';
 import { ExitCode } from '../exit-codes.ts';
-import type { Ended, RunOptions } from '../programs/run-program.ts';
+import type { ProgramExit, RunOptions } from '../programs/run-program.ts';
 import { durationOf, secondsOf } from '../session.ts';
 import { plainBytes } from '../values.ts';
 
@@ -14,7 +14,10 @@ import { plainBytes } from '../values.ts';
  * Imported lazily: most commands start no program, and loading this module takes as long as a whole
  * command.
  */
-export async function runProgram(program: readonly string[], options: RunOptions): Promise<Ended> {
+export async function runProgram(
+  program: readonly string[],
+  options: RunOptions,
+): Promise<ProgramExit> {
   return (await import('../programs/run-program.ts')).runProgram(program, options);
 }
 
@@ -46,17 +49,21 @@ const env: ClientCommand = {
 
 /** Warns of keys that were probably not intended. */
 export function warningsOf(prefix: string, entries: readonly Entry[]): readonly string[] {
-  const rests = entries.map(({ key }) => key.slice(prefix.length)).filter((rest) => rest !== '');
-  if (rests.length === 0) {
+  const suffixes = entries
+    .map(({ key }) => key.slice(prefix.length))
+    .filter((suffix) => suffix !== '');
+  if (suffixes.length === 0) {
     return [`there are no keys below ${JSON.stringify(prefix)}, so no variables are set`];
   }
   const warnings: string[] = [];
-  const nameless = rests.find((rest) => variableOf(rest) === '');
+  const nameless = suffixes.find((suffix) => variableOf(suffix) === '');
   if (nameless !== undefined) {
     warnings.push(`${prefix}${nameless} is left out: it does not map to a variable name`);
   }
-  const hasFolder = rests.some((rest) => rest.startsWith('/'));
-  const neighbour = rests.find((rest) => (hasFolder ? /^[^/]/ : /^[\p{L}\p{N}]/u).test(rest));
+  const hasFolder = suffixes.some((suffix) => suffix.startsWith('/'));
+  const neighbour = suffixes.find((suffix) =>
+    (hasFolder ? /^[^/]/ : /^[\p{L}\p{N}]/u).test(suffix),
+  );
   if (neighbour !== undefined && /[\p{L}\p{N}]$/u.test(prefix)) {
     warnings.push(
       `the prefix ${prefix} also matches ${prefix}${neighbour}, which becomes ${variableOf(neighbour)}: write ${prefix}/ for that folder alone`,
@@ -88,10 +95,10 @@ export async function variablesOf(
     const text = decodeValue(await plainBytes(entry));
     if (text === undefined)
       throw new CommandError(`${entry.key} is binary, and a variable has to be text`);
-    const [bytes, room] = [Buffer.byteLength(text), VARIABLE_BYTES_MAX - name.length - 2];
-    if (bytes > room) {
+    const [bytes, bytesMax] = [Buffer.byteLength(text), VARIABLE_BYTES_MAX - name.length - 2];
+    if (bytes > bytesMax) {
       throw new CommandError(
-        `${entry.key} has ${bytes} bytes, and the variable ${name} can hold ${room}: move the key out of the prefix, and read it with kvstore get`,
+        `${entry.key} has ${bytes} bytes, and the variable ${name} can hold ${bytesMax}: move the key out of the prefix, and read it with kvstore get`,
       );
     }
     variables[name] = text;
@@ -99,8 +106,8 @@ export async function variablesOf(
   return variables;
 }
 
-function variableOf(rest: string): string {
-  const name = rest
+function variableOf(suffix: string): string {
+  const name = suffix
     .replace(/^[^\p{L}\p{N}_]+/u, '')
     .toUpperCase()
     .replaceAll(/[^A-Z0-9_]/g, '_');
@@ -154,8 +161,9 @@ const lock: ClientCommand = {
     const ttl = secondsOf(given.text('ttl') ?? TTL, '--ttl');
     const graceMs = graceOf(given, ttl);
     const waitMs = wait === undefined ? undefined : millisecondsOf(durationOf(wait));
-    const ordinary = `${name} is an ordinary key, not a lock: delete it, or choose another name`;
-    if (waitMs !== 0 && (await isOrdinaryKey(kv, name))) notice(`waiting, because ${ordinary}`);
+    const notALockMessage = `${name} is an ordinary key, not a lock: delete it, or choose another name`;
+    if (waitMs !== 0 && (await isOrdinaryKey(kv, name)))
+      notice(`waiting, because ${notALockMessage}`);
     const held = await kv
       .lock(name, {
         ttl,
@@ -168,7 +176,9 @@ const lock: ClientCommand = {
       .catch(async (error: unknown) => {
         if (!KvError.is(error, 'CONDITION_FAILED')) throw error;
         throw new CommandError(
-          (await isOrdinaryKey(kv, name)) ? ordinary : `another client holds the lock ${name}`,
+          (await isOrdinaryKey(kv, name))
+            ? notALockMessage
+            : `another client holds the lock ${name}`,
           ExitCode.unmet,
           'CONDITION_FAILED',
         );

@@ -10,14 +10,14 @@ import { parseSize } from '../size.ts';
 
 type Quota = NonNullable<ReplyOf<'QuotaGet'>['quota']>;
 
-const DEFAULT = 'NAMESPACE defaults to the value of --namespace.';
+const NAMESPACE_HELP = 'NAMESPACE defaults to the value of --namespace.';
 
 const set: ClientCommand = {
   name: 'quota set',
   usage: '[NAMESPACE]',
   operations: ['QuotaSet'],
   summary: 'Limits how many keys and bytes a namespace may hold',
-  details: `The command replaces both limits, so an omitted limit is removed. A quota below the current usage deletes nothing. ${DEFAULT}`,
+  details: `The command replaces both limits, so an omitted limit is removed. A quota below the current usage deletes nothing. ${NAMESPACE_HELP}`,
   options: {
     keys: { value: 'NUMBER', text: 'maximum number of keys' },
     bytes: { value: 'SIZE', text: 'maximum total size of keys and values, such as 500MB or 1.5GB' },
@@ -40,7 +40,7 @@ const get: ClientCommand = {
   name: 'quota get',
   usage: '[NAMESPACE]',
   operations: ['QuotaGet'],
-  details: DEFAULT,
+  details: NAMESPACE_HELP,
   async run(session, given) {
     const namespace = namespaceArgument(session, given);
     const { quota = {} } = await session.kv.call('QuotaGet', { namespace });
@@ -62,7 +62,7 @@ const remove: ClientCommand = {
   name: 'quota delete',
   usage: '[NAMESPACE]',
   operations: ['QuotaDelete'],
-  details: DEFAULT,
+  details: NAMESPACE_HELP,
   async run(session, given) {
     const namespace = namespaceArgument(session, given);
     const { existed = false } = await session.kv.call('QuotaDelete', { namespace });
@@ -72,10 +72,13 @@ const remove: ClientCommand = {
 
 export const quotaCommands: readonly ClientCommand[] = [set, get, list, remove];
 
-export function namespaceArgument({ namespace: own }: Session, given: Arguments): string {
-  const [namespace = own] = given.words;
-  if (given.has('namespace') && namespace !== own) {
-    throw conflict(`the namespace ${namespace}`, `--namespace ${own}`);
+export function namespaceArgument(
+  { namespace: sessionNamespace }: Session,
+  given: Arguments,
+): string {
+  const [namespace = sessionNamespace] = given.words;
+  if (given.has('namespace') && namespace !== sessionNamespace) {
+    throw conflict(`the namespace ${namespace}`, `--namespace ${sessionNamespace}`);
   }
   return namespace;
 }

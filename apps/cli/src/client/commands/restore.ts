@@ -39,20 +39,22 @@ export const restore: ClientCommand = {
     progress: { text: 'reports progress, even without a terminal' },
   },
   async run(session, given) {
-    const { restore: begun } = await session.kv.call('Restore', requestOf(given)).catch(refused);
-    if (begun === undefined)
+    const { restore: initialState } = await session.kv
+      .call('Restore', requestOf(given))
+      .catch(rethrowRefusal);
+    if (initialState === undefined)
       throw new CommandError(
         'the cluster does not report the state of the restore',
         ExitCode.failed,
         'INTERNAL',
       );
     const state = given.has('no-wait')
-      ? begun
-      : await ended(session, begun, new Progress('', given.has('progress')));
+      ? initialState
+      : await waitForRestore(session, initialState, new Progress('', given.has('progress')));
     for (const warning of state.warnings ?? []) warn(warning);
     if (session.output.isJson) return session.output.json(state);
     await session.output.write(
-      `${(state.phase === 'done' ? resultOf(state) : startedLines(state)).join('\n')}\n`,
+      `${(state.phase === 'done' ? resultLines(state) : startedLines(state)).join('\n')}\n`,
     );
   },
 };
@@ -62,14 +64,14 @@ function warn(text: string): void {
 }
 
 /** Builds the same error whether the service rejects the restore immediately or later. */
-function failed(message: string, reason: string): CommandError {
+function restoreError(message: string, reason: string): CommandError {
   return new CommandError(`${message} (${reason})`, ExitCode.failed, reason);
 }
 
-function refused(error: unknown): never {
+function rethrowRefusal(error: unknown): never {
   const reason = error instanceof KvError ? error.details['reason'] : undefined;
   if (typeof reason !== 'string') throw error;
-  throw failed((error as KvError).message, reason);
+  throw restoreError((error as KvError).message, reason);
 }
 
 function requestOf(given: Arguments) {
@@ -77,8 +79,8 @@ function requestOf(given: Arguments) {
   const variable = process.env['KVSTORE_NAMESPACE'] ?? '';
   // KVSTORE_NAMESPACE applies only with a prefix. On its own, it would silently exclude all other
   // namespaces.
-  const other = prefix === '' ? '' : variable;
-  if (variable !== other && !given.has('namespace')) {
+  const defaultNamespace = prefix === '' ? '' : variable;
+  if (variable !== defaultNamespace && !given.has('namespace')) {
     warn(
       'all namespaces are restored, regardless of KVSTORE_NAMESPACE: use --namespace to restore only one',
     );
@@ -87,7 +89,7 @@ function requestOf(given: Arguments) {
     time: given.text('time') ?? '',
     revision: given.number('revision', 1) ?? 0,
     backup: given.text('backup') ?? '',
-    only_namespace: given.text('namespace') ?? other,
+    only_namespace: given.text('namespace') ?? defaultNamespace,
     prefix,
     from: given.text('from') ?? '',
     replace: given.has('replace'),
@@ -95,15 +97,19 @@ function requestOf(given: Arguments) {
 }
 
 /** Polls until the restore has ended. Throws if it failed. */
-async function ended({ kv }: Session, begun: State, progress: Progress): Promise<State> {
+async function waitForRestore(
+  { kv }: Session,
+  initialState: State,
+  progress: Progress,
+): Promise<State> {
   // Poll with a ticket, because the restore may bring users back, and then the credentials of this
   // command are no longer valid.
-  const asked = { restore_ticket: begun.ticket ?? '' };
-  let state = begun;
-  let heardMs = performance.now();
+  const pollRequest = { restore_ticket: initialState.ticket ?? '' };
+  let state = initialState;
+  let lastReplyMs = performance.now();
   let phase = { name: '', sinceMs: 0 };
   for (;;) {
-    if (state.since !== begun.since) {
+    if (state.since !== initialState.since) {
       throw new CommandError(
         'the backup service does not know this restore any more, or has started another restore',
         ExitCode.failed,
@@ -114,20 +120,20 @@ async function ended({ kv }: Session, begun: State, progress: Progress): Promise
     if (phase.name !== state.phase) phase = { name: state.phase ?? '', sinceMs: performance.now() };
     const left = timeLeft(state, performance.now() - phase.sinceMs);
     const shown = state;
-    progress.report(() => `${shownProgress(shown)}${left}`);
+    progress.report(() => `${formatProgress(shown)}${left}`);
     await sleep(POLL_MS);
     try {
-      state = (await kv.call('BackupList', asked)).backups?.restore ?? {};
-      heardMs = performance.now();
+      state = (await kv.call('BackupList', pollRequest)).backups?.restore ?? {};
+      lastReplyMs = performance.now();
     } catch (error) {
-      const passes = error instanceof KvError && error.retryable;
-      if (!passes || performance.now() - heardMs > SILENCE_MS_MAX) throw error;
+      const isTransient = error instanceof KvError && error.retryable;
+      if (!isTransient || performance.now() - lastReplyMs > SILENCE_MS_MAX) throw error;
     }
   }
   progress.end();
   if (state.phase === 'done') return state;
   const { message = '', remedy = '', code = '' } = (await withKeyName(kv, state)).trouble ?? {};
-  throw failed(`${message}. ${remedy}`, code);
+  throw restoreError(`${message}. ${remedy}`, code);
 }
 
 /**
@@ -150,7 +156,7 @@ const UNITS: Readonly<Record<string, string>> = {
 };
 
 /** Formats progress, such as `copying, 1,200 of 5,000 keys`. */
-export function shownProgress({ phase = '', done = 0, of }: State): string {
+export function formatProgress({ phase = '', done = 0, of }: State): string {
   if (of === undefined) return phase;
   const [now, all] = [done, of].map((number) => number.toLocaleString('en'));
   return `${phase}, ${now} of ${all} ${UNITS[phase] ?? 'keys'}`;
@@ -166,19 +172,19 @@ function startedLines({ since }: State): readonly string[] {
   return [`The restore started at ${since}: kvstore backup list shows its progress.`];
 }
 
-function resultOf(state: State): readonly string[] {
+function resultLines(state: State): readonly string[] {
   const { source = {}, keys = 0, expired_keys: expired = 0, leased_keys: leased = 0 } = state;
   const kept = state.kept_keys ?? 0;
   const { cluster = '', cluster_id: id = '', revision = 0, time = '', backup = '' } = source;
   return [
-    `Restored ${keysOf(keys)} as of ${time}, revision ${revision}.`,
+    `Restored ${formatKeyCount(keys)} as of ${time}, revision ${revision}.`,
     `They come from the cluster ${cluster} (${id}), and its backup ${backup}.`,
-    ...(expired > 0 ? [`Left out ${keysOf(expired)}: their time to live had passed.`] : []),
+    ...(expired > 0 ? [`Left out ${formatKeyCount(expired)}: their time to live had passed.`] : []),
     ...(leased > 0
-      ? [`Left out ${keysOf(leased)}: they expire with leases of the old cluster.`]
+      ? [`Left out ${formatKeyCount(leased)}: they expire with leases of the old cluster.`]
       : []),
-    ...(kept > 0 ? [`Kept ${keysOf(kept)} of live leases, such as locks.`] : []),
-    ...settingsOf(state),
+    ...(kept > 0 ? [`Kept ${formatKeyCount(kept)} of live leases, such as locks.`] : []),
+    ...settingsLines(state),
     `The cluster is at revision ${state.new_revision}.`,
   ];
 }
@@ -201,7 +207,7 @@ const OUTCOMES: Readonly<Record<string, string>> = {
 };
 
 /** Returns one line for each group of settings with the same outcome. */
-function settingsOf({ settings }: State): readonly string[] {
+function settingsLines({ settings }: State): readonly string[] {
   if (settings === undefined) return [];
   const names = (Object.keys(SETTINGS) as (keyof typeof SETTINGS)[]).filter(
     (name) => settings[name],
@@ -212,6 +218,6 @@ function settingsOf({ settings }: State): readonly string[] {
   });
 }
 
-function keysOf(number: number): string {
+function formatKeyCount(number: number): string {
   return `${number.toLocaleString('en')} ${number === 1 ? 'key' : 'keys'}`;
 }

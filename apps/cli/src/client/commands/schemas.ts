@@ -6,7 +6,7 @@ import { notice } from '../../terminal.ts';
 import type { ClientCommand } from '../client-command.ts';
 import { ExitCode } from '../exit-codes.ts';
 import type { Session } from '../session.ts';
-import { jsonIn, readValue, VALUE_HELP } from '../values.ts';
+import { validatedJson, readValue, VALUE_HELP } from '../values.ts';
 
 type Schema = NonNullable<ReplyOf<'SchemaGet'>['schema']>;
 
@@ -137,7 +137,7 @@ const remove: ClientCommand = {
 export const schemaCommands: readonly ClientCommand[] = [set, get, list, check, validate, remove];
 
 async function readSchema(word: string): Promise<string> {
-  return jsonIn(await readValue(word, 'the schema'), 'the schema', {
+  return validatedJson(await readValue(word, 'the schema'), 'the schema', {
     refusesLoss: true,
     keepsIntegers: true,
   });

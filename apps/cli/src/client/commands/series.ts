@@ -27,7 +27,8 @@ import {
 } from '../series/times.ts';
 import { durationOf, secondsOf } from '../session.ts';
 
-const TIMES = 'A time is milliseconds since 1970, or ISO 8601 with a zone: 2026-12-27T12:00:00Z.';
+const TIME_HELP =
+  'A time is milliseconds since 1970, or ISO 8601 with a zone: 2026-12-27T12:00:00Z.';
 const RETENTION = {
   value: 'DURATION',
   text: 'how long the samples are kept, counted from now; default: forever',
@@ -60,7 +61,7 @@ const append: ClientCommand = {
   usage: 'NAME VALUE',
   operations: ['SeriesAppend'],
   summary: 'Appends a sample to a time series',
-  details: TIMES,
+  details: TIME_HELP,
   options: {
     time: { value: 'TIME', text: 'time of the sample; default: now' },
     retention: RETENTION,
@@ -68,9 +69,9 @@ const append: ClientCommand = {
   },
   async run({ kv, output }, given) {
     const [name = '', value = ''] = given.words;
-    const [time] = timesIn(given, ['time'], notice);
+    const [time] = parseTimes(given, ['time'], notice);
     const sample = { value: sampleValue(value), ...(time && { time }) };
-    await output.document(await kv.series(name).append([sample], retentionIn(given)));
+    await output.document(await kv.series(name).append([sample], parseRetention(given)));
   },
 };
 
@@ -79,7 +80,7 @@ const importFile: ClientCommand = {
   usage: 'NAME FILE',
   operations: [],
   summary: 'Appends the samples of a file to a time series',
-  details: `FILE, or - for standard input, is CSV with a column of times and a column of values, or JSON records such as those of series get -o json. The separator, decimal mark, encoding and header of CSV are detected. The whole file is checked first. ${TIMES}`,
+  details: `FILE, or - for standard input, is CSV with a column of times and a column of values, or JSON records such as those of series get -o json. The separator, decimal mark, encoding and header of CSV are detected. The whole file is checked first. ${TIME_HELP}`,
   options: {
     retention: RETENTION,
     'dry-run': {
@@ -113,7 +114,7 @@ const importFile: ClientCommand = {
   },
   async run({ kv, output }, given) {
     const [, file = ''] = given.words;
-    const retention = retentionIn(given);
+    const retention = parseRetention(given);
     const options = sampleOptionsOf(given);
     const fileName = file === '-' ? 'standard input' : file;
     if (given.has('dry-run')) {
@@ -143,7 +144,7 @@ const get: ClientCommand = {
   usage: 'NAME',
   operations: ['SeriesGet'],
   summary: 'Prints the samples of a time series, or buckets of them',
-  details: TIMES,
+  details: TIME_HELP,
   options: {
     ...RANGE,
     since: { value: 'DURATION', text: 'starts this long before now', excludes: ['from'] },
@@ -160,7 +161,7 @@ const get: ClientCommand = {
   async run({ kv, output }, given) {
     const [since, step] = [given.text('since'), given.text('step')];
     const start = since && Math.max(0, Date.now() - millisecondsOf(durationOf(since)));
-    const [from, to] = timesIn(given, ['from', 'to'], notice);
+    const [from, to] = parseTimes(given, ['from', 'to'], notice);
     const options = {
       from: start ?? from,
       to,
@@ -195,11 +196,11 @@ const remove: ClientCommand = {
   usage: 'NAME',
   operations: ['SeriesDelete'],
   summary: 'Deletes all samples of a time series, or those in a range of time',
-  details: TIMES,
+  details: TIME_HELP,
   options: { ...RANGE, ...TIME_OPTIONS },
   async run({ kv, output }, given) {
     const series = kv.series(given.words[0] ?? '');
-    const [from, to] = timesIn(given, ['from', 'to'], refuse);
+    const [from, to] = parseTimes(given, ['from', 'to'], refuse);
     if (from === undefined && to === undefined)
       await output.document({ existed: await series.delete() });
     else
@@ -224,11 +225,11 @@ async function showFirst(appends: AsyncIterable<Append>, output: Output): Promis
   notice(`dry run: nothing was written; samples to import: ${count}, in ${names.size} series`);
 }
 
-/** `onDoubt` receives the warning about a number that does not look like milliseconds. */
-function timesIn(
+/** `onWarning` receives the warning about a number that does not look like milliseconds. */
+function parseTimes(
   given: Arguments,
   options: readonly string[],
-  onDoubt: (message: string) => void,
+  onWarning: (message: string) => void,
 ): readonly (Date | undefined)[] {
   const reader = new TimeReader(timeOptionsOf(given));
   const times = options.map((option) => {
@@ -236,7 +237,7 @@ function timesIn(
     return text === undefined ? undefined : new Date(reader.read(text, `--${option}`));
   });
   if (reader.unused !== undefined) refuse(reader.unused);
-  if (reader.doubt !== undefined) onDoubt(reader.doubt);
+  if (reader.doubt !== undefined) onWarning(reader.doubt);
   if (reader.hasTruncated) notice('times are truncated to whole milliseconds');
   return times;
 }
@@ -287,7 +288,7 @@ function refuse(message: string): never {
   throw new UsageError(message);
 }
 
-function retentionIn(given: Arguments): AppendOptions {
+function parseRetention(given: Arguments): AppendOptions {
   const text = given.text('retention');
   if (text === undefined) return {};
   const retention = secondsOf(text, '--retention');

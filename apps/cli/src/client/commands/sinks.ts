@@ -12,14 +12,15 @@ import { secondsOf, type Session } from '../session.ts';
 type Sink = NonNullable<ReplyOf<'SinkGet'>['sink']>;
 
 const PREFIX = { value: 'PREFIX', text: 'only keys with this prefix' };
-const ALL = 'Without --namespace and --prefix, the changes of all namespaces are included.';
+const ALL_NAMESPACES_HELP =
+  'Without --namespace and --prefix, the changes of all namespaces are included.';
 
 const add: ClientCommand = {
   name: 'sink add',
   usage: 'NAME DESTINATION',
   operations: ['SinkAdd'],
   summary: 'Delivers changes to a webhook, JetStream, Kafka or a reader that pulls',
-  details: `DESTINATION is a name from sinks.destinations in the configuration of the gateways, or pull. ${ALL}`,
+  details: `DESTINATION is a name from sinks.destinations in the configuration of the gateways, or pull. ${ALL_NAMESPACES_HELP}`,
   options: {
     prefix: PREFIX,
     snapshot: { text: 'send the existing keys first' },
@@ -55,7 +56,7 @@ const list: ClientCommand = {
   },
 };
 
-const ofOne = (name: string, operation: 'SinkGet' | 'SinkPause'): ClientCommand => ({
+const singleSinkCommand = (name: string, operation: 'SinkGet' | 'SinkPause'): ClientCommand => ({
   name,
   usage: 'NAME',
   operations: [operation],
@@ -86,7 +87,7 @@ const changes: ClientCommand = {
   usage: '',
   operations: ['Changes'],
   printsTables: false,
-  details: `The page is printed as JSON: pass its \`next\` as --after to continue. ${ALL}`,
+  details: `The page is printed as JSON: pass its \`next\` as --after to continue. ${ALL_NAMESPACES_HELP}`,
   options: {
     after: { value: 'CURSOR', text: 'start after this cursor, event id or revision; default: now' },
     prefix: PREFIX,
@@ -119,21 +120,21 @@ const changes: ClientCommand = {
 export const sinkCommands: readonly ClientCommand[] = [
   add,
   list,
-  ofOne('sink get', 'SinkGet'),
-  ofOne('sink pause', 'SinkPause'),
+  singleSinkCommand('sink get', 'SinkGet'),
+  singleSinkCommand('sink pause', 'SinkPause'),
   resume,
   changes,
 ];
 
 function rangeOf({ namespace }: Session, given: Arguments) {
   const prefix = given.text('prefix') ?? '';
-  const isOne = prefix !== '' || given.has('namespace');
-  if (!isOne && process.env['KVSTORE_NAMESPACE']) {
+  const isSingleNamespace = prefix !== '' || given.has('namespace');
+  if (!isSingleNamespace && process.env['KVSTORE_NAMESPACE']) {
     notice(
       'warning: all namespaces are included, regardless of KVSTORE_NAMESPACE: use --namespace to select one',
     );
   }
-  return { only_namespace: isOne ? namespace : '', prefix };
+  return { only_namespace: isSingleNamespace ? namespace : '', prefix };
 }
 
 async function show({ output }: Session, sinks: readonly Sink[]): Promise<void> {

@@ -49,28 +49,29 @@ const exportKeys: ClientCommand = {
     let leased = 0;
     const clock = new StoreClock(kv);
     let hasExpiredKey = false;
-    const at = revision === undefined ? {} : { revision };
-    const doubtful = new Set<string>();
+    const readOptions = revision === undefined ? {} : { revision };
+    const checkedKeys = new Set<string>();
     // A listing shows invalid UTF-8 as U+FFFD. Such a name is not the real key if it cannot be read
     // back, or if it is listed twice.
     const checkName = async (key: string): Promise<void> => {
-      if (doubtful.has(key) || (await kv.get(key, at)) === undefined) throw notText(key);
-      doubtful.add(key);
+      if (checkedKeys.has(key) || (await kv.get(key, readOptions)) === undefined)
+        throw invalidUtf8Error(key);
+      checkedKeys.add(key);
     };
-    const own = async function* (): AsyncGenerator<Row, void> {
-      for await (const entry of kv.list(prefix, at)) {
+    const exportLines = async function* (): AsyncGenerator<Row, void> {
+      for await (const entry of kv.list(prefix, readOptions)) {
         progress.add(1);
         if (entry.lease !== undefined) {
           leased++;
           continue;
         }
         if (entry.key.includes('\uFFFD')) await checkName(entry.key);
-        const leftMs = entry.expiresAt && (await clock.msUntil(entry.expiresAt.getTime()));
-        hasExpiredKey ||= (leftMs ?? 0) < -CLOCK_TOLERANCE_MS;
-        yield lineOf(entry, leftMs);
+        const remainingMs = entry.expiresAt && (await clock.msUntil(entry.expiresAt.getTime()));
+        hasExpiredKey ||= (remainingMs ?? 0) < -CLOCK_TOLERANCE_MS;
+        yield lineOf(entry, remainingMs);
       }
     };
-    await output.jsonLines(own(), (line) => line);
+    await output.jsonLines(exportLines(), (line) => line);
     progress.end();
     if (leased > 0) notice(`left out ${leased} keys with a lease`);
     // The store never lists expired keys. If a listed key looks expired here, this machine's clock
@@ -79,13 +80,13 @@ const exportKeys: ClientCommand = {
   },
 };
 
-function notText(key: string): CommandError {
+function invalidUtf8Error(key: string): CommandError {
   return new CommandError(
     `the key ${JSON.stringify(key)} is not UTF-8, so the export is incomplete: copy such keys with a backup, or with etcdctl make-mirror`,
   );
 }
 
-function lineOf(entry: Entry, leftMs: number | undefined): Row {
+function lineOf(entry: Entry, remainingMs: number | undefined): Row {
   const { key, value = '', encoding, content_type, content_encoding, tags } = entry.toJSON();
   return {
     key,
@@ -94,7 +95,7 @@ function lineOf(entry: Entry, leftMs: number | undefined): Row {
     content_type,
     ...(content_encoding && { content_encoding }),
     ...(tags && Object.keys(tags).length > 0 && { tags }),
-    ...(leftMs !== undefined && { ttl_seconds: Math.max(Math.ceil(leftMs / 1_000), 1) }),
+    ...(remainingMs !== undefined && { ttl_seconds: Math.max(Math.ceil(remainingMs / 1_000), 1) }),
   };
 }
 
@@ -188,9 +189,9 @@ const importKeys: ClientCommand = {
     const { existed, leased, expired } = writer;
     if (progress.count + existed + leased + expired === 0)
       notice(`${path === '-' ? 'standard input' : path} has no keys`);
-    const judge = clock.isLocal ? ', by the clock of this machine' : '';
+    const clockNote = clock.isLocal ? ', by the clock of this machine' : '';
     if (expired > 0)
-      notice(`left out ${expired} keys that have expired since the file was made${judge}`);
+      notice(`left out ${expired} keys that have expired since the file was made${clockNote}`);
     await output.rows([{ written: progress.count, existed, leased }]);
   },
 };

@@ -10,7 +10,7 @@ import type { Row } from '../output.ts';
 import { readText } from '../store-token.ts';
 import { namespaceArgument } from './quotas.ts';
 
-const numbers = ['requests-per-second', 'bytes-per-second', 'watches'] as const;
+const LIMIT_OPTIONS = ['requests-per-second', 'bytes-per-second', 'watches'] as const;
 
 /** The namespace is a positional argument, like a user name. The default is `--namespace`. */
 const setLimit: ClientCommand = {
@@ -81,7 +81,10 @@ const set: ClientCommand = {
     if (file !== undefined && method !== 'password') {
       throw conflict('--new-password-file', `--method ${method}`);
     }
-    const limits = numbers.map((name) => [name.replaceAll('-', '_'), given.number(name) ?? 0]);
+    const limits = LIMIT_OPTIONS.map((name) => [
+      name.replaceAll('-', '_'),
+      given.number(name) ?? 0,
+    ]);
     const reply = await kv.call('UserSet', {
       ...Object.fromEntries(limits),
       username,
@@ -89,7 +92,7 @@ const set: ClientCommand = {
       auth_method: method,
       namespace_prefix: given.text('key-prefix') ?? '',
       namespaces: [...given.all('in-namespace')],
-      password: file === undefined ? '' : await passwordIn(file),
+      password: file === undefined ? '' : await readPassword(file),
     });
     if (given.has('key-prefix') && !given.has('in-namespace')) {
       notice(
@@ -101,9 +104,9 @@ const set: ClientCommand = {
 };
 
 /** Rejects an empty password, which the store would read as "keep the password". */
-async function passwordIn(file: string): Promise<string> {
+async function readPassword(file: string): Promise<string> {
   const password =
-    file === '-' ? await typedPassword() : await readText(file, 'the password', decodeLine);
+    file === '-' ? await readPasswordFromStdin() : await readText(file, 'the password', decodeLine);
   const source = file === '-' ? 'standard input' : file;
   if (password === '') throw new UsageError(`${source} has no password`);
   if (!/[\r\n]/.test(password)) return password;
@@ -112,7 +115,7 @@ async function passwordIn(file: string): Promise<string> {
   );
 }
 
-async function typedPassword(): Promise<string> {
+async function readPasswordFromStdin(): Promise<string> {
   const chunks: Buffer[] = [];
   for await (const chunk of process.stdin) chunks.push(chunk as Buffer);
   try {

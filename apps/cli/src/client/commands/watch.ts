@@ -54,7 +54,7 @@ export function deliveryOf(
   let remaining = given.number('count', 1) ?? Infinity;
   return async (range, options) => {
     const events = kv.watch(range, { ...options, omitLarge: program.length === 0 });
-    for await (const event of given.has('latest') ? newest(events) : events) {
+    for await (const event of given.has('latest') ? latestPerKey(events) : events) {
       if (program.length === 0) await output.rows([rowOf(event, output.isJson)], COLUMNS);
       else if (await runFor(event, program)) break;
       if (--remaining <= 0) break;
@@ -101,7 +101,7 @@ async function runFor(event: WatchEvent, program: readonly string[]): Promise<bo
 }
 
 /** Yields events in order. While the consumer is busy, only the newest pending event of each key is kept. */
-async function* newest(events: ReturnType<KvClient['watch']>): AsyncGenerator<WatchEvent> {
+async function* latestPerKey(events: ReturnType<KvClient['watch']>): AsyncGenerator<WatchEvent> {
   const waiting = new Map<string, WatchEvent>();
   let wake: (() => void) | undefined;
   let ended: { readonly error?: unknown } | undefined;

@@ -6,7 +6,7 @@ import { Unreadable } from '../import/imported.ts';
 import { quoted } from '../json-scanner.ts';
 import { referenceTo, type Row } from './csv-file.ts';
 import {
-  DecimalSurvey,
+  DecimalMarkDetector,
   isMarkedNumber,
   isNumber,
   isUnmarkedSentinel,
@@ -16,7 +16,7 @@ import {
   unitOf,
   withoutUnit,
 } from './numbers.ts';
-import { advised, type CsvOptions, type Decimal } from './options.ts';
+import { formatOption, type CsvOptions, type Decimal } from './options.ts';
 
 export interface CellOptions extends CsvOptions {
   readonly separator: string;
@@ -44,7 +44,7 @@ const MARKER_CHARS_MAX = 30;
 export class Column {
   readonly name: string;
   readonly index: number;
-  readonly decimals: DecimalSurvey;
+  readonly decimals: DecimalMarkDetector;
   readonly #header: Row;
   readonly #options: CellOptions;
   readonly #isTypeGiven: boolean;
@@ -65,7 +65,7 @@ export class Column {
   constructor(header: Row, index: number, type: ColumnType | undefined, options: CellOptions) {
     this.name = header.cells[index] ?? '';
     this.index = index;
-    this.decimals = new DecimalSurvey(options.separator, options.decimal);
+    this.decimals = new DecimalMarkDetector(options.separator, options.decimal);
     this.#header = header;
     this.#options = options;
     this.#isTypeGiven = type !== undefined;
@@ -75,20 +75,20 @@ export class Column {
   /** Examines a row during the first pass over the file. */
   note(row: Row, isQuoted: boolean): void {
     const { line } = row;
-    const whole = this.#cellOf(row);
-    if (whole === '') return;
-    this.#unit ??= this.#options.units?.find((unit) => withoutUnit(whole, unit) !== whole);
-    const cell = withoutUnit(whole, this.#unit);
+    const rawCell = this.#cellOf(row);
+    if (rawCell === '') return;
+    this.#unit ??= this.#options.units?.find((unit) => withoutUnit(rawCell, unit) !== rawCell);
+    const cell = withoutUnit(rawCell, this.#unit);
     this.decimals.note(cell, line);
     if (!isQuoted) this.#hasUnquotedText ||= !NO_VALUE.test(cell) && !isNumber(cell);
-    else if (cell === whole && this.#needsNoQuotes(cell)) this.#firstQuoted ??= { cell, line };
+    else if (cell === rawCell && this.#needsNoQuotes(cell)) this.#firstQuoted ??= { cell, line };
     if (!isQuoted && ESCAPE.test(cell)) this.#firstEscape ??= { cell, line };
     if (this.#isTypeGiven) return;
-    if (cell === whole && cell.includes(',')) this.#firstComma ??= { cell, line };
+    if (cell === rawCell && cell.includes(',')) this.#firstComma ??= { cell, line };
     if (isUnmarkedSentinel(cell, this.#options.missing)) this.#firstSentinel ??= { cell, line };
     if (isRoundedCode(cell)) this.#firstRounded ??= { cell, line };
     if (!isQuoted && NULL_MARKER.test(cell)) this.#firstNull ??= { cell, line };
-    const type = cell === whole ? typeOf(cell) : 'number';
+    const type = cell === rawCell ? typeOf(cell) : 'number';
     this.#type = (this.#type ?? type) === type ? type : 'text';
     this.#hasNumbers ||= isNumber(cell) || (UNIT_SIGN.test(cell) && unitOf(cell) !== undefined);
     if (type !== 'number') this.#firstText ??= { cell, line };
@@ -103,22 +103,22 @@ export class Column {
   get textWarning(): string | undefined {
     if (!this.#hasNumbers || this.#firstText === undefined) return undefined;
     const remedy = this.#remedyFor(this.#firstText.cell);
-    return `the column ${quoted(this.name)} is stored as text, because of ${shown(this.#firstText)}: ${remedy}, or confirm text with ${advised('text-columns', this.reference)}`;
+    return `the column ${quoted(this.name)} is stored as text, because of ${describeCell(this.#firstText)}: ${remedy}, or confirm text with ${formatOption('text-columns', this.reference)}`;
   }
 
   get nullWarning(): string | undefined {
     if (this.#firstNull === undefined || this.#hasNumbers) return undefined;
-    return `${shown(this.#firstNull)} is stored as text: ${this.#remedyFor(this.#firstNull.cell)}, or confirm text with ${advised('text-columns', this.reference)}`;
+    return `${describeCell(this.#firstNull)} is stored as text: ${this.#remedyFor(this.#firstNull.cell)}, or confirm text with ${formatOption('text-columns', this.reference)}`;
   }
 
   get sentinelWarning(): string | undefined {
     if (this.#firstSentinel === undefined || this.#type !== 'number') return undefined;
-    return `${describeSentinel(this.#firstSentinel)}, and ${advised('number-columns', this.reference)} confirms the number`;
+    return `${describeSentinel(this.#firstSentinel)}, and ${formatOption('number-columns', this.reference)} confirms the number`;
   }
 
   get roundingWarning(): string | undefined {
     if (this.#firstRounded === undefined) return undefined;
-    return `${shown(this.#firstRounded)} looks rounded by a spreadsheet: save the column with all its digits, or confirm it with ${advised('number-columns', this.reference)}`;
+    return `${describeCell(this.#firstRounded)} looks rounded by a spreadsheet: save the column with all its digits, or confirm it with ${formatOption('number-columns', this.reference)}`;
   }
 
   get decimalWarning(): string | undefined {
@@ -134,16 +134,16 @@ export class Column {
     const { separator, quote } = this.#options;
     if (separator !== '\t' || quote !== undefined || !this.#hasUnquotedText) return undefined;
     if (this.#firstEscape !== undefined) {
-      return `${shown(this.#firstEscape)} is stored with its backslashes: --quote escapes decodes them, and --quote double confirms it`;
+      return `${describeCell(this.#firstEscape)} is stored with its backslashes: --quote escapes decodes them, and --quote double confirms it`;
     }
     if (this.#firstQuoted === undefined) return undefined;
-    return `${shown(this.#firstQuoted)} is stored without its quotes: --quote none keeps them, and --quote double confirms it`;
+    return `${describeCell(this.#firstQuoted)} is stored without its quotes: --quote none keeps them, and --quote double confirms it`;
   }
 
   /** The first cell that loses its quotes because the column was found to have this type. */
   quotedCell(type: ColumnType): string | undefined {
     if (this.#isTypeGiven || this.#type !== type) return undefined;
-    return this.#firstQuoted && shown(this.#firstQuoted);
+    return this.#firstQuoted && describeCell(this.#firstQuoted);
   }
 
   /**
@@ -154,14 +154,14 @@ export class Column {
     if (this.#firstComma === undefined || !this.hasMark('comma')) return undefined;
     if (withPoints === undefined && this.#options.separator !== ',') return undefined;
     const { cell, line } = this.#firstComma;
-    const remedy = `add ${advised('text-columns', this.reference)} or ${advised('number-columns', this.reference)}`;
+    const remedy = `add ${formatOption('text-columns', this.reference)} or ${formatOption('number-columns', this.reference)}`;
     if (withPoints !== undefined) {
       throw new Unreadable(
         `line ${line}`,
         `${quoted(cell)} may be a list, because ${quoted(withPoints.name)} has decimal points: ${remedy}`,
       );
     }
-    return `${shown(this.#firstComma)} is read as a number with a decimal comma, but may be a list: ${remedy}`;
+    return `${describeCell(this.#firstComma)} is read as a number with a decimal comma, but may be a list: ${remedy}`;
   }
 
   hasMark(mark: Decimal): boolean {
@@ -212,7 +212,8 @@ export class Column {
 
   /** Returns advice on how to store the column as numbers despite this cell. */
   #remedyFor(cell: string): string {
-    if (isNumber(cell)) return `store numbers with ${advised('number-columns', this.reference)}`;
+    if (isNumber(cell))
+      return `store numbers with ${formatOption('number-columns', this.reference)}`;
     return remedyForText(cell, this.#unit) ?? 'correct the cell';
   }
 }
@@ -225,18 +226,18 @@ export function remedyForText(cell: string, unitInUse: string | undefined): stri
   const unit = unitOf(cell);
   if (unit !== undefined) {
     return unitInUse === undefined
-      ? `drop the unit with ${advised('unit', unit)}`
+      ? `drop the unit with ${formatOption('unit', unit)}`
       : `convert it to ${quoted(unitInUse)}`;
   }
   const isMarker = cell.length <= MARKER_CHARS_MAX && !/[1-9\p{Cc}]/u.test(cell) && !isNumber(cell);
-  return isMarker ? `leave out such values with ${advised('missing', cell)}` : undefined;
+  return isMarker ? `leave out such values with ${formatOption('missing', cell)}` : undefined;
 }
 
 export function describeSentinel(example: Example): string {
-  return `${shown(example)} is stored as a number, but may stand for no value: ${advised('missing', example.cell)} leaves it out`;
+  return `${describeCell(example)} is stored as a number, but may stand for no value: ${formatOption('missing', example.cell)} leaves it out`;
 }
 
-function shown({ cell, line }: Example): string {
+function describeCell({ cell, line }: Example): string {
   return `${quoted(cell)} in line ${line}`;
 }
 

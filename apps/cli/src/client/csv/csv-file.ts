@@ -34,7 +34,7 @@ const SEPARATORS = ['\t', ';', '|', ','];
 const PREVIEW_ROWS = 200;
 /** Bytes parsed at a time. A preview needs little more than one piece. */
 const PIECE_BYTES = 8_192;
-const PLAIN_QUOTES = 'if quotes are plain text, add --quote none';
+const QUOTE_NONE_HINT = 'if quotes are plain text, add --quote none';
 const ESCAPES: Readonly<Record<string, string>> = {
   0: '\0',
   b: '\b',
@@ -200,11 +200,12 @@ async function* fromLine(texts: AsyncIterable<string>, firstLine: number): Async
 }
 
 function causeOf({ code }: CsvError): string {
-  if (code === 'CSV_QUOTE_NOT_CLOSED') return `a quote is opened and never closed: ${PLAIN_QUOTES}`;
+  if (code === 'CSV_QUOTE_NOT_CLOSED')
+    return `a quote is opened and never closed: ${QUOTE_NONE_HINT}`;
   if (code === 'CSV_MAX_RECORD_SIZE') {
-    return `the row has more than ${Limits.valueBytesMax} bytes, or a quote that is not closed: ${PLAIN_QUOTES}`;
+    return `the row has more than ${Limits.valueBytesMax} bytes, or a quote that is not closed: ${QUOTE_NONE_HINT}`;
   }
-  return `a quote is misplaced: ${PLAIN_QUOTES}; if they are escaped as \\", add --quote backslash; otherwise put the whole cell in quotes, and double each quote within it`;
+  return `a quote is misplaced: ${QUOTE_NONE_HINT}; if they are escaped as \\", add --quote backslash; otherwise put the whole cell in quotes, and double each quote within it`;
 }
 
 /** The number of cells, without the empty ones at the end. */
@@ -234,7 +235,7 @@ export function checkWidth(
       : 'put cells that contain the separator in quotes, or leave out a title with --skip-lines',
   ];
   if (canPad) remedies.push('if its last cells are empty, add --pad-rows');
-  if (row.cells.some((cell) => /[\r\n]/.test(cell))) remedies.push(PLAIN_QUOTES);
+  if (row.cells.some((cell) => /[\r\n]/.test(cell))) remedies.push(QUOTE_NONE_HINT);
   const origin = first.line === GIVEN_HEADER_LINE ? '--header' : `line ${first.line}`;
   throw new Unreadable(
     `line ${row.line}`,
@@ -246,7 +247,7 @@ export function checkWidth(
  * Whether the row is the horizontal rule below a header, as in Markdown or the output of a database
  * shell.
  */
-export function isRule(row: Row): boolean {
+export function isHorizontalRule(row: Row): boolean {
   // A row such as `-,-` holds missing values, and is not a rule.
   if (row.cells.every((cell) => cell === '-')) return false;
   return widthOf(row) > 1 && row.cells.every((cell) => /^(?::?-+:?)?$/.test(cell));
@@ -255,7 +256,7 @@ export function isRule(row: Row): boolean {
 /** Also true for the rule below the header, and for repeated headers in concatenated files. */
 export function isHeader(row: Row, header: Row): boolean {
   if (row.line === header.line) return true;
-  if (row.line === header.line + 1 && isRule(row)) return true;
+  if (row.line === header.line + 1 && isHorizontalRule(row)) return true;
   if (widthOf(header) < 2) return false;
   return isBorder(row) || header.cells.every((name, i) => name === (row.cells[i] ?? ''));
 }
@@ -281,12 +282,12 @@ export function requireColumn(header: Row, name: string): number {
   if (count === 1) return column;
   const cause =
     count === 0
-      ? `there is no column ${quoted(name)} among ${listOf(header)}`
+      ? `there is no column ${quoted(name)} among ${formatCells(header)}`
       : `several columns are named ${quoted(name)}: rename one, or give its position`;
-  throw new Unreadable(placeOf(header), cause);
+  throw new Unreadable(rowLocation(header), cause);
 }
 
-export function placeOf({ line }: Row): string {
+export function rowLocation({ line }: Row): string {
   return line === GIVEN_HEADER_LINE ? '--header' : `line ${line}`;
 }
 
@@ -301,7 +302,7 @@ export function referenceTo({ cells }: Row, column: number): string {
   return isUsable ? name : String(column + 1);
 }
 
-export function listOf({ cells }: Row): string {
+export function formatCells({ cells }: Row): string {
   return `${cells.slice(0, 20).map(quoted).join(', ')}${cells.length > 20 ? ', …' : ''}`;
 }
 

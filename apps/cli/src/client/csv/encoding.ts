@@ -1,6 +1,6 @@
 /** Detects the encoding of CSV: UTF-8, UTF-16, or Windows-1252, in which Excel saves Western languages. */
 import { Unreadable } from '../import/imported.ts';
-import { decoded, NotText } from '../import/input.ts';
+import { decoded, InvalidTextError } from '../import/input.ts';
 import type { Source } from '../import/source.ts';
 import { quoted } from '../json-scanner.ts';
 import type { CsvOptions } from './options.ts';
@@ -27,7 +27,7 @@ export async function encodingOf(source: Source, { encoding, warn }: CsvOptions)
     for await (const text of decoded(source(), expected)) line += text.split('\n').length - 1;
     return expected;
   } catch (error) {
-    if (!(error instanceof NotText)) throw error;
+    if (!(error instanceof InvalidTextError)) throw error;
     cause = error.message;
   }
   const word = encoding === undefined && expected === 'utf-8' && (await westernWord(source));

@@ -6,14 +6,14 @@ import {
   columnNamed,
   GIVEN_HEADER_LINE,
   isHeader,
-  listOf,
+  formatCells,
   type Preview,
   type Row,
   warnOfTitle,
   widthOf,
 } from './csv-file.ts';
 import { isNumber } from './numbers.ts';
-import { advised, type CsvOptions } from './options.ts';
+import { formatOption, type CsvOptions } from './options.ts';
 
 export interface HeaderOptions extends CsvOptions {
   readonly keyColumn: string;
@@ -32,8 +32,8 @@ export interface Heading {
   readonly firstLine: number;
 }
 
-const NO_HEADER = 'if the file has no header, name its columns with --header A,B';
-const SPACES = "if spaces separate the cells, add --separator ' '";
+const NO_HEADER_HINT = 'if the file has no header, name its columns with --header A,B';
+const SPACE_SEPARATOR_HINT = "if spaces separate the cells, add --separator ' '";
 const WORDS_MAX = 1_000;
 const DATE_OR_ADDRESS = /^\d{4}-\d\d-\d\d|^[\w.+-]+@[\w-]+\.\w|^https?:\/\//;
 
@@ -44,13 +44,13 @@ export function findHeader(previews: readonly Preview[], options: HeaderOptions)
   const candidates = previews.flatMap((preview) => {
     const written = preview.rows.find((row) =>
       keyColumn === firstColumn
-        ? row.cells[0] === '' || lacksFirstCell(row, preview)
+        ? row.cells[0] === '' || isMissingFirstCell(row, preview)
         : columnNamed(row, keyColumn) >= 0,
     );
     return written === undefined ? [] : { preview, written };
   });
   const best = candidates.toSorted((a, b) => widthOf(a.written) - widthOf(b.written)).at(-1);
-  if (best === undefined) throw noHeader(previews, keyColumn);
+  if (best === undefined) throw noHeaderError(previews, keyColumn);
   const { preview, written } = best;
   const header = withFirstColumn(written, preview, firstColumn);
   warnOfRecord(written, preview, options);
@@ -81,7 +81,7 @@ function givenHeader(
  * Whether the header has one cell fewer than the rows. R's `write.table` writes no header cell for
  * its row names.
  */
-function lacksFirstCell(header: Row, { rows }: Preview): boolean {
+function isMissingFirstCell(header: Row, { rows }: Preview): boolean {
   const body = rows.filter((row) => row.line > header.line && !isHeader(row, header));
   const width = header.cells.length + 1;
   // A preview wrongly splits a cell after `\"`. The parser reports that problem later.
@@ -94,7 +94,7 @@ function lacksFirstCell(header: Row, { rows }: Preview): boolean {
 
 function withFirstColumn(written: Row, preview: Preview, name: string | undefined): Row {
   const { line, cells } = written;
-  if (lacksFirstCell(written, preview)) {
+  if (isMissingFirstCell(written, preview)) {
     if (name !== undefined) return { line, cells: [name, ...cells] };
     throw new Unreadable(
       `line ${line}`,
@@ -116,12 +116,12 @@ function warnOfRecord(header: Row, preview: Preview, options: HeaderOptions): vo
   const { line, cells } = header;
   const { keyColumn, skipLines, warn } = options;
   if (skipLines === line - 1) return;
-  const taken = `line ${line} is read as the header, because it has ${quoted(keyColumn)}`;
+  const headerNotice = `line ${line} is read as the header, because it has ${quoted(keyColumn)}`;
   const confirmation = `--skip-lines ${line - 1} confirms this header`;
   const earlier = preview.rows.find((row) => row.line < line && widthOf(row) >= widthOf(header));
   if (earlier !== undefined) {
     warn(
-      `${taken}, and the rows above it are left out: if line ${earlier.line} is the header, choose --key-column among ${listOf(earlier)}; ${NO_HEADER}; ${confirmation}`,
+      `${headerNotice}, and the rows above it are left out: if line ${earlier.line} is the header, choose --key-column among ${formatCells(earlier)}; ${NO_HEADER_HINT}; ${confirmation}`,
     );
     return;
   }
@@ -132,32 +132,34 @@ function warnOfRecord(header: Row, preview: Preview, options: HeaderOptions): vo
       isNumber(cell) || DATE_OR_ADDRESS.test(cell) || (cell !== '' && cell === next?.cells[i]),
   );
   if (value !== undefined)
-    warn(`${taken}, but ${quoted(value)} looks like a value: ${NO_HEADER}; ${confirmation}`);
+    warn(
+      `${headerNotice}, but ${quoted(value)} looks like a value: ${NO_HEADER_HINT}; ${confirmation}`,
+    );
 }
 
-function noHeader(previews: readonly Preview[], keyColumn: string): Unreadable {
+function noHeaderError(previews: readonly Preview[], keyColumn: string): Unreadable {
   const json = previews[0]?.rows.find(({ cells }) => /^(?:\[$|\[?\s*[{])/.test(cells[0] ?? ''));
   if (json !== undefined)
     return new Unreadable(`line ${json.line}`, 'JSON cannot have comments or other text before it');
-  const spaced = spacedHeader(previews, keyColumn);
+  const spaced = spacedHeaderError(previews, keyColumn);
   if (spaced !== undefined) return spaced;
   const [widest] = previews.flatMap(({ rows }) => rows).toSorted((a, b) => widthOf(b) - widthOf(a));
   // No preview has a row if the first line is like `"id" "name"`, as R's `write.table` writes it.
   if (widest === undefined) {
     return new Unreadable(
       'line 1',
-      `there is no column ${quoted(keyColumn)}: the file is empty, or its first row has a misplaced quote; ${SPACES}`,
+      `there is no column ${quoted(keyColumn)}: the file is empty, or its first row has a misplaced quote; ${SPACE_SEPARATOR_HINT}`,
     );
   }
   const hasUnnamed =
     widest.cells[0] === '' ||
-    previews.some((each) => each.rows[0] !== undefined && lacksFirstCell(each.rows[0], each));
+    previews.some((each) => each.rows[0] !== undefined && isMissingFirstCell(each.rows[0], each));
   const remedy = hasUnnamed
-    ? `if it is the unnamed first column, add ${advised('first-column', keyColumn)}`
-    : NO_HEADER;
+    ? `if it is the unnamed first column, add ${formatOption('first-column', keyColumn)}`
+    : NO_HEADER_HINT;
   return new Unreadable(
     `line ${widest.line}`,
-    `there is no column ${quoted(keyColumn)} among ${listOf(widest)}: check --key-column and --separator; ${remedy}`,
+    `there is no column ${quoted(keyColumn)} among ${formatCells(widest)}: check --key-column and --separator; ${remedy}`,
   );
 }
 
@@ -165,7 +167,10 @@ function noHeader(previews: readonly Preview[], keyColumn: string): Unreadable {
  * Returns an error with advice if the header seems to be separated by spaces. A space is never
  * detected as the separator automatically, because titles and names contain spaces too.
  */
-function spacedHeader(previews: readonly Preview[], keyColumn: string): Unreadable | undefined {
+function spacedHeaderError(
+  previews: readonly Preview[],
+  keyColumn: string,
+): Unreadable | undefined {
   for (const { rows } of previews) {
     const row = rows.find(({ cells }) =>
       (cells[0] ?? '').split(/[ "]+/, WORDS_MAX).includes(keyColumn),
@@ -173,7 +178,7 @@ function spacedHeader(previews: readonly Preview[], keyColumn: string): Unreadab
     if (row === undefined || /[\t;|,]/.test(row.cells.join())) continue;
     const cause = row.cells.join().includes('  ')
       ? 'the columns are aligned with spaces, which cells may contain too: export the table again with a separator, such as a comma'
-      : `there is no column ${quoted(keyColumn)}: ${SPACES}`;
+      : `there is no column ${quoted(keyColumn)}: ${SPACE_SEPARATOR_HINT}`;
     return new Unreadable(`line ${row.line}`, cause);
   }
   return undefined;

@@ -6,7 +6,7 @@ import { Unreadable } from '../import/imported.ts';
 import { quoted } from '../json-scanner.ts';
 import type { Decimal } from './options.ts';
 
-function form(mark: string, group: string): RegExp {
+function numberPattern(mark: string, group: string): RegExp {
   const whole = String.raw`\d*|[1-9]\d{0,2}(?:[${group} '’\u00a0\u202f]\d{3})+`;
   return new RegExp(
     String.raw`^([+−-]?)(?=[${mark}]?\d)(${whole})(?:[${mark}](\d*))?(e[+-]?\d+)?$`,
@@ -14,11 +14,11 @@ function form(mark: string, group: string): RegExp {
   );
 }
 
-const FORMS = { point: form('.', ','), comma: form(',', '.') };
+const NUMBER_PATTERNS = { point: numberPattern('.', ','), comma: numberPattern(',', '.') };
 
 /** Returns the number as JSON with all its digits, or undefined if the cell is not a finite number. */
 export function numberText(cell: string, decimal: Decimal): string | undefined {
-  const [, sign, whole, fraction, exponent = ''] = FORMS[decimal].exec(cell.trim()) ?? [];
+  const [, sign, whole, fraction, exponent = ''] = NUMBER_PATTERNS[decimal].exec(cell.trim()) ?? [];
   if (whole === undefined) return undefined;
   const minus = sign === '' || sign === '+' ? '' : '-';
   const digits = whole.replaceAll(/^0+|\D/g, '') || '0';
@@ -94,20 +94,20 @@ export function numberForm(decimal: Decimal): string {
   return `a number such as ${decimal === 'point' ? '21.5' : '21,5'}`;
 }
 
-export class DecimalSurvey {
+export class DecimalMarkDetector {
   /**
    * Locales with a decimal comma separate cells with semicolons. In such a file, the point in 1.234
    * may separate thousands.
    */
-  #doubtsPoints: boolean;
+  #pointMayGroupThousands: boolean;
   #decimal: Decimal | undefined;
   #hasCommas = false;
-  #trustsPoints = false;
+  #otherColumnsUsePoints = false;
   /** The first ambiguous cell. */
-  #doubt: { readonly cell: string; readonly line: number } | undefined;
+  #firstAmbiguous: { readonly cell: string; readonly line: number } | undefined;
 
   constructor(separator: string, given: Decimal | undefined) {
-    this.#doubtsPoints = separator === ';';
+    this.#pointMayGroupThousands = separator === ';';
     this.#decimal = given;
   }
 
@@ -120,7 +120,7 @@ export class DecimalSurvey {
     else if (point === undefined) this.#decimal = 'comma';
     else {
       this.#hasCommas ||= cell.includes(',');
-      this.#doubt ??= { cell, line };
+      this.#firstAmbiguous ??= { cell, line };
     }
   }
 
@@ -131,34 +131,34 @@ export class DecimalSurvey {
 
   /** Uses the decimal marks of the file's other columns as evidence for or against a decimal point. */
   compareWith(others: { readonly hasPoints: boolean; readonly hasCommas: boolean }): void {
-    this.#doubtsPoints ||= others.hasCommas;
-    this.#trustsPoints = others.hasPoints;
+    this.#pointMayGroupThousands ||= others.hasCommas;
+    this.#otherColumnsUsePoints = others.hasPoints;
   }
 
   /** Warns if `result` assumes a decimal point, although every point could be a thousands separator. */
   get warning(): string | undefined {
     if (
-      this.#doubt === undefined ||
+      this.#firstAmbiguous === undefined ||
       this.#decimal !== undefined ||
-      this.#trustsPoints ||
-      this.#isOpen
+      this.#otherColumnsUsePoints ||
+      this.#isAmbiguous
     )
       return undefined;
-    const { cell, line } = this.#doubt;
+    const { cell, line } = this.#firstAmbiguous;
     return `${quoted(cell)} in line ${line} is read with a decimal point: --decimal comma reads it as ${numberText(cell, 'comma')}, and --decimal point confirms ${numberText(cell, 'point')}`;
   }
 
   /** Returns the column's decimal mark. Throws `Unreadable` if the mark is ambiguous. */
   result(): Decimal {
-    if (!this.#isOpen || this.#doubt === undefined) return this.#decimal ?? 'point';
-    const { cell, line } = this.#doubt;
+    if (!this.#isAmbiguous || this.#firstAmbiguous === undefined) return this.#decimal ?? 'point';
+    const { cell, line } = this.#firstAmbiguous;
     throw new Unreadable(
       `line ${line}`,
       `${quoted(cell)} is ${numberText(cell, 'point')} with --decimal point, and ${numberText(cell, 'comma')} with --decimal comma: add one of them`,
     );
   }
 
-  get #isOpen(): boolean {
-    return this.#decimal === undefined && (this.#doubtsPoints || this.#hasCommas);
+  get #isAmbiguous(): boolean {
+    return this.#decimal === undefined && (this.#pointMayGroupThousands || this.#hasCommas);
   }
 }

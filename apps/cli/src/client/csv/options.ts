@@ -78,7 +78,7 @@ export function choiceOf<const Name extends string>(
 }
 
 /** Formats an option and its value for a message, quoted so that it can be pasted into a shell. */
-export function advised(option: string, value: string): string {
+export function formatOption(option: string, value: string): string {
   const word = /^[\p{L}\d_.,/:=%°+-]+$/u.test(value)
     ? value
     : `'${value.replaceAll("'", String.raw`'\''`)}'`;

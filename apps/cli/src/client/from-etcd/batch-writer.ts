@@ -2,7 +2,7 @@
 import { RequestTooLargeError } from './connection.ts';
 import { type Change, isContender, keyBytes } from './keys.ts';
 import type { LeaseCopies } from './leases.ts';
-import { beyondLimits, limitProblem } from './limits.ts';
+import { limitExceededError, limitProblem } from './limits.ts';
 import type { Marker } from './marker.ts';
 
 const BATCH = { keys: 500, bytes: 256 * 1024 } as const;
@@ -20,7 +20,7 @@ export class BatchWriter {
 
   async add({ key, entry }: Change): Promise<void> {
     const problem = entry && limitProblem(entry);
-    if (problem !== undefined) throw beyondLimits(problem);
+    if (problem !== undefined) throw limitExceededError(problem);
     const bytes = key.length + (entry?.value.length ?? 0);
     const isFull = this.#batch.size === BATCH.keys || this.#bytes + bytes > BATCH.bytes;
     // A lock contender's put must not replace its pending delete, or the contender would keep its

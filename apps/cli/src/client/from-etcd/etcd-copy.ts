@@ -11,13 +11,13 @@ import { CommandError } from '../../command-error.ts';
 import { BatchWriter } from './batch-writer.ts';
 import { CompactedError, type Connection } from './connection.ts';
 import { differences, type Sides } from './differences.ts';
-import { replayChanges, writtenKey } from './history.ts';
+import { replayChanges, findWrittenKey } from './history.ts';
 import { type Entry, isContender, MARKER_KEY, quoteKey } from './keys.ts';
 import { LeaseCopies, listLeases } from './leases.ts';
-import { beyondLimits, checkLimits } from './limits.ts';
+import { limitExceededError, checkLimits } from './limits.ts';
 import { Marker, unmet } from './marker.ts';
 import type { Report } from './report.ts';
-import { presentSnapshot, presentState, Snapshot } from './snapshot.ts';
+import { currentSnapshot, currentState, Snapshot } from './snapshot.ts';
 
 export class EtcdCopy {
   readonly leases: LeaseCopies;
@@ -41,12 +41,12 @@ export class EtcdCopy {
     const { source, target } = sides;
     // This call changes nothing. Only KVStore implements it, so swapped addresses fail here.
     await target.call('CheckImport', {});
-    const { cluster, revision, marker: reserved } = await presentState(source);
+    const { cluster, revision, marker: reserved } = await currentState(source);
     if (await isKvStore(source)) {
       throw new UsageError('--from-etcd names a KVStore. Pass the client URLs of etcd');
     }
     if (reserved !== undefined)
-      throw beyondLimits(`etcd has the key ${MARKER_KEY}, which is reserved for the import`);
+      throw limitExceededError(`etcd has the key ${MARKER_KEY}, which is reserved for the import`);
     const marker = new Marker(target, cluster);
     await marker.checkTarget();
     const jump = { revision, drop_history: dropsHistory };
@@ -72,8 +72,8 @@ export class EtcdCopy {
   async copy(): Promise<void> {
     await this.#writer.flush();
     await this.leases.hold(await listLeases(this.#target));
-    const source = await presentSnapshot(this.#source);
-    const target = await presentSnapshot(this.#target);
+    const source = await currentSnapshot(this.#source);
+    const target = await currentSnapshot(this.#target);
     const contenders: Entry[] = [];
     this.#report.begin('keys copied');
     const changes = differences({ source, target }, this.#verified, (entry) => {
@@ -110,7 +110,7 @@ export class EtcdCopy {
   async compare(): Promise<number> {
     const snapshots = {
       source: new Snapshot(this.#source, this.revision),
-      target: await presentSnapshot(this.#target),
+      target: await currentSnapshot(this.#target),
     };
     let keys = 0;
     this.#report.begin('keys compared');
@@ -129,7 +129,7 @@ export class EtcdCopy {
 
   /** Finds a key that a program has written in etcd after `revision`. */
   missedKey(): Promise<string | undefined> {
-    return writtenKey(this.#source, this.revision);
+    return findWrittenKey(this.#source, this.revision);
   }
 
   /**
@@ -137,13 +137,13 @@ export class EtcdCopy {
    * Returns the revision of the store.
    */
   async finish(): Promise<number> {
-    const { revision } = await presentState(this.#target);
+    const { revision } = await currentState(this.#target);
     await this.#target.call('Compact', { revision }).catch((error: unknown) => {
       // An earlier attempt of this call has succeeded.
       if (!(error instanceof CompactedError)) throw error;
     });
     await this.#marker.remove();
-    return (await presentState(this.#target)).revision;
+    return (await currentState(this.#target)).revision;
   }
 
   async #recreateInOrder(contenders: readonly Entry[], source: Snapshot): Promise<void> {

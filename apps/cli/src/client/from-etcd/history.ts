@@ -3,7 +3,7 @@ import { EventType } from '@kvstore/features/etcd/api';
 import type { Connection } from './connection.ts';
 import { type Change, entryOf, keyBytes } from './keys.ts';
 import { timesOf } from './leases.ts';
-import { presentState } from './snapshot.ts';
+import { currentState } from './snapshot.ts';
 
 interface Replay {
   /** The replay starts after this revision. */
@@ -18,8 +18,8 @@ const ALL_KEYS = { key: keyBytes('\0'), range_end: keyBytes('\0') };
 
 /** Returns the revision that the replay has reached. */
 export async function replayChanges(source: Connection, replay: Replay): Promise<number> {
-  const { revision: present } = await presentState(source);
-  if (present <= replay.after) return present;
+  const { revision: currentRevision } = await currentState(source);
+  if (currentRevision <= replay.after) return currentRevision;
   let next = replay.after + 1;
   const request = () => ({
     create_request: {
@@ -32,33 +32,36 @@ export async function replayChanges(source: Connection, replay: Replay): Promise
   await source.watch(request, async ({ events = [], fragment }) => {
     for (const { type, kv, prev_kv: previous } of events) {
       if (kv === undefined) continue;
-      if (kv.mod_revision > present) return 'done';
+      if (kv.mod_revision > currentRevision) return 'done';
       next = kv.mod_revision;
       const entry = entryOf(kv);
       const change = { key: entry.key, entry: type === EventType.DELETE ? undefined : entry };
       await replay.onChange(change, previous?.lease ?? 0n);
     }
     if (events.length > 0 && !fragment) next++;
-    return next > present ? 'done' : 'more';
+    return next > currentRevision ? 'done' : 'more';
   });
-  return present;
+  return currentRevision;
 }
 
 /**
  * Finds a key that a client has written after revision `after`. Keys deleted because their lease
  * expired or was revoked do not count.
  */
-export async function writtenKey(source: Connection, after: number): Promise<string | undefined> {
+export async function findWrittenKey(
+  source: Connection,
+  after: number,
+): Promise<string | undefined> {
   let written: string | undefined;
-  let lastEnded: bigint | undefined;
-  const hasEnded = async (lease: bigint): Promise<boolean> =>
-    lease === lastEnded || (lease !== 0n && (await timesOf(source, lease)) === undefined);
+  let lastGoneLease: bigint | undefined;
+  const isLeaseGone = async (lease: bigint): Promise<boolean> =>
+    lease === lastGoneLease || (lease !== 0n && (await timesOf(source, lease)) === undefined);
   await replayChanges(source, {
     after,
     withPrevious: true,
     async onChange({ key, entry }, lease) {
       if (written !== undefined) return;
-      if (entry === undefined && (await hasEnded(lease))) lastEnded = lease;
+      if (entry === undefined && (await isLeaseGone(lease))) lastGoneLease = lease;
       else written = key;
     },
   });

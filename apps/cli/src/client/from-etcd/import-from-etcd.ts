@@ -32,20 +32,20 @@ async function followUntilEnter(migration: Migration, report: Report): Promise<v
   // Read stdin from the start, so that pressing Enter during the copy does not answer the later
   // prompt.
   const lines = createInterface({ input: process.stdin });
-  const entered = new AbortController();
-  let hasAsked = false;
+  const enterPressed = new AbortController();
+  let hasPrompted = false;
   lines.on('line', () => {
-    if (hasAsked) entered.abort();
+    if (hasPrompted) enterPressed.abort();
     else report.say('Enter is ignored until the copy is complete: wait for the prompt');
   });
   process.stdin.once('end', () => {
-    if (hasAsked && !entered.signal.aborted) report.say(NO_INPUT);
+    if (hasPrompted && !enterPressed.signal.aborted) report.say(NO_INPUT);
   });
   try {
     await migration.follow((state) => {
-      hasAsked = true;
+      hasPrompted = true;
       report.say(`${state}. ${process.stdin.readableEnded ? NO_INPUT : PROMPT}`);
-      return entered.signal;
+      return enterPressed.signal;
     });
   } finally {
     lines.close();

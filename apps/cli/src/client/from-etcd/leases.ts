@@ -9,7 +9,7 @@ import type { Connection } from './connection.ts';
 import type { Sides } from './differences.ts';
 
 const HELD_SECONDS = 10 * 365 * 86_400;
-const CALLS_AT_ONCE = 64;
+const CONCURRENCY = 64;
 
 export class LeaseCopies {
   readonly #source: Connection;
@@ -79,7 +79,7 @@ export async function timesOf(source: Connection, ID: bigint) {
 
 async function forEach(ids: Iterable<bigint>, work: (id: bigint) => Promise<void>): Promise<void> {
   const all = [...ids];
-  for (let at = 0; at < all.length; at += CALLS_AT_ONCE) {
-    await Promise.all(all.slice(at, at + CALLS_AT_ONCE).map(work));
+  for (let at = 0; at < all.length; at += CONCURRENCY) {
+    await Promise.all(all.slice(at, at + CONCURRENCY).map(work));
   }
 }

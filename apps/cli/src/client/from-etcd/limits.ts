@@ -42,7 +42,7 @@ export async function checkLimits(
       add(`the lease ${lease.toString(16)} has ${keys} keys, and the limit is ${LEASE_KEYS_MAX}`);
   }
   if (problems > 0)
-    throw beyondLimits(
+    throw limitExceededError(
       `nothing was written, because keys or leases are beyond the limits (${problems})`,
     );
   return size;
@@ -58,7 +58,7 @@ export function limitProblem({ key, value }: Entry): string | undefined {
   return `the key ${quoteKey(key)} has ${bytes} bytes with its value, and the limit is ${ENTRY_BYTES_MAX}`;
 }
 
-export function beyondLimits(problem: string): CommandError {
+export function limitExceededError(problem: string): CommandError {
   return new CommandError(
     `${problem}. Change that in etcd, then run the import again`,
     ExitCode.usage,

@@ -14,7 +14,7 @@ import { ExitCode } from '../exit-codes.ts';
 import type { Connection, Sparse } from './connection.ts';
 import { keyBytes, MARKER_KEY, quoteKey } from './keys.ts';
 import { listLeases } from './leases.ts';
-import { presentState, Snapshot } from './snapshot.ts';
+import { currentState, Snapshot } from './snapshot.ts';
 
 const KEY = keyBytes(MARKER_KEY);
 
@@ -33,19 +33,20 @@ export class Marker {
   async checkTarget(): Promise<void> {
     // Fail early if the user may not read all values, which the comparison needs.
     await this.#target.call('Range', { key: keyBytes('\0'), range_end: keyBytes('\0'), limit: 1 });
-    const { revision, marker } = await presentState(this.#target);
+    const { revision, marker } = await currentState(this.#target);
     if (
       marker !== undefined &&
       !Buffer.from(marker.value).toString().startsWith(`${this.#cluster} `)
     ) {
-      throw inUse('an unfinished import of another etcd cluster');
+      throw targetInUseError('an unfinished import of another etcd cluster');
     }
     for await (const { key, mod_revision } of new Snapshot(this.#target, revision).list()) {
       if (mod_revision > (marker?.mod_revision ?? 0)) {
-        throw inUse(`the key ${quoteKey(key)}, which is not from an unfinished import`);
+        throw targetInUseError(`the key ${quoteKey(key)}, which is not from an unfinished import`);
       }
     }
-    if (marker === undefined && (await listLeases(this.#target)).length > 0) throw inUse('leases');
+    if (marker === undefined && (await listLeases(this.#target)).length > 0)
+      throw targetInUseError('leases');
   }
 
   async claim(): Promise<void> {
@@ -87,7 +88,7 @@ export function unmet(message: string): CommandError {
   return new CommandError(message, ExitCode.unmet, 'CONDITION_FAILED');
 }
 
-function inUse(what: string): CommandError {
+function targetInUseError(what: string): CommandError {
   return unmet(
     `nothing was written, because KVStore has ${what}. Import into a new store, or into an empty etcd_namespace`,
   );

@@ -3,16 +3,16 @@ import { notice } from '../../terminal.ts';
 import { Progress } from '../progress.ts';
 
 export class Report {
-  readonly #isAsked: boolean;
+  readonly #isProgressRequested: boolean;
   #progress: Progress | undefined;
 
-  constructor(isAsked: boolean) {
-    this.#isAsked = isAsked;
+  constructor(isProgressRequested: boolean) {
+    this.#isProgressRequested = isProgressRequested;
   }
 
-  begin(what: string): void {
+  begin(label: string): void {
     this.end();
-    this.#progress = new Progress(what, this.#isAsked);
+    this.#progress = new Progress(label, this.#isProgressRequested);
   }
 
   step(): void {

@@ -88,7 +88,7 @@ export async function* inGroups<Item>(items: AsyncIterable<Item>): AsyncGenerato
   if (group.length > 0) yield group;
 }
 
-export async function presentState(connection: Connection) {
+export async function currentState(connection: Connection) {
   const { header, kvs } = await connection.call('Range', { key: keyBytes(MARKER_KEY) });
   return {
     revision: header?.revision ?? 0,
@@ -97,6 +97,6 @@ export async function presentState(connection: Connection) {
   };
 }
 
-export async function presentSnapshot(connection: Connection): Promise<Snapshot> {
-  return new Snapshot(connection, (await presentState(connection)).revision);
+export async function currentSnapshot(connection: Connection): Promise<Snapshot> {
+  return new Snapshot(connection, (await currentState(connection)).revision);
 }

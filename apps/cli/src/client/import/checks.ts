@@ -56,14 +56,14 @@ export async function* checked(
     }
     const ttlMs =
       expiresAt === undefined ? record.ttlMs : Math.max(await target.clock.msUntil(expiresAt), 1);
-    const refusal = refusalOf(record) ?? checkTtl(ttlMs);
+    const refusal = limitViolationOf(record) ?? checkTtl(ttlMs);
     if (refusal !== undefined) throw writeError(record, new KvError(refusal.code, refusal.detail));
     previous = record;
     yield record;
   }
 }
 
-function refusalOf(record: Imported): Failure | undefined {
+function limitViolationOf(record: Imported): Failure | undefined {
   const { place, key, value, contentType, contentEncoding, tags = {} } = record;
   const max = needsTransaction(record) ? Limits.inlineBytesMax : Limits.valueBytesMax;
   if (value.length > max) {

@@ -10,13 +10,13 @@ import {
   CsvFile,
   GIVEN_HEADER_LINE,
   isHeader,
-  placeOf,
+  rowLocation,
   requireColumn,
   type Row,
   widthOf,
 } from '../csv/csv-file.ts';
 import { findHeader, type HeaderOptions, type Heading } from '../csv/header.ts';
-import { advised } from '../csv/options.ts';
+import { formatOption } from '../csv/options.ts';
 import { SwallowedRows } from '../csv/swallowed-rows.ts';
 import { SuspectRows } from '../csv/suspect-rows.ts';
 import { quoted } from '../json-scanner.ts';
@@ -35,7 +35,7 @@ const TOTAL = /^(?:(?:grand |sub)?totals?|sum|summe|gesamt):?$/i;
 const CELLS_PER_COLUMN = 8;
 const COLUMNS_NAMED_MAX = 50;
 
-export async function surveyCsv(
+export async function scanCsv(
   source: Source,
   options: RecordOptions,
   repeats: Repeats<string>,
@@ -43,9 +43,9 @@ export async function surveyCsv(
   const file = await CsvFile.open(source, options);
   const heading = findHeader(await file.previews(), options);
   const { separator, header, written, firstLine } = heading;
-  const keyAt = keyColumnOf(header, options.keyColumn);
-  const columns = columnsOf(heading, keyAt, options);
-  const suspects = new SuspectRows(header, keyAt);
+  const keyIndex = keyColumnOf(header, options.keyColumn);
+  const columns = columnsOf(heading, keyIndex, options);
+  const suspects = new SuspectRows(header, keyIndex);
   const swallowed = new SwallowedRows(header, separator, options);
   let last: Row | undefined;
   let hasFirstCells = false;
@@ -54,7 +54,7 @@ export async function surveyCsv(
       checkWidth(row, header, options);
       suspects.note(row);
       swallowed.note(row);
-      repeats.note(row.cells[keyAt] ?? '');
+      repeats.note(row.cells[keyIndex] ?? '');
       for (const column of columns) column.note(row, row.quotes?.[column.index] === 1);
       hasFirstCells ||= row.cells[0] !== '';
       last = row;
@@ -63,7 +63,7 @@ export async function surveyCsv(
   const warnings = [
     swallowed.warning,
     ...suspects.warnings,
-    ...warningsOf(columns, keyAt, options),
+    ...warningsOf(columns, keyIndex, options),
   ];
   if (hasFirstCells && header.cells[0] === '' && options.columns === undefined) {
     warnings.push(
@@ -83,7 +83,7 @@ export async function surveyCsv(
         const value = Buffer.from(`{${members.join(',')}}`);
         yield {
           place: `line ${row.line}`,
-          key: row.cells[keyAt] ?? '',
+          key: row.cells[keyIndex] ?? '',
           value,
           contentType: 'application/json',
         };
@@ -95,7 +95,7 @@ export async function surveyCsv(
 /** Compares the columns after the first pass. Throws `Unreadable`. */
 function* warningsOf(
   columns: readonly Column[],
-  keyAt: number,
+  keyIndex: number,
   options: RecordOptions,
 ): Generator<string | undefined> {
   const withPoints = columns.find((column) => column.hasMark('point'));
@@ -103,7 +103,7 @@ function* warningsOf(
   for (const column of columns) {
     column.decimals.compareWith({ hasPoints: withPoints !== undefined, hasCommas });
     yield column.textWarning;
-    if (column.index !== keyAt)
+    if (column.index !== keyIndex)
       yield* [column.nullWarning, column.sentinelWarning, column.roundingWarning];
     if (options.decimal === undefined) yield column.checkCommas(withPoints);
   }
@@ -116,14 +116,14 @@ function* warningsOf(
     if (affected[0] === undefined) continue;
     const names = affected.map(({ reference }) => reference).join(',');
     const confirmation =
-      type === 'number' ? `, and ${advised('number-columns', names)} confirms numbers` : '';
-    yield `${affected[0].quotedCell(type)} is in quotes, but is stored as a ${type}: ${advised('text-columns', names)} keeps such cells as text${confirmation}`;
+      type === 'number' ? `, and ${formatOption('number-columns', names)} confirms numbers` : '';
+    yield `${affected[0].quotedCell(type)} is in quotes, but is stored as a ${type}: ${formatOption('text-columns', names)} keeps such cells as text${confirmation}`;
   }
 }
 
 function columnsOf(
   { header, separator }: Heading,
-  keyAt: number,
+  keyIndex: number,
   options: RecordOptions,
 ): readonly Column[] {
   const indexOf = (name: string): number => requireColumn(header, name);
@@ -140,12 +140,13 @@ function columnsOf(
       types.set(index, type);
     }
   }
-  const ofValues = { ...options, separator };
+  const valueOptions = { ...options, separator };
   // Missing-value markers do not apply to keys: the key `NA` may mean Namibia.
-  const ofKey = { ...ofValues, missing: undefined };
+  const keyOptions = { ...valueOptions, missing: undefined };
   return Array.from(
     stored,
-    (index) => new Column(header, index, types.get(index), index === keyAt ? ofKey : ofValues),
+    (index) =>
+      new Column(header, index, types.get(index), index === keyIndex ? keyOptions : valueOptions),
   );
 }
 
@@ -155,7 +156,7 @@ function allColumns(header: Row, { cellsMax }: RecordOptions): readonly number[]
   const max = Math.floor(cellsMax / CELLS_PER_COLUMN);
   if (length > max) {
     throw new Unreadable(
-      placeOf(header),
+      rowLocation(header),
       `the table has more than ${max} columns: choose some with --columns, or give the command more memory`,
     );
   }
@@ -165,7 +166,7 @@ function allColumns(header: Row, { cellsMax }: RecordOptions): readonly number[]
 function keyColumnOf(header: Row, name: string): number {
   const column = columnNamed(header, name);
   if (column >= 0 && header.cells.includes(header.cells[column] ?? '', column + 1))
-    throw repeatedName(header, name);
+    throw duplicateColumnError(header, name);
   return requireColumn(header, name);
 }
 
@@ -173,15 +174,18 @@ function checkNames(header: Row, stored: ReadonlySet<number>): void {
   const names = new Set<string>();
   for (const index of stored) {
     const name = header.cells[index] ?? '';
-    if (name !== '' && names.has(name)) throw repeatedName(header, name);
+    if (name !== '' && names.has(name)) throw duplicateColumnError(header, name);
     names.add(name);
   }
 }
 
-function repeatedName(header: Row, name: string): Unreadable {
+function duplicateColumnError(header: Row, name: string): Unreadable {
   const remedy =
     header.line === GIVEN_HEADER_LINE
       ? 'rename one'
       : `replace the header with --skip-lines ${header.line} --header A,B`;
-  return new Unreadable(placeOf(header), `several columns are named ${quoted(name)}: ${remedy}`);
+  return new Unreadable(
+    rowLocation(header),
+    `several columns are named ${quoted(name)}: ${remedy}`,
+  );
 }

@@ -9,7 +9,7 @@ import { dotenvRecords } from './dotenv.ts';
 import { Fields, type Member, similarName } from './fields.ts';
 import { type Imported, Unreadable, utf8Of } from './imported.ts';
 import { Input, RECORD_CHARS_MAX, tooLarge } from './input.ts';
-import { consulRecord, etcdRecord, OWN_FIELDS, ownRecord } from './records.ts';
+import { consulRecord, etcdRecord, KVSTORE_FIELDS, kvstoreRecord } from './records.ts';
 
 export const FORMATS = ['export', 'consul', 'etcd', 'object', 'env'] as const;
 export type Format = (typeof FORMATS)[number];
@@ -84,7 +84,7 @@ export class ImportFile {
     this.hasLines = true;
     while ((await this.#input.peek()) !== '') {
       const place = `line ${this.#input.line}`;
-      yield ownRecord(await this.#record(place), place);
+      yield kvstoreRecord(await this.#record(place), place);
     }
   }
 
@@ -96,7 +96,7 @@ export class ImportFile {
       const members = await this.#record(place);
       format ??= members.some(([name]) => name.toLowerCase() === 'flags') ? 'consul' : 'export';
       if (item === 1) refuseWithoutKey(members, place);
-      yield (format === 'consul' ? consulRecord : ownRecord)(members, place);
+      yield (format === 'consul' ? consulRecord : kvstoreRecord)(members, place);
     }
   }
 
@@ -119,10 +119,10 @@ export class ImportFile {
     const { line } = this.#input;
     const rest = this.#topMembers();
     const head: TopMember[] = [];
-    let [chars, isWhole] = [0, false];
+    let [chars, isComplete] = [0, false];
     while (head.length <= FIELDS_MAX && chars <= RECORD_CHARS_MAX) {
       const { value: member } = await rest.next();
-      isWhole = member === undefined;
+      isComplete = member === undefined;
       if (member === undefined) break;
       head.push(member);
       if (member.source === undefined) break;
@@ -134,9 +134,9 @@ export class ImportFile {
     if (format === 'etcd' || (format === undefined && (hasKvs || isEmptyEtcd(members)))) {
       return yield* this.#etcd(all, line);
     }
-    if (format === undefined && (await this.#isExport(members, line, isWhole))) {
+    if (format === undefined && (await this.#isExport(members, line, isComplete))) {
       if (chars > RECORD_CHARS_MAX) throw tooLarge(line);
-      yield ownRecord(members, `line ${line}`);
+      yield kvstoreRecord(members, `line ${line}`);
       return yield* this.#lines();
     }
     yield* objectRecords(all);
@@ -157,14 +157,14 @@ export class ImportFile {
    * Distinguishes an export line from an object of keys: `{"key": "a", "value": "1"}` is the single
    * key `a`, but `{"host": "db", "key": "secret"}` is two keys.
    */
-  async #isExport(members: readonly Member[], line: number, isWhole: boolean): Promise<boolean> {
+  async #isExport(members: readonly Member[], line: number, isComplete: boolean): Promise<boolean> {
     const isOneLine = this.#input.line === line;
     const names = members.map(([name]) => name);
     if (!names.includes('key')) return false;
     if (isOneLine && (names.includes('value') || names.includes('omitted_bytes'))) return true;
-    if (!isWhole) return false;
+    if (!isComplete) return false;
     if ((await this.#input.peek()) === '{') return true;
-    const isField = (name: string): boolean => similarName(name, OWN_FIELDS) !== undefined;
+    const isField = (name: string): boolean => similarName(name, KVSTORE_FIELDS) !== undefined;
     const others = names.filter((name) => name !== 'key');
     const mayBeExport = isOneLine
       ? others.length === 0 || others.some(isField)
@@ -206,23 +206,23 @@ export class ImportFile {
    * because `--keys-only` prints every value as empty.
    */
   async *#etcdRecords(): AsyncGenerator<Imported, number> {
-    const held: Imported[] = [];
+    const buffered: Imported[] = [];
     let [count, hasValues] = [0, this.#options.format === 'etcd'];
     for await (count of this.#input.elements(ARRAY)) {
       const place = `line ${this.#input.line}, item ${count} of kvs`;
       const record = etcdRecord(await this.#record(place), place);
       hasValues ||= record.value.length > 0;
-      if (held.push(record) > EMPTY_VALUES_MAX) break;
-      if (hasValues) yield* held.splice(0);
+      if (buffered.push(record) > EMPTY_VALUES_MAX) break;
+      if (hasValues) yield* buffered.splice(0);
     }
-    const empty = held.find(({ isLeased }) => isLeased !== true);
-    if (empty !== undefined || held.length > EMPTY_VALUES_MAX) {
+    const empty = buffered.find(({ isLeased }) => isLeased !== true);
+    if (empty !== undefined || buffered.length > EMPTY_VALUES_MAX) {
       throw new Unreadable(
         `line ${this.#input.line}`,
         'the dump has no values: create it without --keys-only, or add --format etcd if they are all empty',
       );
     }
-    yield* held;
+    yield* buffered;
     return count;
   }
 }

@@ -14,13 +14,13 @@ const CONTENT_CHARS_MAX = 1.5 * Limits.valueBytesMax;
 /** The length of the longest incomplete token: `\u000`. */
 const PARTIAL_TOKEN_MAX = 5;
 
-export class NotText extends Error {}
+export class InvalidTextError extends Error {}
 
 export class Input {
   readonly #texts: AsyncIterator<string, void>;
   #text = '';
   #position: Position = { line: 1, column: 1 };
-  #failure: NotText | undefined;
+  #failure: InvalidTextError | undefined;
 
   constructor(chunks: AsyncIterable<Uint8Array>) {
     this.#texts = decoded(chunks);
@@ -48,7 +48,7 @@ export class Input {
 
   /** Pass '' as `char` to expect the end of the text. */
   async expect(char: string): Promise<void> {
-    if (!(await this.takes(char))) throw this.#refusal(new JsonError(0));
+    if (!(await this.takes(char))) throw this.#syntaxError(new JsonError(0));
   }
 
   /** Yields before each element of the next array or object, so that the caller can read it. */
@@ -65,7 +65,7 @@ export class Input {
 
   /** Reads the name of the next member, and stops before its value. */
   async name(): Promise<string> {
-    if ((await this.peek()) !== '"') throw this.#refusal(new JsonError(0));
+    if ((await this.peek()) !== '"') throw this.#syntaxError(new JsonError(0));
     const name = JSON.parse(await this.value()) as string;
     await this.expect(':');
     return name;
@@ -79,7 +79,7 @@ export class Input {
       const isClosed = error === undefined && !/\d/.test(this.#text.charAt(end - 1));
       const mayContinue = !isClosed && rest.length <= PARTIAL_TOKEN_MAX && !rest.includes('\n');
       if (mayContinue && (await this.#readMore())) continue;
-      if (error !== undefined) throw this.#refusal(error);
+      if (error !== undefined) throw this.#syntaxError(error);
       return this.#consume(end);
     }
   }
@@ -119,7 +119,7 @@ export class Input {
         this.#text += next.value;
       }
     } catch (error) {
-      if (!(error instanceof NotText)) throw error;
+      if (!(error instanceof InvalidTextError)) throw error;
       this.#failure = error;
     }
     if (this.#text.length > before) return true;
@@ -128,7 +128,7 @@ export class Input {
     throw new Unreadable(`line ${line}`, `${this.#failure.message}: save the file as UTF-8`);
   }
 
-  #refusal({ at, message }: JsonError): Unreadable {
+  #syntaxError({ at, message }: JsonError): Unreadable {
     const { line, column } = positionAfter(this.#text.slice(0, at), this.#position);
     const cause = at < this.#text.length ? message : 'the file ends in the middle of its JSON';
     return new Unreadable(`line ${line}, column ${column}`, cause);
@@ -160,7 +160,7 @@ function scanned(text: string): { readonly end: number; readonly error?: JsonErr
   }
 }
 
-/** Yields the text up to the first invalid byte, and then throws `NotText`. */
+/** Yields the text up to the first invalid byte, and then throws `InvalidTextError`. */
 export async function* decoded(
   chunks: AsyncIterable<Uint8Array>,
   encoding?: string,
@@ -183,17 +183,17 @@ export async function* decoded(
 
 class Decoder {
   readonly #encoding: string;
-  readonly #first;
+  readonly #primary;
   /**
    * A second decoder that stays one chunk behind, to locate the invalid byte in a chunk that the
    * first decoder rejects.
    */
-  readonly #second;
+  readonly #trailing;
 
   constructor(encoding: string) {
     this.#encoding = encoding;
-    this.#first = new TextDecoder(encoding, { fatal: true });
-    this.#second = new TextDecoder(encoding, { fatal: true });
+    this.#primary = new TextDecoder(encoding, { fatal: true });
+    this.#trailing = new TextDecoder(encoding, { fatal: true });
   }
 
   /** Omit `chunk` at the end of the input. */
@@ -202,8 +202,8 @@ class Decoder {
     let text = '';
     let isValid = true;
     try {
-      text = this.#first.decode(chunk, { stream });
-      this.#second.decode(chunk, { stream });
+      text = this.#primary.decode(chunk, { stream });
+      this.#trailing.decode(chunk, { stream });
     } catch {
       isValid = false;
       text = this.#validStart(chunk);
@@ -211,14 +211,15 @@ class Decoder {
     const nul = text.indexOf('\0');
     yield nul === -1 ? text : text.slice(0, nul);
     if (nul !== -1)
-      throw new NotText('it has a NUL, which suggests UTF-16 without a byte-order mark');
-    if (!isValid) throw new NotText(`it is not ${this.#encoding}`);
+      throw new InvalidTextError('it has a NUL, which suggests UTF-16 without a byte-order mark');
+    if (!isValid) throw new InvalidTextError(`it is not ${this.#encoding}`);
   }
 
   #validStart(chunk: Uint8Array = new Uint8Array()): string {
     let text = '';
     try {
-      for (const byte of chunk) text += this.#second.decode(Uint8Array.of(byte), { stream: true });
+      for (const byte of chunk)
+        text += this.#trailing.decode(Uint8Array.of(byte), { stream: true });
     } catch {
       // Decoding has reached the invalid byte.
     }

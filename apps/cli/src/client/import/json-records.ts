@@ -78,10 +78,10 @@ function onlyChild(json: string, wanted: string): string | undefined {
 /** The members of an object and of the objects within it, each with the names that lead to it. */
 export function* leavesOf(
   object: string,
-  above: readonly string[] = [],
+  parentPath: readonly string[] = [],
 ): Generator<readonly [path: readonly string[], json: string], void> {
   for (const [name, json] of new JsonScanner(object).members()) {
-    const path = [...above, name];
+    const path = [...parentPath, name];
     if (json.startsWith('{') && path.length < LEAF_DEPTH_MAX) yield* leavesOf(json, path);
     else yield [path, json];
   }

@@ -4,9 +4,9 @@
  * repeated.
  */
 import { UsageError } from '@kvstore/config';
-import { advised } from '../csv/options.ts';
+import { formatOption } from '../csv/options.ts';
 import { compacted, quoted } from '../json-scanner.ts';
-import { type RecordOptions, surveyCsv } from './csv-records.ts';
+import { type RecordOptions, scanCsv } from './csv-records.ts';
 import { type Records, Unreadable } from './imported.ts';
 import {
   isJson,
@@ -25,8 +25,8 @@ const STRING_OR_NUMBER = /^["\d-]/;
 /** Throws `Unreadable`. Iterating over the returned records can throw it too. */
 export async function keyedRecords(source: Source, options: RecordOptions): Promise<Records> {
   const repeats = new Repeats<string>();
-  const survey = (await isJson(source)) ? surveyJson : surveyCsv;
-  const records = await survey(source, options, repeats);
+  const scan = (await isJson(source)) ? scanJson : scanCsv;
+  const records = await scan(source, options, repeats);
   await repeats.narrow(async function* () {
     for await (const { key } of records()) yield key;
   });
@@ -50,7 +50,7 @@ export async function keyedRecords(source: Source, options: RecordOptions): Prom
   };
 }
 
-async function surveyJson(
+async function scanJson(
   source: Source,
   { keyColumn, csvOption }: RecordOptions,
   repeats: Repeats<string>,
@@ -84,7 +84,7 @@ function pointerAdvice(record: string, keyColumn: string): string | undefined {
   for (const [path, json] of leavesOf(record)) {
     if (path.length === 1 || !STRING_OR_NUMBER.test(json)) continue;
     if (path.includes(keyColumn) || path.join('.') === keyColumn) {
-      return `name a nested member by its JSON pointer, as in ${advised('key-column', pointerTo(path))}`;
+      return `name a nested member by its JSON pointer, as in ${formatOption('key-column', pointerTo(path))}`;
     }
   }
   return undefined;

@@ -16,7 +16,7 @@ const TIMES = ['created_at', 'updated_at'] as const;
  * The fields of `export`, followed by the fields that `-o json` adds in `get`, `ls`, `history` and
  * `watch`.
  */
-export const OWN_FIELDS = [
+export const KVSTORE_FIELDS = [
   'key',
   'value',
   'encoding',
@@ -35,10 +35,10 @@ export const OWN_FIELDS = [
   ...COUNTERS,
   ...TIMES,
 ] as const;
-type OwnFields = Fields<(typeof OWN_FIELDS)[number]>;
+type KvstoreFields = Fields<(typeof KVSTORE_FIELDS)[number]>;
 
-export function ownRecord(members: Iterable<Member>, place: string): Imported {
-  const fields: OwnFields = new Fields(members, OWN_FIELDS, place);
+export function kvstoreRecord(members: Iterable<Member>, place: string): Imported {
+  const fields: KvstoreFields = new Fields(members, KVSTORE_FIELDS, place);
   const key = fields.text('key') ?? fields.missing('key');
   refuseWithoutValue(fields, key);
   for (const name of COUNTERS) fields.integer(name);
@@ -63,7 +63,7 @@ export function ownRecord(members: Iterable<Member>, place: string): Imported {
   };
 }
 
-function refuseWithoutValue(fields: OwnFields, key: string): void {
+function refuseWithoutValue(fields: KvstoreFields, key: string): void {
   const omitted = fields.integer('omitted_bytes') ?? 0n;
   if (omitted > 0n) {
     fields.refuse(
@@ -79,7 +79,7 @@ function refuseWithoutValue(fields: OwnFields, key: string): void {
   if ((fields.text('status') ?? 'ok') !== 'ok') fields.wrong('status', '"ok"');
 }
 
-function valueOf(fields: OwnFields): Uint8Array {
+function valueOf(fields: KvstoreFields): Uint8Array {
   const encoding = fields.text('encoding') ?? 'utf8';
   if (encoding !== 'utf8' && encoding !== 'base64') fields.wrong('encoding', '"utf8" or "base64"');
   const value =
@@ -96,7 +96,7 @@ function valueOf(fields: OwnFields): Uint8Array {
 /** Far above the size of any valid set of tags. */
 const TAGS_CHARS_MAX = 65_536;
 
-function tagsOf(fields: OwnFields): Record<string, string> | undefined {
+function tagsOf(fields: KvstoreFields): Record<string, string> | undefined {
   const source = fields.source('tags');
   if (source === undefined) return undefined;
   if (!source.startsWith('{')) fields.wrong('tags', 'an object of strings');
@@ -110,7 +110,7 @@ function tagsOf(fields: OwnFields): Record<string, string> | undefined {
   return Object.fromEntries(tags);
 }
 
-function expiryOf(fields: OwnFields): Pick<Imported, 'ttlMs' | 'expiresAt'> {
+function expiryOf(fields: KvstoreFields): Pick<Imported, 'ttlMs' | 'expiresAt'> {
   const [seconds = 0, expiresAt] = [fields.number('ttl_seconds'), timeOf(fields, 'expires_at')];
   if (expiresAt !== undefined) {
     if (fields.source('ttl_seconds') === undefined) return { expiresAt };
@@ -123,7 +123,7 @@ function expiryOf(fields: OwnFields): Pick<Imported, 'ttlMs' | 'expiresAt'> {
 
 const ISO_TIME = /^(\d{4}-\d\d-\d\d)T\d\d:\d\d:\d\d(?:[.]\d{1,9})?(?:Z|[+-]\d\d:\d\d)$/;
 
-function timeOf(fields: OwnFields, name: 'expires_at' | (typeof TIMES)[number]) {
+function timeOf(fields: KvstoreFields, name: 'expires_at' | (typeof TIMES)[number]) {
   const text = fields.text(name);
   if (text === undefined) return undefined;
   const [time, day] = [Date.parse(text), ISO_TIME.exec(text)?.[1]];

@@ -8,10 +8,10 @@ import { needsTransaction, writeError } from './checks.ts';
 import type { Imported } from './imported.ts';
 
 /** The number of keys written concurrently, across several requests. */
-const PART_KEYS = 4_000;
-const PART_BYTES = 8_388_608;
+const BATCH_KEYS = 4_000;
+const BATCH_BYTES = 8_388_608;
 const RETRY_DIVISOR = 16;
-const NAMED_MAX = 10;
+const LISTED_FAILURES_MAX = 10;
 
 type Written = PromiseSettledResult<void>;
 
@@ -35,7 +35,7 @@ export class ImportWriter {
   }
 
   async add(record: Imported): Promise<void> {
-    const isFull = this.#part.size === PART_KEYS || this.#bytes >= PART_BYTES;
+    const isFull = this.#part.size === BATCH_KEYS || this.#bytes >= BATCH_BYTES;
     if (isFull || this.#part.has(record.key)) await this.flush();
     this.#part.set(record.key, record);
     this.#bytes += record.value.length;
@@ -75,11 +75,11 @@ export class ImportWriter {
         places.map((n) => this.#write(records[n] as Imported)),
       );
       for (const [at, n] of places.entries()) results[n] = settled[at] as Written;
-      const late = places.filter((n) => isLate(results[n] as Written));
-      if (late.length === 0) continue;
+      const timedOut = places.filter((n) => hasTimedOut(results[n] as Written));
+      if (timedOut.length === 0) continue;
       if (size <= RETRY_DIVISOR) break;
       size = Math.ceil(size / RETRY_DIVISOR);
-      waiting.unshift(...late);
+      waiting.unshift(...timedOut);
     }
     return results;
   }
@@ -88,10 +88,10 @@ export class ImportWriter {
     const { key, value, contentType = 'application/octet-stream', contentEncoding, tags } = record;
     const { expiresAt, ttlMs } = record;
     if (record.isLeased === true) return void this.leased++;
-    const leftMs = expiresAt === undefined ? undefined : await this.#clock.msUntil(expiresAt);
-    if (leftMs !== undefined && leftMs <= 0) return void this.expired++;
+    const remainingMs = expiresAt === undefined ? undefined : await this.#clock.msUntil(expiresAt);
+    if (remainingMs !== undefined && remainingMs <= 0) return void this.expired++;
     // Round to whole seconds, as an export does, because only whole seconds can be sent in a batch.
-    const ttl = leftMs === undefined ? ttlMs && ttlMs / 1_000 : Math.ceil(leftMs / 1_000);
+    const ttl = remainingMs === undefined ? ttlMs && ttlMs / 1_000 : Math.ceil(remainingMs / 1_000);
     const options = {
       contentType,
       ...(contentEncoding !== undefined && { contentEncoding }),
@@ -118,14 +118,19 @@ export class ImportWriter {
   }
 }
 
-function isLate(result: Written): boolean {
+function hasTimedOut(result: Written): boolean {
   return (
     result.status === 'rejected' && KvError.is(result.reason, 'DEADLINE_EXCEEDED', 'COMMIT_UNKNOWN')
   );
 }
 
 function listOf(records: readonly Imported[]): string {
-  const named = records.slice(0, NAMED_MAX).map(({ place, key }) => `${quoted(key)} (${place})`);
-  const more = records.length > NAMED_MAX ? `, and ${records.length - NAMED_MAX} more` : '';
+  const named = records
+    .slice(0, LISTED_FAILURES_MAX)
+    .map(({ place, key }) => `${quoted(key)} (${place})`);
+  const more =
+    records.length > LISTED_FAILURES_MAX
+      ? `, and ${records.length - LISTED_FAILURES_MAX} more`
+      : '';
   return `${named.join(', ')}${more}`;
 }

@@ -17,13 +17,13 @@ export function processTable(): readonly ProcessRow[] {
 
 /** Whether the process was started with this variable. Known only on Linux, and only for the user's own processes. */
 export function hasVariable(pid: number, name: string): boolean {
-  return fileOf(pid, 'environ').includes(`${name}=`);
+  return readProcFile(pid, 'environ').includes(`${name}=`);
 }
 
 function tableOfProc(names: readonly string[]): readonly ProcessRow[] {
   return names.flatMap((name) => {
     const pid = Number(name);
-    const stat = Number.isInteger(pid) ? fileOf(pid, 'stat') : '';
+    const stat = Number.isInteger(pid) ? readProcFile(pid, 'stat') : '';
     // The name of the program comes first, in parentheses, and may contain anything.
     const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
     const [state, parent, group] = fields;
@@ -35,7 +35,7 @@ function tableOfProc(names: readonly string[]): readonly ProcessRow[] {
 }
 
 /** Empty when the process has ended, or belongs to another user. */
-function fileOf(pid: number, file: string): string {
+function readProcFile(pid: number, file: string): string {
   return readProc(`${pid}/${file}`)?.toString('latin1') ?? '';
 }
 

@@ -58,22 +58,22 @@ export class ProcessTree {
    */
   async end(graceMs: number): Promise<void> {
     const killAt = performance.now() + graceMs;
-    let left = this.scan();
-    send(left, 'SIGTERM');
+    let remaining = this.scan();
+    send(remaining, 'SIGTERM');
     // A stopped process would not handle SIGTERM.
-    send(left, 'SIGCONT');
+    send(remaining, 'SIGCONT');
     let hasWarned = false;
     // Confirm an empty result with a second scan: a scan is not atomic, and can miss a process that
     // forks and exits meanwhile.
-    while (left.length > 0 || (left = this.scan()).length > 0) {
-      const lateMs = performance.now() - killAt;
-      if (lateMs >= 0) send(left, 'SIGKILL');
-      if (lateMs > NOTICE_MS && !hasWarned) {
+    while (remaining.length > 0 || (remaining = this.scan()).length > 0) {
+      const overdueMs = performance.now() - killAt;
+      if (overdueMs >= 0) send(remaining, 'SIGKILL');
+      if (overdueMs > NOTICE_MS && !hasWarned) {
         hasWarned = true;
-        notice(`waiting for processes still running after SIGKILL: ${left.join(', ')}`);
+        notice(`waiting for processes still running after SIGKILL: ${remaining.join(', ')}`);
       }
-      await sleep(lateMs < 0 ? Math.min(POLL_MS, -lateMs) : POLL_MS);
-      left = this.scan();
+      await sleep(overdueMs < 0 ? Math.min(POLL_MS, -overdueMs) : POLL_MS);
+      remaining = this.scan();
     }
   }
 }

@@ -13,7 +13,7 @@ import { processTable } from './process-table.ts';
 import { ProcessTree } from './process-tree.ts';
 
 /** Signals that also ask this process to exit. */
-const ENDING: readonly NodeJS.Signals[] = ['SIGTERM', 'SIGINT', 'SIGHUP', 'SIGQUIT'];
+const TERMINATING: readonly NodeJS.Signals[] = ['SIGTERM', 'SIGINT', 'SIGHUP', 'SIGQUIT'];
 /**
  * Signals that also suspend this process if they come from the terminal, because the shell waits
  * for that.
@@ -22,7 +22,7 @@ const SUSPENDING: readonly NodeJS.Signals[] = ['SIGTSTP', 'SIGTTIN', 'SIGTTOU'];
 /** All signals except the uncatchable ones, and those about this process's own children, pipes and faults. */
 const FORWARDED: readonly NodeJS.Signals[] = (
   [
-    ...ENDING,
+    ...TERMINATING,
     ...SUSPENDING,
     'SIGUSR1',
     'SIGUSR2',
@@ -44,7 +44,7 @@ const FORWARDED: readonly NodeJS.Signals[] = (
   ] as const
 ).filter((signal) => signal in constants.signals);
 
-export interface Ended {
+export interface ProgramExit {
   readonly exitCode: number;
   /** Whether a signal asked both the program and this process to exit. */
   readonly isStopped: boolean;
@@ -65,7 +65,7 @@ export interface RunOptions {
 export async function runProgram(
   [command = '', ...words]: readonly string[],
   { env, input, guard }: RunOptions,
-): Promise<Ended> {
+): Promise<ProgramExit> {
   const groupSignals = await GroupSignals.monitor();
   let child: ChildProcess | undefined;
   const tree =
@@ -75,11 +75,11 @@ export async function runProgram(
     );
   let isStopped = false;
   const forward = async (signal: NodeJS.Signals): Promise<void> => {
-    isStopped ||= ENDING.includes(signal);
+    isStopped ||= TERMINATING.includes(signal);
     tree?.scan();
-    const isOfGroup = (await groupSignals?.includes(signal)) === true;
-    if (!isOfGroup || !isInOurGroup(child?.pid)) child?.kill(signal);
-    if (!isOfGroup || !SUSPENDING.includes(signal)) return;
+    const wasSentToGroup = (await groupSignals?.includes(signal)) === true;
+    if (!wasSentToGroup || !isInOurGroup(child?.pid)) child?.kill(signal);
+    if (!wasSentToGroup || !SUSPENDING.includes(signal)) return;
     if (!process.listeners(signal).includes(listener)) return;
     // Without a listener the signal has its default action. The call returns when the process is
     // continued.
@@ -87,8 +87,9 @@ export async function runProgram(
     process.on(signal, listener);
   };
   const listener = (signal: NodeJS.Signals): void => void forward(signal).catch(crash);
-  let ending: Promise<void> | undefined;
-  const endTree = (): void => void (ending ??= guard && tree?.end(guard.graceMs))?.catch(crash);
+  let termination: Promise<void> | undefined;
+  const terminateTree = (): void =>
+    void (termination ??= guard && tree?.end(guard.graceMs))?.catch(crash);
   // Listen before spawning, or a signal that arrives during startup would terminate only this
   // process.
   for (const signal of FORWARDED) process.on(signal, listener);
@@ -112,17 +113,17 @@ export async function runProgram(
         child.stdin?.on('error', () => undefined).end(input);
       },
     );
-    guard?.lost.addEventListener('abort', endTree);
-    if (guard?.lost.aborted === true) endTree();
+    guard?.lost.addEventListener('abort', terminateTree);
+    if (guard?.lost.aborted === true) terminateTree();
     const [code, signal] = await exited.catch((error: unknown) => {
-      throw notStarted(command, error as NodeJS.ErrnoException);
+      throw spawnError(command, error as NodeJS.ErrnoException);
     });
     const exitCode = code ?? ExitCode.signal + constants.signals[signal as NodeJS.Signals];
-    if (isStopped || signal !== null) endTree();
-    await ending;
+    if (isStopped || signal !== null) terminateTree();
+    await termination;
     return { exitCode, isStopped };
   } finally {
-    guard?.lost.removeEventListener('abort', endTree);
+    guard?.lost.removeEventListener('abort', terminateTree);
     for (const signal of FORWARDED) process.off(signal, listener);
   }
 }
@@ -134,7 +135,7 @@ function isInOurGroup(pid: number | undefined): boolean {
   return own === other;
 }
 
-function notStarted(command: string, { code, message }: NodeJS.ErrnoException): CommandError {
+function spawnError(command: string, { code, message }: NodeJS.ErrnoException): CommandError {
   if (code === 'ENOENT') {
     return new CommandError(`there is no program ${command}`, ExitCode.noProgram);
   }

@@ -6,12 +6,12 @@ import { crc32 } from 'node:zlib';
 import { UsageError } from '@kvstore/config';
 import { referenceTo, type Row, widthOf } from '../csv/csv-file.ts';
 import { isNumber, NO_VALUE, unitOf } from '../csv/numbers.ts';
-import { advised } from '../csv/options.ts';
+import { formatOption } from '../csv/options.ts';
 import { Unreadable } from '../import/imported.ts';
 import { quoted } from '../json-scanner.ts';
 import type { Layout } from './layout.ts';
 import { nameOf } from './table.ts';
-import { isWeekday, respelled } from './time-spellings.ts';
+import { isWeekday, normalizeTimestamp } from './time-spellings.ts';
 import { isDate } from './times.ts';
 
 export interface LabelOptions {
@@ -113,8 +113,8 @@ export class Labels {
     const { first, hasHeader, labels } = this.#layout;
     const reference = (each: number): string =>
       hasHeader ? referenceTo(first, each) : String(each + 1);
-    const split = advised('series-column', [...labels, column].map(reference).join(','));
-    const filter = advised('where', `${reference(column)}=${cell}`);
+    const split = formatOption('series-column', [...labels, column].map(reference).join(','));
+    const filter = formatOption('where', `${reference(column)}=${cell}`);
     return `column ${reference(column)} changes to ${quoted(cell)} in line ${line}, but the rows are read as one series: ${split} makes a series for each label, ${filter} takes one label, and --ignore-labels confirms one series`;
   }
 
@@ -123,7 +123,7 @@ export class Labels {
     if (cell.length > LABEL_CHARS_MAX || NO_VALUE.test(cell)) return false;
     if (this.#hasLabelName(column)) return true;
     const isTime =
-      isDate(respelled(cell)) || isWeekday(cell) || /^\d\d?:\d\d(?::[\d.]+)?$/.test(cell);
+      isDate(normalizeTimestamp(cell)) || isWeekday(cell) || /^\d\d?:\d\d(?::[\d.]+)?$/.test(cell);
     const isMeasured = isNumber(cell) || (unitOf(cell) !== undefined && !/^\w+$/.test(cell));
     return !isTime && !isMeasured;
   }

@@ -6,8 +6,8 @@
 import {
   columnNamed,
   isBorder,
-  isRule,
-  listOf,
+  isHorizontalRule,
+  formatCells,
   type Preview,
   requireColumn,
   type Row,
@@ -18,7 +18,7 @@ import { isNumber, NO_VALUE } from '../csv/numbers.ts';
 import { Unreadable } from '../import/imported.ts';
 import { cellsOf, nameOf, type Table } from './table.ts';
 import { checkTimeParts, type TimePartOptions, timeParts } from './time-parts.ts';
-import { isWeekday, respelled } from './time-spellings.ts';
+import { isWeekday, normalizeTimestamp } from './time-spellings.ts';
 import { isDate } from './times.ts';
 
 export interface LayoutOptions extends TimePartOptions {
@@ -61,7 +61,7 @@ export function layoutOf(all: readonly Preview[], options: LayoutOptions): Layou
   if (first.cells.length < 2) {
     throw new Unreadable(
       `line ${first.line}`,
-      `${listOf(first)} is one cell: write TIME,VALUE, or add --separator`,
+      `${formatCells(first)} is one cell: write TIME,VALUE, or add --separator`,
     );
   }
   const body = hasHeader ? table.body.map((row) => joinWeekday(row, first)) : table.body;
@@ -86,7 +86,7 @@ export function layoutOfTable(table: Table, separator: string, options: LayoutOp
   checkTimeParts(table, time, value, options);
   if (given === undefined && widthOf(first) > time.length + taken.length + 1) {
     options.warn(
-      `of ${listOf(first)}, column ${value + 1} is read as the values: --value-column chooses another`,
+      `of ${formatCells(first)}, column ${value + 1} is read as the values: --value-column chooses another`,
     );
   }
   return { separator, first, hasHeader, time, value, labels, isChosen };
@@ -125,7 +125,7 @@ function isAlignedByTabs({ separator, rows }: Preview): boolean {
 
 /** A cell that ends with a comma comes from a line such as `1,<tab>2`. */
 function isData(cell: string): boolean {
-  return (isNumber(cell) || isDate(respelled(cell))) && !cell.endsWith(',');
+  return (isNumber(cell) || isDate(normalizeTimestamp(cell))) && !cell.endsWith(',');
 }
 
 function hasData({ cells }: Row): boolean {
@@ -162,7 +162,7 @@ function tableOf(rows: readonly Row[], options: LayoutOptions): Table | undefine
 /** Prefers a row that names a column of times or values, because the rows below it may be bad samples. */
 function headerAmong(headings: readonly Row[], sample: Row): Row | undefined {
   const candidates = headings.filter(
-    (row) => widthOf(row) > 1 && !isFailedSample(row) && !isRule(row),
+    (row) => widthOf(row) > 1 && !isFailedSample(row) && !isHorizontalRule(row),
   );
   const isKnownName = (cell: string): boolean => TIME_NAME.test(cell) || VALUE_NAME.test(cell);
   const named = candidates.findLast(
@@ -212,7 +212,7 @@ function timeColumn(table: Table, value: number | undefined): number {
     dates,
     named,
     table.hasHeader ? withCell((cell) => /^\d{8}/.test(cell)) : all.slice(0, 1),
-    withCell((cell) => isDate(respelled(cell))),
+    withCell((cell) => isDate(normalizeTimestamp(cell))),
     all.filter((column) => !VALUE_NAME.test(nameOf(table, column))),
   ];
   return onlyColumn(table, rules, 'time');
@@ -235,7 +235,7 @@ function onlyColumn({ first }: Table, rules: readonly (readonly number[])[], rol
   if (column !== undefined && other === undefined) return column;
   throw new Unreadable(
     `line ${first.line}`,
-    `it is not clear which of ${listOf(first)} is the ${role}: add --${role}-column with a name or a position`,
+    `it is not clear which of ${formatCells(first)} is the ${role}: add --${role}-column with a name or a position`,
   );
 }
 

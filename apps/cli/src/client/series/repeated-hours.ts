@@ -56,7 +56,7 @@ function keyOf(series: string, time: number): string {
  * previous row.
  */
 class Hour {
-  #entries = 0;
+  #timesEntered = 0;
   #mayAscend = true;
   #mayDescend = true;
   readonly #back = { count: 0, position: 0 };
@@ -64,7 +64,7 @@ class Hour {
   readonly #equal = { count: 0, position: 0 };
 
   enter(step: number): void {
-    this.#entries += 1;
+    this.#timesEntered += 1;
     this.leave(step);
   }
 
@@ -82,7 +82,7 @@ class Hour {
   }
 
   isSecond(position: number): boolean | undefined {
-    if (this.#entries > 1) return undefined;
+    if (this.#timesEntered > 1) return undefined;
     // Hourly samples show the same time twice.
     const isHourly = this.#back.count + this.#forward.count === 0;
     const ascending = isHourly ? this.#equal : this.#back;

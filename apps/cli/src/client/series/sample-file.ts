@@ -9,7 +9,7 @@ import { Limits } from '@kvstore/contract';
 import { describeSentinel, remedyForText } from '../csv/column.ts';
 import { type Row, widthOf } from '../csv/csv-file.ts';
 import {
-  DecimalSurvey,
+  DecimalMarkDetector,
   isMarkedNumber,
   isUnmarkedSentinel,
   NO_VALUE,
@@ -68,8 +68,8 @@ export async function* appendsIn(
     const table = await sampleRows(source, options);
     if (table !== undefined) hasSamples = yield* new SampleFile(table, options).appends();
   } catch (error) {
-    const isOfFile = error instanceof Unreadable || error instanceof UsageError;
-    throw isOfFile ? new UsageError(`${name}: ${error.message}`) : error;
+    const isFileError = error instanceof Unreadable || error instanceof UsageError;
+    throw isFileError ? new UsageError(`${name}: ${error.message}`) : error;
   }
   if (!hasSamples)
     throw new UsageError(
@@ -96,7 +96,7 @@ class SampleFile {
 
   /** Returns whether any append was yielded. */
   async *appends(): AsyncGenerator<Append, boolean> {
-    const { decimal, rowCount } = await this.#survey();
+    const { decimal, rowCount } = await this.#firstPass();
     const skipped = rowCount - (await this.#check(decimal));
     if (skipped > 0) this.#options.warn(`left out ${skipped} rows without a value`);
     this.#warnOfTimes();
@@ -111,10 +111,10 @@ class SampleFile {
     return samples.length > 0;
   }
 
-  async #survey(): Promise<{ readonly decimal: Decimal; readonly rowCount: number }> {
+  async #firstPass(): Promise<{ readonly decimal: Decimal; readonly rowCount: number }> {
     const { decimal, missing, where = [], warn } = this.#options;
     const { layout, isCsv } = this.#table;
-    const decimals = new DecimalSurvey(layout.separator, decimal);
+    const decimals = new DecimalMarkDetector(layout.separator, decimal);
     const swallowed = new SwallowedRows(layout.first, layout.separator, this.#options);
     let sentinel: string | undefined;
     let position = 0;
@@ -139,9 +139,9 @@ class SampleFile {
     }
     if (position === 0 && where.length > 0)
       throw new UsageError('no row matches --where, which compares whole cells case-sensitively');
-    const doubts = isCsv ? [swallowed.warning, decimals.warning] : [];
-    for (const doubt of [...doubts, sentinel, this.#labels.warning, this.#times.doubt])
-      if (doubt !== undefined) warn(doubt);
+    const warnings = isCsv ? [swallowed.warning, decimals.warning] : [];
+    for (const warning of [...warnings, sentinel, this.#labels.warning, this.#times.doubt])
+      if (warning !== undefined) warn(warning);
     if (this.#times.hasTruncated) warn('times are truncated to whole milliseconds');
     return { decimal: decimals.result(), rowCount: position };
   }
@@ -266,8 +266,8 @@ function identityOf({ series, time }: Pick<SampleRow, 'series' | 'time'>): strin
 }
 
 function* appendsOf(all: readonly SeriesSample[]): Generator<Append, void> {
-  for (const [series, own] of Map.groupBy(all, (sample) => sample.series)) {
-    for (const part of partsOf(own))
+  for (const [series, seriesSamples] of Map.groupBy(all, (sample) => sample.series)) {
+    for (const part of partsOf(seriesSamples))
       yield { series, samples: part.map(({ time, value }) => ({ time, value })) };
   }
 }

@@ -19,7 +19,7 @@ const HAS_TIME_OF_DAY = /:|\d\s?[AP]\.?M\b/i;
 const TWELVE_HOUR_END = /(?:^|[\sT])(?:0?\d|1[0-2]):[\d:.,]+$/;
 const LOCAL_END = /(?:^|[\sT])\d\d?:[\d:.,]+(?:\s?[AP]M)?$/i;
 const MIDNIGHT = /[\sT]0?0:00(?::00(?:\.0+)?)?Z?$/;
-const HALF_OF_DAY = /^[AP]\.?M\.?$/i;
+const AM_PM = /^[AP]\.?M\.?$/i;
 /** Matches a date such as 20261227, or a spreadsheet's serial day number. */
 const DAY_NUMBER = /^(?:\d{8}|\d{5})$/;
 const CLOCK_NAME = /^(?:time(?:[ _]of[ _]day)?|hour|hh:?mm|(?:uhr)?zeit|heure|hora)(?: ?\(.*)?$/i;
@@ -31,15 +31,13 @@ export function timeParts(
   start: number,
   options: TimePartOptions,
 ): readonly number[] {
-  const clock = clockColumn(table, start, options);
+  const clock = timeOfDayColumn(table, start, options);
   const parts = clock === undefined ? [start] : [start, clock];
   const times = cellsOf(table, clock ?? start).filter((cell) => cell.includes(':'));
   if (times.length === 0 || !times.every((cell) => TWELVE_HOUR_END.test(cell))) return parts;
-  const halves = columnsBeside(table, parts).filter((column) =>
-    hasCell(table, column, HALF_OF_DAY),
-  );
-  const half = halves.find((column) => column > (clock ?? start)) ?? halves[0];
-  return half === undefined ? parts : [...parts, half];
+  const amPmColumns = columnsExcept(table, parts).filter((column) => hasCell(table, column, AM_PM));
+  const amPmColumn = amPmColumns.find((column) => column > (clock ?? start)) ?? amPmColumns[0];
+  return amPmColumn === undefined ? parts : [...parts, amPmColumn];
 }
 
 /** Throws `Unreadable` if a part seems to be left out. If the user has chosen the columns, warns instead. */
@@ -49,7 +47,7 @@ export function checkTimeParts(
   value: number,
   options: TimePartOptions,
 ): void {
-  const unused = columnsBeside(table, [...time, value]);
+  const unused = columnsExcept(table, [...time, value]);
   const hasOnlyDays = time.every((column) => areDays(cellsOf(table, column)));
   const isLocal = time.some((column) => hasCell(table, column, LOCAL_END));
   const missed = unused.find((column) => {
@@ -80,9 +78,9 @@ export function checkTimeParts(
  * Finds the time-of-day column for a date column. A duration also looks like a time of day, so the
  * column must have a fitting name or directly follow the date.
  */
-function clockColumn(table: Table, date: number, options: TimePartOptions): number | undefined {
+function timeOfDayColumn(table: Table, date: number, options: TimePartOptions): number | undefined {
   if (!cellsOf(table, date).some(isPlainDate)) return undefined;
-  const clocks = columnsBeside(table, [date]).filter((column) =>
+  const clocks = columnsExcept(table, [date]).filter((column) =>
     hasCell(table, column, TIME_OF_DAY),
   );
   const named = clocks.filter((column) => CLOCK_NAME.test(nameOf(table, column)));
@@ -113,7 +111,7 @@ function hasCell(table: Table, column: number, pattern: RegExp): boolean {
   return cellsOf(table, column).some((cell) => pattern.test(cell));
 }
 
-function columnsBeside({ first }: Table, used: readonly number[]): readonly number[] {
+function columnsExcept({ first }: Table, used: readonly number[]): readonly number[] {
   const all = Array.from({ length: widthOf(first) }, (_, column) => column);
   return all.filter((column) => !used.includes(column));
 }

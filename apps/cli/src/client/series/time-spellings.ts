@@ -26,7 +26,7 @@ const RFC_2822_ZONES: Readonly<Record<string, string>> = {
   PST: '-0800',
 };
 
-export function respelled(time: string): string {
+export function normalizeTimestamp(time: string): string {
   if (ONLY_DIGITS.test(time)) return time;
   return time
     .replace(

@@ -3,7 +3,7 @@ import { UsageError } from '@kvstore/config';
 import { Limits } from '@kvstore/contract';
 import { parseTime } from '@kvstore/options';
 import { quoted } from '../json-scanner.ts';
-import { respelled } from './time-spellings.ts';
+import { normalizeTimestamp } from './time-spellings.ts';
 import { offsetMs, type TimeZone } from './time-zone.ts';
 
 export const TIME_UNITS = ['s', 'ms', 'us', 'ns', 'date', 'excel'] as const;
@@ -46,7 +46,8 @@ const SHORT_YEAR = /^\d\d?([-/. ])(?:\d\d?|[a-z]{3,9})\1\d\d(?!\d)/i;
 const EXPONENT = /^\d(?:[.,]\d+)?e\+?\d+$/i;
 /** Milliseconds have this many digits from 2001 to 2286. */
 const MILLISECOND_DIGITS = 13;
-const FORM = 'write milliseconds since 1970, above 0, or a time such as 2026-12-27T12:00:00Z';
+const FORMAT_HINT =
+  'write milliseconds since 1970, above 0, or a time such as 2026-12-27T12:00:00Z';
 
 export function isDate(text: string): boolean {
   return DATES.some((pattern) => pattern.test(text));
@@ -88,13 +89,13 @@ export class TimeReader {
       const [, whole, fraction = ''] = NUMBER.exec(text) ?? [];
       const instants =
         whole === undefined
-          ? this.#date(this.#withSeparators(respelled(text.trim())))
-          : this.#number(whole, fraction, what);
+          ? this.#parseDate(this.#withSeparators(normalizeTimestamp(text.trim())))
+          : this.#parseNumber(whole, fraction, what);
       if (instants[0] > 0 && instants[0] < Limits.seriesTimeEndMs) return instants;
       throw new BadTime(
         whole === undefined
           ? 'a series holds only times after 1970-01-01T00:00Z and before the year 10000'
-          : `${FORM}, or name its unit with --time-unit${likelyUnitOf(whole)}`,
+          : `${FORMAT_HINT}, or name its unit with --time-unit${likelyUnitOf(whole)}`,
       );
     } catch (error) {
       throw error instanceof BadTime
@@ -127,22 +128,22 @@ export class TimeReader {
     return `${year}-${month}-${day} ${isCompact ? clock.replaceAll(/\d\d(?!$)/g, '$&:') : clock}`;
   }
 
-  #number(whole: string, fraction: string, what: string): Instants {
+  #parseNumber(whole: string, fraction: string, what: string): Instants {
     const unit = this.#option('unit');
     if (unit === undefined) {
-      this.doubt ??= doubtAbout(whole, what);
+      this.doubt ??= unitWarning(whole, what);
       return [Number(fraction) === 0 ? Number(whole) : NaN];
     }
     if (unit === 'excel') {
       const days = Number(`${whole}.${fraction}`) - EXCEL_EPOCH_DAYS;
-      return this.#local(Math.round(days * DAY_MS));
+      return this.#resolveLocal(Math.round(days * DAY_MS));
     }
     if (unit !== 'date') return [this.#shifted(whole, fraction, SHIFTS[unit])];
     const [, year, month, day, hour = '00', minute = '00', second = '00'] =
       COMPACT_DATE.exec(whole) ?? [];
     if (year === undefined || fraction !== '')
       throw new BadTime('write YYYYMMDD or YYYYMMDDhhmmss');
-    return this.#date(`${year}-${month}-${day} ${hour}:${minute}:${second}`);
+    return this.#parseDate(`${year}-${month}-${day} ${hour}:${minute}:${second}`);
   }
 
   /** Shifts the digits as text, because a nanosecond timestamp does not fit a float. */
@@ -153,16 +154,16 @@ export class TimeReader {
     return Number(digits.slice(0, end));
   }
 
-  #date(text: string): Instants {
+  #parseDate(text: string): Instants {
     const date = DATES.find((pattern) => pattern.test(text))?.exec(text);
     const clock = date && CLOCK.exec(text.slice(date[0].length) || 'T00:00');
     if (!clock) throw new BadTime(remedyFor(text));
-    const [, hour = '', minute, second = '00', fraction = '', half, offset = ''] = clock;
-    if (minute === undefined && half === undefined)
+    const [, hour = '', minute, second = '00', fraction = '', meridiem, offset = ''] = clock;
+    if (minute === undefined && meridiem === undefined)
       throw new BadTime('write the time of day with a colon, as in 13:00');
     const day = this.#day(date.groups ?? {});
     const whole = parseTime(
-      `${day}T${padded(hourOf(Number(hour), half))}:${minute ?? '00'}:${second}Z`,
+      `${day}T${padded(hourOf(Number(hour), meridiem))}:${minute ?? '00'}:${second}Z`,
     );
     if (whole === undefined) {
       const isDay = parseTime(`${day}T00:00:00Z`) !== undefined;
@@ -171,7 +172,7 @@ export class TimeReader {
       );
     }
     const local = whole + this.#shifted('0', fraction, SHIFTS.s);
-    if (offset === '') return this.#local(local);
+    if (offset === '') return this.#resolveLocal(local);
     if (OFFSET.test(offset)) return [local - offsetMs(offset)];
     throw new BadTime(
       `${quoted(offset)} is not an offset such as Z or +01:00: replace it, or remove it and add --time-zone`,
@@ -193,7 +194,7 @@ export class TimeReader {
     return `${year}-${padded(number)}-${padded(day)}`;
   }
 
-  #local(local: number): Instants {
+  #resolveLocal(local: number): Instants {
     if (!(local < Limits.seriesTimeEndMs)) return [NaN];
     const zone = this.#option('zone');
     if (zone === undefined)
@@ -210,14 +211,14 @@ function remedyFor(text: string): string {
   if (SHORT_YEAR.test(text)) return 'write the year with four digits';
   if (EXPONENT.test(text))
     return 'a spreadsheet has probably rounded it, so save the column with all its digits';
-  return FORM;
+  return FORMAT_HINT;
 }
 
-function doubtAbout(number: string, what: string): string | undefined {
+function unitWarning(number: string, what: string): string | undefined {
   if (number.length === MILLISECOND_DIGITS || Number(number) >= Limits.seriesTimeEndMs)
     return undefined;
   const read = isoOf(Number(number));
-  return `${what} is ${number}, which as milliseconds is ${read}: ${lookalikeOf(number)}, or confirm it with --time-unit ms`;
+  return `${what} is ${number}, which as milliseconds is ${read}: ${unitAdvice(number)}, or confirm it with --time-unit ms`;
 }
 
 function isoOf(time: number): string {
@@ -230,7 +231,7 @@ function likelyUnitOf({ length }: string): string {
   return unit === undefined ? '' : ` ${unit}`;
 }
 
-function lookalikeOf(number: string): string {
+function unitAdvice(number: string): string {
   if (number.length === 10 && COMPACT_DATE.test(number)) {
     const date = number.replace(COMPACT_DATE, '$1-$2-$3 $4:00');
     return `add --time-unit date with --time-zone for ${date}, or --time-unit s for ${isoOf(1_000 * Number(number))}`;
@@ -242,10 +243,10 @@ function lookalikeOf(number: string): string {
     : 'if it is a year, a month or a count, write a full date';
 }
 
-/** `half` is the A of AM, or the P of PM. */
-function hourOf(hour: number, half: string | undefined): number {
-  if (half === undefined) return hour;
-  return hour > 12 ? NaN : (hour % 12) + (half.toUpperCase() === 'P' ? 12 : 0);
+/** `meridiem` is the A of AM, or the P of PM. */
+function hourOf(hour: number, meridiem: string | undefined): number {
+  if (meridiem === undefined) return hour;
+  return hour > 12 ? NaN : (hour % 12) + (meridiem.toUpperCase() === 'P' ? 12 : 0);
 }
 
 function padded(number: number | string): string {

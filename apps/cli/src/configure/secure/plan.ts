@@ -21,17 +21,17 @@ export interface SecurePlan {
 }
 
 const HTTP_PORT = 8080;
-const FOUNDERS: readonly number[] = [1, 3, 5, 7];
+const INITIAL_SIZES: readonly number[] = [1, 3, 5, 7];
 /** Names in the output folder that a machine's folder must not take. */
 const RESERVED: readonly string[] = ['secrets', 'cluster.json', 'admin.env'];
 
 /** Throws `UsageError`. */
-export function planOf(given: Arguments, cluster: string, before?: SecurePlan): SecurePlan {
-  const hosts = hostsOf(given, before?.hosts ?? []);
-  if (before === undefined && !FOUNDERS.includes(hosts.length)) {
+export function planOf(given: Arguments, cluster: string, previous?: SecurePlan): SecurePlan {
+  const hosts = hostsOf(given, previous?.hosts ?? []);
+  if (previous === undefined && !INITIAL_SIZES.includes(hosts.length)) {
     throw new UsageError(`a cluster begins with 1, 3, 5 or 7 nodes, not ${hosts.length}`);
   }
-  return { secure: true, cluster, hosts, storage: storageOf(given, before?.storage ?? {}) };
+  return { secure: true, cluster, hosts, storage: storageOf(given, previous?.storage ?? {}) };
 }
 
 export function endpointsOf({ hosts }: SecurePlan): readonly string[] {
@@ -46,8 +46,8 @@ function hostsOf(given: Arguments, known: readonly string[]): readonly string[] 
       `there is no machine ${unknown}; known machines: ${known.join(', ') || 'none yet'}`,
     );
   }
-  const twice = [...added, ...removed].find((host, place, all) => all.indexOf(host) !== place);
-  if (twice !== undefined) throw new UsageError(`${twice} is named twice`);
+  const duplicate = [...added, ...removed].find((host, index, all) => all.indexOf(host) !== index);
+  if (duplicate !== undefined) throw new UsageError(`${duplicate} is named twice`);
   const hosts = [...new Set([...known, ...added])].filter((host) => !removed.includes(host));
   if (hosts.length === 0) {
     throw new UsageError('name the addresses of the machines, as in 10.0.0.1 10.0.0.2 10.0.0.3');

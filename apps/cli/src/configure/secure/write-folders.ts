@@ -11,7 +11,7 @@ import { join, resolve } from 'node:path';
 import { hashPasswordSync, invalidPassword } from '@kvstore/identity/password-hash';
 import { manualPage, shellWord } from '@kvstore/std';
 import { CommandError } from '../../command-error.ts';
-import { authorityIn, certificatesOf, contentOf, replace, secret } from '../private-files.ts';
+import { openAuthority, issueCertificates, contentOf, replace, secret } from '../private-files.ts';
 import { ADMIN, nodeOptions, serviceDropIn } from './node-files.ts';
 import { endpointsOf, type SecurePlan } from './plan.ts';
 
@@ -34,11 +34,11 @@ export function writeFolders(to: string, plan: SecurePlan, isNew: boolean): stri
   const shared = Object.entries(SHARED_SECRETS).map(
     ([name, encoding]) => [name, secret(join(secrets, name), encoding)] as const,
   );
-  const authority = authorityIn(join(secrets, 'tls'), plan.cluster);
+  const authority = openAuthority(join(secrets, 'tls'), plan.cluster);
   for (const host of plan.hosts) {
     const files = [
       ...shared,
-      ...certificatesOf(host.slice(0, COMMON_NAME_LENGTH_MAX), host, authority),
+      ...issueCertificates(host.slice(0, COMMON_NAME_LENGTH_MAX), host, authority),
       ['kvstore.yaml', nodeOptions(host, plan, passwordHash)],
       ['systemd.conf', serviceDropIn(plan)],
     ] as const;

@@ -57,7 +57,7 @@ interface MeasuredOperation extends Measure {
   readonly defaults: Variables;
 }
 
-const NOTHING: Measure = { depth: 0, aliases: 0, fields: 0, fieldsPerEntry: new Map() };
+const EMPTY_MEASURE: Measure = { depth: 0, aliases: 0, fields: 0, fieldsPerEntry: new Map() };
 
 /** Number of entries in a listing without a limit. */
 export const PAGE_SIZE = 100;
@@ -87,8 +87,8 @@ function checkComplexity(operation: MeasuredOperation, given: Variables): void {
   const variables = { ...operation.defaults, ...given };
   let complexity = operation.fields;
   for (const [root, fields] of operation.fieldsPerEntry) {
-    const further = entriesOf(root, variables) - 1;
-    if (further > 0) complexity += further * fields;
+    const extraEntries = entriesOf(root, variables) - 1;
+    if (extraEntries > 0) complexity += extraEntries * fields;
   }
   if (complexity > DocumentLimits.complexity) {
     const hint = 'ask for fewer entries or fields';
@@ -171,7 +171,7 @@ class Walk {
 
   /** `isRoot` is true for the selections of the operation itself, whose fields are the store's operations. */
   #selections({ selections }: SelectionSetNode, isRoot: boolean): Measure {
-    let { depth, aliases, fields } = NOTHING;
+    let { depth, aliases, fields } = EMPTY_MEASURE;
     const fieldsPerEntry = new Map<FieldNode, number>();
     for (const selection of selections) {
       let inner: Measure;
@@ -190,13 +190,13 @@ class Walk {
   }
 
   #field(field: FieldNode, isRoot: boolean): Measure {
-    const below = field.selectionSet ? this.#selections(field.selectionSet, false) : NOTHING;
+    const below = field.selectionSet ? this.#selections(field.selectionSet, false) : EMPTY_MEASURE;
     const hasEntries = isRoot && below.fields > 0;
     return {
       depth: below.depth + 1,
       aliases: below.aliases + (field.alias === undefined ? 0 : 1),
       fields: 1 + below.fields,
-      fieldsPerEntry: hasEntries ? new Map([[field, below.fields]]) : NOTHING.fieldsPerEntry,
+      fieldsPerEntry: hasEntries ? new Map([[field, below.fields]]) : EMPTY_MEASURE.fieldsPerEntry,
     };
   }
 
@@ -205,7 +205,7 @@ class Walk {
     if (known !== undefined) return known;
     const fragment = this.#fragments.get(name);
     // A missing fragment is reported by the validation of the document.
-    if (fragment === undefined) return NOTHING;
+    if (fragment === undefined) return EMPTY_MEASURE;
     const start = this.#path.indexOf(name);
     if (start !== -1) {
       const cycle = [...this.#path.slice(start), name].map((each) => each.slice(0, 64));

@@ -5,33 +5,33 @@
 import { type FieldNode, Kind, type SelectionSetNode } from 'graphql';
 import type { FieldInfo, Fragments } from '../execution/plan.ts';
 
-interface AskedFields {
+interface SelectedFields {
   /** The directly selected fields. */
   readonly own: readonly string[];
   /** The fields selected on the entries, if the field is a page. */
   readonly ofEntries: readonly string[];
 }
 
-const COUNTED = new Set(['totalCount', 'revision', '__typename']);
+const COUNT_ONLY_FIELDS = new Set(['totalCount', 'revision', '__typename']);
 
 /** Cached by `FieldInfo`, which is the same object in every request of a plan. */
-const known = new WeakMap<FieldInfo, AskedFields>();
+const cache = new WeakMap<FieldInfo, SelectedFields>();
 
-export function askedFields(info: FieldInfo): AskedFields {
-  let asked = known.get(info);
-  if (asked === undefined) {
-    asked = collect(info);
-    known.set(info, asked);
+export function askedFields(info: FieldInfo): SelectedFields {
+  let selected = cache.get(info);
+  if (selected === undefined) {
+    selected = collect(info);
+    cache.set(info, selected);
   }
-  return asked;
+  return selected;
 }
 
 /** Whether these fields of a page can be answered without its entries. */
-export function needsOnlyCount(ofPage: readonly string[]): boolean {
-  return ofPage.every((name) => COUNTED.has(name));
+export function needsOnlyCount(pageFields: readonly string[]): boolean {
+  return pageFields.every((name) => COUNT_ONLY_FIELDS.has(name));
 }
 
-function collect({ fieldNodes, fragments }: FieldInfo): AskedFields {
+function collect({ fieldNodes, fragments }: FieldInfo): SelectedFields {
   const below = (fields: readonly FieldNode[], name: string): readonly FieldNode[] =>
     fields.filter((each) => each.name.value === name).flatMap(fieldsOf);
   const fieldsOf = ({ selectionSet }: FieldNode): readonly FieldNode[] =>

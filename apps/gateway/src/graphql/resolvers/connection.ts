@@ -37,20 +37,20 @@ interface Edge {
 
 /**
  * `request` is the request that produced the page. Entries without a value have no namespace of
- * their own, and get that of the request. `cursorBehind` returns the cursor of a page that begins
+ * their own, and get that of the request. `cursorAfter` returns the cursor of a page that begins
  * after an entry.
  */
 export function connectionOf(
   { entries, next, endsAtLastEntry }: Page,
   request: { readonly namespace: string; readonly cursor: string },
-  cursorBehind: (entry: ListedEntry) => string,
+  cursorAfter: (entry: ListedEntry) => string,
 ): Connection {
   const namespace = request.namespace || DEFAULT_NAMESPACE;
   const nodes = () =>
     entries().map((entry) => (entry.namespace === undefined ? { namespace, ...entry } : entry));
-  const cursorOf = (node: ListedEntry | undefined) => node && cursorBehind(node);
+  const cursorOf = (node: ListedEntry | undefined) => node && cursorAfter(node);
   return {
-    edges: () => nodes().map((node) => ({ cursor: () => cursorBehind(node), node })),
+    edges: () => nodes().map((node) => ({ cursor: () => cursorAfter(node), node })),
     nodes,
     pageInfo: {
       hasNextPage: Boolean(next),

@@ -10,12 +10,12 @@ import type { FieldInfo } from '../execution/plan.ts';
 import type { GraphqlContext } from '../graphql-context.ts';
 import { readEntry } from './read-entry.ts';
 
-export interface KeyPlace {
+export interface KeyLocation {
   readonly namespace?: unknown;
   readonly key?: unknown;
 }
 
-interface Identified extends KeyPlace {
+interface Identified extends KeyLocation {
   readonly mod_revision?: number;
   readonly isPast?: boolean;
 }
@@ -41,7 +41,7 @@ export function parseEntryId(id: string): Readonly<Record<string, unknown>> {
 
 /** Reads exactly what a mutation wrote, whatever was written since. The read does not need the leader. */
 export function writtenEntry(
-  { namespace, key }: KeyPlace,
+  { namespace, key }: KeyLocation,
   revision: number | undefined,
   context: GraphqlContext,
   info: FieldInfo,

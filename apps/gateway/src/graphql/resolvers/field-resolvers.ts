@@ -7,10 +7,10 @@ import type { GraphQLFieldResolver } from 'graphql';
 import type { GraphqlContext } from '../graphql-context.ts';
 import { tagsOf } from '../messages.ts';
 import type { ValueRoom } from '../value-room.ts';
-import { asPast, entryId, type KeyPlace, writtenEntry } from './entry-identity.ts';
+import { asPast, entryId, type KeyLocation, writtenEntry } from './entry-identity.ts';
 
 /** The part of a request's or subscription event's context that the value resolvers need. */
-type Counting = Pick<ValueRoom, 'countValue'> & Partial<Pick<GraphqlContext, 'text'>>;
+type ValueContext = Pick<ValueRoom, 'countValue'> & Partial<Pick<GraphqlContext, 'text'>>;
 
 /** Longer values are parsed in their own event loop turn. */
 const QUICK_JSON_BYTES_MAX = 32 * 1024;
@@ -32,7 +32,7 @@ interface ItemResult {
   readonly index?: string;
 }
 
-interface WriteResult extends KeyPlace {
+interface WriteResult extends KeyLocation {
   readonly type?: string;
   readonly status?: string;
   readonly revision?: number;
@@ -54,11 +54,11 @@ const errorOfItem = ({ status, code, detail, index }: ItemResult): object | null
   status === 'error' ? { code, detail, index } : null;
 
 const valueFields = {
-  value: ({ value }: StoredValue, _args: unknown, context: Counting) => {
+  value: ({ value }: StoredValue, _args: unknown, context: ValueContext) => {
     context.countValue(value?.length ?? 0);
     return value && (context.text?.defer(value, 'base64') ?? value);
   },
-  text: ({ value }: StoredValue, _args: unknown, context: Counting) => {
+  text: ({ value }: StoredValue, _args: unknown, context: ValueContext) => {
     if (value === undefined || !isUtf8(value)) return null;
     context.countValue(value.length);
     return (
@@ -69,7 +69,7 @@ const valueFields = {
   json: (
     { value, content_encoding: coding }: StoredValue,
     { pointer }: { readonly pointer?: string | null },
-    context: Counting,
+    context: ValueContext,
   ) => {
     const names = pointerOf(pointer ?? '', 'pointer');
     if (value === undefined) return null;

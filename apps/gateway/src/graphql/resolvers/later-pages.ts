@@ -20,13 +20,13 @@ type Versions = readonly Pick<ListedEntry, 'key' | 'mod_revision'>[];
  */
 export function pageArguments(
   args: Arguments,
-  presentCursor: (asked: Arguments) => string,
+  presentCursor: (requestArgs: Arguments) => string,
 ): Arguments {
   const { after, present, revision } = args;
   if (present && revision)
     refuse('The arguments present and revision contradict each other: pass only one.');
-  const asked = { ...args, limit: limitOf(args), cursor: after };
-  return present && after ? { ...asked, cursor: presentCursor(asked) } : asked;
+  const requestArgs = { ...args, limit: limitOf(args), cursor: after };
+  return present && after ? { ...requestArgs, cursor: presentCursor(requestArgs) } : requestArgs;
 }
 
 /**
@@ -37,12 +37,12 @@ export async function pastMarker(
   page: { readonly entries?: Entries | null | undefined },
   args: Arguments,
   selected: readonly string[],
-  readPresent: (keys: readonly string[]) => Promise<Versions>,
+  readCurrent: (keys: readonly string[]) => Promise<Versions>,
 ): Promise<(entry: ListedEntry) => ListedEntry> {
   if (args['revision']) return asPast;
   if (!args['after'] || args['present'] || !selected.includes('id')) return (entry) => entry;
   const keys = page.entries?.map(({ key }) => key ?? '') ?? [];
-  const present = keys.length === 0 ? [] : await readPresent(keys).catch(noneIfRefused);
+  const present = keys.length === 0 ? [] : await readCurrent(keys).catch(noneIfRefused);
   const revisions = new Map(present.map((entry) => [entry.key, entry.mod_revision]));
   return (entry) => (revisions.get(entry.key) === entry.mod_revision ? entry : asPast(entry));
 }
@@ -51,7 +51,7 @@ export async function pastMarker(
  * Reads the current versions of the keys on a listing page. Reads no values, and needs no further
  * permission.
  */
-export async function presentOfRange(
+export async function currentVersionsInRange(
   keys: readonly string[],
   args: Arguments,
   context: GraphqlContext,
@@ -69,7 +69,7 @@ export async function presentOfRange(
 }
 
 /** Reads the current versions of the keys on an index page, which are not adjacent. */
-export async function presentOfKeys(
+export async function currentVersionsOfKeys(
   keys: readonly string[],
   args: Arguments,
   context: GraphqlContext,

@@ -6,7 +6,7 @@ import type { ReplyOf } from '@kvstore/api';
 import { FailureException, refuse } from '@kvstore/contract';
 import { Args, Context, Mutation, Resolver } from '@nestjs/graphql';
 import type { GraphqlContext } from '../graphql-context.ts';
-import type { KeyPlace } from './entry-identity.ts';
+import type { KeyLocation } from './entry-identity.ts';
 import type { JsonInput } from './json-scalar.ts';
 import { type ValueInput, valueOf, withValue } from './value-input.ts';
 
@@ -51,7 +51,7 @@ export class MutationResolver {
   async delete(
     @Args('input') input: Input,
     @Context() context: GraphqlContext,
-  ): Promise<ReplyOf<'Delete'> & KeyPlace> {
+  ): Promise<ReplyOf<'Delete'> & KeyLocation> {
     const reply = await context.run('Delete', withConditions(input));
     return { ...reply, namespace: input['namespace'], key: input['key'] };
   }
@@ -62,7 +62,7 @@ export class MutationResolver {
     @Context() context: GraphqlContext,
   ): Promise<ReplyOf<'BatchPut'>> {
     const entries = input.entries.map(withValue);
-    return withPlaces(await context.run('BatchPut', { ...input, entries }), input);
+    return withEntryLocations(await context.run('BatchPut', { ...input, entries }), input);
   }
 
   @Mutation()
@@ -70,7 +70,7 @@ export class MutationResolver {
     @Args('input') input: Input,
     @Context() context: GraphqlContext,
   ): Promise<ReplyOf<'BatchDelete'>> {
-    return withPlaces(await context.run('BatchDelete', input), input);
+    return withEntryLocations(await context.run('BatchDelete', input), input);
   }
 
   @Mutation()
@@ -118,15 +118,15 @@ export class MutationResolver {
       failure: input.failure?.map(operationOf),
     };
     try {
-      return withPlaces(await context.run('Transaction', request), input);
+      return withEntryLocations(await context.run('Transaction', request), input);
     } catch (error) {
-      throw error instanceof FailureException ? namedAsInSchema(error, input) : error;
+      throw error instanceof FailureException ? withSchemaConditionNames(error, input) : error;
     }
   }
 }
 
 /** Gives each result the namespace and the revision of the reply, so that its entry can be read. */
-function withPlaces<Reply extends ReplyOf<'BatchPut' | 'BatchDelete' | 'Transaction'>>(
+function withEntryLocations<Reply extends ReplyOf<'BatchPut' | 'BatchDelete' | 'Transaction'>>(
   reply: Reply,
   { namespace }: Input,
 ): Reply {
@@ -157,7 +157,7 @@ const CONDITION_NAMES: Readonly<Record<string, string>> = {
 };
 
 /** For a conflict, replaces the names of the failed conditions by those in the schema. */
-function namedAsInSchema(
+function withSchemaConditionNames(
   exception: FailureException,
   { operations }: TransactionInput,
 ): FailureException {

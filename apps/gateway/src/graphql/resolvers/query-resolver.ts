@@ -4,7 +4,7 @@
  */
 import type { ReplyOf } from '@kvstore/api';
 import { type ErrorCode, failure, FailureException } from '@kvstore/contract';
-import { cursorBehind, historyCursor, type ListMessage, presentListCursor } from '@kvstore/service';
+import { cursorAfterKey, historyCursor, type ListMessage, unpinListCursor } from '@kvstore/service';
 import { Args, Context, Info, Query, Resolver } from '@nestjs/graphql';
 import type { FieldInfo } from '../execution/plan.ts';
 import type { GraphqlContext } from '../graphql-context.ts';
@@ -12,7 +12,7 @@ import { requestOf } from '../messages.ts';
 import { askedFields, needsOnlyCount } from './asked-fields.ts';
 import { connectionOf, limitOf, type ListedEntry } from './connection.ts';
 import { asPast, parseEntryId } from './entry-identity.ts';
-import { pageArguments, pastMarker, presentOfRange } from './later-pages.ts';
+import { pageArguments, pastMarker, currentVersionsInRange } from './later-pages.ts';
 import { readEntry } from './read-entry.ts';
 import { StoredNodes } from './stored-nodes.ts';
 
@@ -48,29 +48,29 @@ export class QueryResolver {
     @Context() context: GraphqlContext,
     @Info() info: FieldInfo,
   ): Promise<object> {
-    const { own: ofPage, ofEntries } = askedFields(info);
-    const asked = pageArguments(args, (given) => presentListCursor(requestOf('List', given)));
+    const { own: pageFields, ofEntries } = askedFields(info);
+    const pageArgs = pageArguments(args, (given) => unpinListCursor(requestOf('List', given)));
     const countAt = async (revision: unknown): Promise<ReplyOf<'List'>> => {
       const { every } = requestOf('List', args);
       const all = await context.run('List', { ...args, revision, every: 0, countOnly: true });
       return { ...all, count: Math.ceil((all.count ?? 0) / (every || 1)) };
     };
-    if (needsOnlyCount(ofPage)) {
+    if (needsOnlyCount(pageFields)) {
       const { count, revision } = await countAt(args['revision']);
       return { totalCount: count, revision };
     }
     const keysOnly = ofEntries.every((name) => WITHOUT_VALUE.has(name));
-    const page: ListMessage = await context.run('List', { ...asked, keysOnly });
+    const page: ListMessage = await context.run('List', { ...pageArgs, keysOnly });
     const markPast = await pastMarker(page, args, ofEntries, (keys) =>
-      presentOfRange(keys, args, context),
+      currentVersionsInRange(keys, args, context),
     );
     const entries = () => page.entries?.map(markPast) ?? [];
-    const request = requestOf('List', asked);
+    const request = requestOf('List', pageArgs);
     const endsAtLastEntry = args['present'] === true && !page.prefixes?.length;
     const connection = connectionOf(
       { entries, next: page.next_cursor, endsAtLastEntry },
       request,
-      ({ key }) => cursorBehind(request, page, key ?? ''),
+      ({ key }) => cursorAfterKey(request, page, key ?? ''),
     );
     const mayHavePastIds = ofEntries.includes('id') && Boolean(args['revision'] || args['after']);
     const stored = mayHavePastIds ? undefined : page.stored;
@@ -96,9 +96,9 @@ export class QueryResolver {
 
   @Query()
   async history(@Args() args: Arguments, @Context() context: GraphqlContext): Promise<object> {
-    const asked = { ...args, limit: limitOf(args), cursor: args['after'] };
-    const request = requestOf('History', asked);
-    const page = await context.run('History', asked);
+    const pageArgs = { ...args, limit: limitOf(args), cursor: args['after'] };
+    const request = requestOf('History', pageArgs);
+    const page = await context.run('History', pageArgs);
     const cursorOf = ({ mod_revision: revision }: ListedEntry): string =>
       historyCursor(request, revision ?? 0);
     const { revision, oldest } = page;

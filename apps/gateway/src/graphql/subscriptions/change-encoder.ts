@@ -12,7 +12,7 @@
 import { hash } from 'node:crypto';
 import type { WatchedRevision } from '@kvstore/cluster-client';
 import { type Calls, entryOf, eventsOf } from '@kvstore/service';
-import { answeredErrors, resultJson } from '../errors.ts';
+import { responseErrors, resultJson } from '../errors.ts';
 import { argumentsOf, execute, type Executed, type Prepared } from '../execution/execute.ts';
 import type { PlannedField, Shape, Variables } from '../execution/plan.ts';
 import { ValueRoom } from '../value-room.ts';
@@ -57,7 +57,7 @@ export class ChangeEncoder {
 
   #ownResult(change: WatchedRevision, selection: Selection): MaybePromise<Buffer> {
     return andThen(executeChange(change, selection), ({ data, errors }) => {
-      const answered = answeredErrors(errors, this.#calls, selection.requestId);
+      const answered = responseErrors(errors, this.#calls, selection.requestId);
       return Buffer.from(resultJson(answered, data));
     });
   }

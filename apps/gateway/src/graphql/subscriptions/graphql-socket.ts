@@ -36,7 +36,10 @@ const MESSAGE_END = Buffer.from('}');
 /** Clients display the close reason, which is limited to 123 bytes. */
 const SEND_CREDENTIALS = 'send {"authorization": "Bearer TOKEN"} as payload of connection_init';
 const CHECK_CREDENTIALS = 'the credentials were refused; check the token, or the user and password';
-const UNREAD_CREDENTIALS = failure('UNAUTHENTICATED', 'The credentials have an unknown form.');
+const UNRECOGNIZED_CREDENTIALS = failure(
+  'UNAUTHENTICATED',
+  'The credentials have an unknown form.',
+);
 
 export class GraphqlSocket implements SocketHandler {
   /**
@@ -121,7 +124,7 @@ export class GraphqlSocket implements SocketHandler {
     const sender = withCredentials(this.#socket.sender, parameters);
     const admitted = await calls.authenticateWatcher(sender.credentials);
     const isGuest = admitted.kind === 'caller' && admitted.mapped?.auth_method === 'none';
-    const caller = isGuest && seemsToLogIn(parameters) ? UNREAD_CREDENTIALS : admitted;
+    const caller = isGuest && seemsToLogIn(parameters) ? UNRECOGNIZED_CREDENTIALS : admitted;
     if (caller.kind === 'caller') {
       this.#sender = sender;
       return this.#send({ type: MessageType.ConnectionAck });

@@ -142,10 +142,10 @@ export class Subscription implements WatchOutput, Sending {
       if (result instanceof Promise)
         return result
           .then((encoded) => this.#send(encoded))
-          .catch((error: unknown) => this.#threw(error));
+          .catch((error: unknown) => this.#stopOnError(error));
       this.#send(result);
     } catch (error) {
-      this.#threw(error);
+      this.#stopOnError(error);
     }
     return undefined;
   }
@@ -171,11 +171,11 @@ export class Subscription implements WatchOutput, Sending {
     try {
       this.#subscriber.next(results);
     } catch (error) {
-      this.#threw(error);
+      this.#stopOnError(error);
     }
   }
 
-  #threw(error: unknown): void {
+  #stopOnError(error: unknown): void {
     const why = this.#parts.service.calls.failureOf(error, this.#selection.requestId);
     this.#watching?.stop(why);
   }

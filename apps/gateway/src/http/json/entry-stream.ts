@@ -9,7 +9,7 @@ import { failure, FailureException } from '@kvstore/contract';
 import { REQUEST_ID_HEADER } from '@kvstore/nest-kit';
 import type { WholeListing } from '@kvstore/service';
 import type { HttpCall } from '../http-call.ts';
-import { isDrained } from '../node-response.ts';
+import { waitForDrain } from '../node-response.ts';
 
 export const STREAM_TYPE = 'application/x-ndjson';
 
@@ -32,7 +32,7 @@ export async function streamEntries(
   response.flushHeaders();
   for await (const lines of method === 'HEAD' ? [] : parts(valueForm)) {
     const isFull = response.destroyed || (lines.length > 0 && !response.write(lines));
-    if (isFull && !(await isDrained(response, STALL_MS_MAX))) {
+    if (isFull && !(await waitForDrain(response, STALL_MS_MAX))) {
       throw new FailureException(failure('REQUEST_TIMEOUT', 'The client stopped reading.'));
     }
     await setImmediate();

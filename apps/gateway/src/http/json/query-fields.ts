@@ -21,7 +21,7 @@ import { takesValueForm } from './value-form.ts';
  * Fields that are in the query even if a route has a body, because they say where and how a request
  * is carried out.
  */
-const WITH_A_BODY: ReadonlySet<string> = new Set(['namespace', 'consistency', 'min_revision']);
+const ALWAYS_IN_QUERY: ReadonlySet<string> = new Set(['namespace', 'consistency', 'min_revision']);
 const SECONDS = '_seconds';
 const NOT_IN_QUERY: ReadonlySet<string> = new Set(['conditions', 'idempotency_key']);
 
@@ -35,12 +35,14 @@ export interface QueryFields {
 export function queryFields(request: MessageSchema, route: Route): QueryFields {
   const { fields } = request;
   const inPath = pathFields(route.path);
-  const mayHave = ({ name }: FieldSchema): boolean =>
+  const isQueryField = ({ name }: FieldSchema): boolean =>
     !inPath.has(name) &&
     name !== route.body &&
     !NOT_IN_QUERY.has(name) &&
-    (route.body !== '*' || WITH_A_BODY.has(name));
-  const parameters = fields.filter(mayHave).map((field) => [parameterOf(field), field] as const);
+    (route.body !== '*' || ALWAYS_IN_QUERY.has(name));
+  const parameters = fields
+    .filter(isQueryField)
+    .map((field) => [parameterOf(field), field] as const);
   const names = parameters.map(([name, { rule }]) => [
     name,
     rule === 'list' ? 'repeated' : 'single',
@@ -76,14 +78,14 @@ function parameterOf({ name, type }: FieldSchema): string {
 }
 
 function valueOf(query: Query, name: string, field: FieldSchema): unknown {
-  if (field.rule === 'list') return query.all(name).map((text) => single(text, name, field));
-  return single(query.get(name) ?? '', name, field);
+  if (field.rule === 'list') return query.all(name).map((text) => parseScalar(text, name, field));
+  return parseScalar(query.get(name) ?? '', name, field);
 }
 
 const INTEGER = /^\d{1,16}$/;
 const DECIMAL = /^-?\d+(\.\d+)?(e[+-]?\d+)?$/i;
 
-function single(text: string, name: string, field: FieldSchema): unknown {
+function parseScalar(text: string, name: string, field: FieldSchema): unknown {
   const { type } = field;
   if (type === 'text') return text;
   if (typeof type === 'object' && type.is === 'enum') {
@@ -91,14 +93,14 @@ function single(text: string, name: string, field: FieldSchema): unknown {
   }
   if (type === 'bool')
     return text === 'true' || (text === 'false' ? false : refuse(name, 'true or false'));
-  if (name !== field.name) return secondsOf(text, name);
+  if (name !== field.name) return parseSeconds(text, name);
   const { max, shown } = numberRange(type as 'uint64');
   const value = (type === 'double' ? DECIMAL : INTEGER).test(text) ? Number(text) : NaN;
   return Math.abs(value) <= max ? value : refuse(name, shown);
 }
 
 /** Parses a duration into seconds. `none` becomes 0, as the request message expects. */
-function secondsOf(text: string, name: string): number {
+function parseSeconds(text: string, name: string): number {
   if (text === 'none') return 0;
   const seconds = (parseDuration(text) ?? NaN) / 1_000;
   if (Number.isInteger(seconds) && seconds > 0) return seconds;

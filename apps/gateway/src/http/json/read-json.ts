@@ -9,12 +9,12 @@ import { FieldError, levelsIn, NESTING_MAX, parseJson } from '@kvstore/api';
  * Bodies up to this size skip the depth check: they parse quickly at any depth, and unknown fields
  * are rejected afterwards.
  */
-const SHORT_BYTES = 64 * 1024;
+const UNCHECKED_BYTES_MAX = 64 * 1024;
 
 /** For `exactMember`, see `parseJson`. */
 export function readJson(bytes: Uint8Array, exactMember?: string): unknown {
-  if (bytes.length > SHORT_BYTES) {
-    const levels = levelsIn(textOf(bytes));
+  if (bytes.length > UNCHECKED_BYTES_MAX) {
+    const levels = levelsIn(decodeAscii(bytes));
     if (levels > NESTING_MAX) {
       throw new FieldError(
         `The body has ${levels} levels of nesting, the limit is ${NESTING_MAX}.`,
@@ -28,7 +28,7 @@ export function readJson(bytes: Uint8Array, exactMember?: string): unknown {
  * Only ASCII characters are decoded correctly. That is enough, because the structure of JSON is
  * ASCII.
  */
-function textOf(bytes: Uint8Array): string {
+function decodeAscii(bytes: Uint8Array): string {
   const [first, second] = bytes;
   if (first === 0xff && second === 0xfe) return new TextDecoder('utf-16le').decode(bytes);
   if (first === 0xfe && second === 0xff) return new TextDecoder('utf-16be').decode(bytes);

@@ -54,17 +54,19 @@ export function requestDecoder<Message>(
     const rest =
       restField === undefined ? undefined : restOfPath(call.target, route.path, restField);
     const query = orThrow(parseQuery(rest?.query ?? queryOf(call.target), inQuery.table, inPath));
-    const elsewhere: Fields = {
+    const nonBodyFields: Fields = {
       ...pathValues(request, schema, inPath, rest),
       ...inQuery.read(query),
       ...headerValues(call, schema, query),
     };
-    if (route.body === 'patch') elsewhere['patch'] = patchIn(call, await bodyOf(request));
+    if (route.body === 'patch') nonBodyFields['patch'] = patchIn(call, await bodyOf(request));
     const message =
-      route.body === '*' ? messageIn(await bodyOf(request), schema, elsewhere) : newMessage(schema);
+      route.body === '*'
+        ? decodeBody(await bodyOf(request), schema, nonBodyFields)
+        : newMessage(schema);
     call.valueForm = valueFormOf(query.get('values'));
     call.timeoutMs = timeoutOf(query);
-    return Object.assign(message as Fields, elsewhere) as Message;
+    return Object.assign(message as Fields, nonBodyFields) as Message;
   };
 }
 
@@ -80,12 +82,14 @@ export function hotRequestDecoder<Message>(
   const inQuery = queryFields(schema, route);
   return (exchange) => {
     const query = orThrow(parseQuery(queryOf(exchange.target), inQuery.table, inPath));
-    const elsewhere = Object.assign(inQuery.read(query), headerValues(exchange, schema, query));
+    const nonBodyFields = Object.assign(inQuery.read(query), headerValues(exchange, schema, query));
     const message =
-      route.body === '*' ? messageIn(arrivedBody(exchange), schema, elsewhere) : newMessage(schema);
+      route.body === '*'
+        ? decodeBody(bufferedBody(exchange), schema, nonBodyFields)
+        : newMessage(schema);
     exchange.valueForm = valueFormOf(query.get('values'));
     exchange.timeoutMs = timeoutOf(query);
-    return Object.assign(message as Fields, elsewhere) as Message;
+    return Object.assign(message as Fields, nonBodyFields) as Message;
   };
 }
 
@@ -136,7 +140,9 @@ function headerValues(fields: KeyFields, schema: MessageSchema, query: Query): F
     values['idempotency_key'] = key;
   }
   if (schema.byName.has('conditions')) {
-    values['conditions'] = messageOf(writeConditions(fields, integerOf(query, 'if_version')));
+    values['conditions'] = toConditionsMessage(
+      writeConditions(fields, integerOf(query, 'if_version')),
+    );
   } else refuseConditions(fields);
   return values;
 }
@@ -145,9 +151,9 @@ function headerValues(fields: KeyFields, schema: MessageSchema, query: Query): F
  * A revision that no key ever has. Used when no `If-Match` ETag can match, because an empty list
  * would mean "no condition".
  */
-const NEVER = Number.MAX_SAFE_INTEGER;
+const IMPOSSIBLE_REVISION = Number.MAX_SAFE_INTEGER;
 
-function messageOf(conditions: readonly Condition[]): Conditions | undefined {
+function toConditionsMessage(conditions: readonly Condition[]): Conditions | undefined {
   if (conditions.length === 0) return undefined;
   const version = conditions.find((each) => each.kind === 'version-is')?.version;
   const within = conditions.find((each) => each.kind === 'mod-revision-in')?.revisions;
@@ -157,13 +163,13 @@ function messageOf(conditions: readonly Condition[]): Conditions | undefined {
   return {
     exists: exists || (isAbsent ? false : undefined),
     version: exists && isAbsent ? 0 : version,
-    mod_revision_in: within?.length === 0 ? [NEVER] : (within ?? []),
+    mod_revision_in: within?.length === 0 ? [IMPOSSIBLE_REVISION] : (within ?? []),
     mod_revision_not_in: without ?? [],
   };
 }
 
 /** Converts the convenient JSON forms of transaction and lease bodies to the declared fields. */
-function namedAsDeclared(schema: MessageSchema, body: unknown): unknown {
+function normalizeBody(schema: MessageSchema, body: unknown): unknown {
   if (schema === operationOf('Transaction').request) return transactionBody(body);
   return schema === operationOf('LeaseGrant').request ? leaseBody(body) : body;
 }
@@ -179,7 +185,7 @@ async function bodyOf(request: HttpRequest): Promise<Uint8Array> {
   return bytes;
 }
 
-function arrivedBody(exchange: HotExchange): Uint8Array {
+function bufferedBody(exchange: HotExchange): Uint8Array {
   refuseCoding(exchange.field('content-encoding'));
   const bytes = exchange.readValue();
   const digests = digestsIn(exchange);
@@ -187,9 +193,9 @@ function arrivedBody(exchange: HotExchange): Uint8Array {
   return bytes;
 }
 
-/** Decodes the body. `elsewhere` holds the fields already read from the path, query and headers. */
-function messageIn(body: Uint8Array, schema: MessageSchema, elsewhere: Fields): unknown {
-  const names = Object.keys(elsewhere);
-  const parsed = namedAsDeclared(schema, readJson(body));
+/** Decodes the body. `nonBodyFields` holds the fields already read from the path, query and headers. */
+function decodeBody(body: Uint8Array, schema: MessageSchema, nonBodyFields: Fields): unknown {
+  const names = Object.keys(nonBodyFields);
+  const parsed = normalizeBody(schema, readJson(body));
   return decodeJson(schema, parsed, names.length === 0 ? undefined : new Set(names));
 }

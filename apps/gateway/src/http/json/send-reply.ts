@@ -21,7 +21,7 @@ export const KEY_PATHS: ReadonlySet<string> = new Set([
   '/api/v1/keys/{key=**}',
   '/api/v1/patch/{key=**}',
 ]);
-const JSON_LINES = 'content-type: application/json\r\ncache-control: no-store\r\n';
+const JSON_HEADER_LINES = 'content-type: application/json\r\ncache-control: no-store\r\n';
 
 type SendReply = (
   exchange: KeyExchange,
@@ -34,7 +34,7 @@ export function replySender(name: OperationName, route: Route): SendReply {
   const schema: MessageSchema = operationOf(name).reply;
   const isWrite = route.method !== 'GET' && name !== 'BatchGet' && name !== 'Traverse';
   return (exchange, reply, context, form) => {
-    const fields = `${JSON_LINES}${revisionLines(reply, route)}${REQUEST_ID_HEADER}: ${exchange.requestId}\r\n`;
+    const fields = `${JSON_HEADER_LINES}${revisionLines(reply, route)}${REQUEST_ID_HEADER}: ${exchange.requestId}\r\n`;
     const pieces = () => piecesOfReply(schema, reply, route, form);
     const sending = sendJson(exchange, { status: 200, fields, pieces, isWrite }, context);
     if (!(reply instanceof ListPage)) return sending;
@@ -63,6 +63,6 @@ function revisionLines(reply: object, { path }: Route): string {
     readonly mod_revision?: unknown;
   };
   if (typeof revision !== 'number') return '';
-  const isOfOneKey = KEY_PATHS.has(path) && typeof modRevision === 'number';
-  return `${isOfOneKey ? `etag: "${modRevision}"\r\n` : ''}kv-revision: ${revision}\r\n`;
+  const isSingleKey = KEY_PATHS.has(path) && typeof modRevision === 'number';
+  return `${isSingleKey ? `etag: "${modRevision}"\r\n` : ''}kv-revision: ${revision}\r\n`;
 }

@@ -9,8 +9,8 @@ import { FieldError } from '@kvstore/api';
 type Fields = Readonly<Record<string, unknown>>;
 
 export const RELATIONS: Fields = { '=': 'equal', '!=': 'not_equal', '<': 'less', '>': 'greater' };
-const SIGNS = `one of ${Object.keys(RELATIONS).join(' ')}`;
-const ON_KEYS = ['operations', 'compare', 'success', 'failure'];
+const OPERATOR_CHOICES = `one of ${Object.keys(RELATIONS).join(' ')}`;
+const ITEM_LIST_FIELDS = ['operations', 'compare', 'success', 'failure'];
 
 export function transactionBody(body: unknown): unknown {
   if (!isObject(body)) return body;
@@ -21,43 +21,43 @@ export function transactionBody(body: unknown): unknown {
 }
 
 function merged({ transaction: _, ...others }: Fields, transaction: Fields): Fields {
-  const twice = Object.keys(transaction).find((name) => Object.hasOwn(others, name));
-  if (twice === undefined) return { ...others, ...transaction };
+  const duplicate = Object.keys(transaction).find((name) => Object.hasOwn(others, name));
+  if (duplicate === undefined) return { ...others, ...transaction };
   throw new FieldError(
-    `The body has ${twice.slice(0, 64)} both in transaction and at the top level.`,
+    `The body has ${duplicate.slice(0, 64)} both in transaction and at the top level.`,
   );
 }
 
 /** Rejects a namespace on an individual item, with a clearer message than the generic unknown-field error. */
 function checkNamespaces(body: Fields): void {
-  for (const name of ON_KEYS) {
+  for (const name of ITEM_LIST_FIELDS) {
     const items = body[name];
     if (!Array.isArray(items)) continue;
-    const place = items.findIndex((item) => isObject(item) && Object.hasOwn(item, 'namespace'));
-    if (place === -1) continue;
+    const index = items.findIndex((item) => isObject(item) && Object.hasOwn(item, 'namespace'));
+    if (index === -1) continue;
     throw new FieldError(
-      `The body has a namespace in ${name}[${place}]: a transaction uses a single namespace, which must be set at the same level as ${name}.`,
+      `The body has a namespace in ${name}[${index}]: a transaction uses a single namespace, which must be set at the same level as ${name}.`,
     );
   }
 }
 
-function comparison(body: unknown, place: number): unknown {
+function comparison(body: unknown, index: number): unknown {
   if (!isObject(body)) return body;
   const { op, value, ...others } = body;
   const isNumber =
     (typeof value === 'number' || typeof value === 'boolean') && !Object.hasOwn(others, 'number');
   return {
     ...others,
-    ...(op !== undefined && { op: relation(op, place) }),
+    ...(op !== undefined && { op: relation(op, index) }),
     ...(value !== undefined && (isNumber ? { number: Number(value) } : { value })),
   };
 }
 
-function relation(op: unknown, place: number): unknown {
+function relation(op: unknown, index: number): unknown {
   const text = typeof op === 'string' ? op.toLowerCase() : '';
   if (Object.hasOwn(RELATIONS, text)) return RELATIONS[text];
   if (Object.values(RELATIONS).includes(text)) return text;
-  throw new FieldError(`The body needs compare[${place}].op, ${SIGNS}.`);
+  throw new FieldError(`The body needs compare[${index}].op, ${OPERATOR_CHOICES}.`);
 }
 
 function isObject(value: unknown): value is Fields {

@@ -7,7 +7,7 @@
  */
 import { type Entry, jsonParts, type MessageSchema, operationOf, piecesOf } from '@kvstore/api';
 import { checkTags, type Failure } from '@kvstore/contract';
-import { problemAnswer, REQUEST_ID_HEADER } from '@kvstore/nest-kit';
+import { problemResponse, REQUEST_ID_HEADER } from '@kvstore/nest-kit';
 import {
   type AnswerMemory,
   checkContentType,
@@ -22,7 +22,7 @@ import {
 import type { Tag } from '@kvstore/state-machine';
 import type { DeletedOutcome, PutOutcome } from '@kvstore/state-machine';
 import { ENTRY_TYPE } from '../accept.ts';
-import { entityTag, explainCondition, presentTag } from '../conditions.ts';
+import { entityTag, explainCondition, currentEntityTag } from '../conditions.ts';
 import { sendBytes, sendJson } from '../send-answer.ts';
 import type { KeyExchange } from './key-exchange.ts';
 import { shownType } from './shown-type.ts';
@@ -37,7 +37,7 @@ const CACHE_LINES = 'cache-control: no-cache\r\nvary: Accept\r\n';
  * Tag headers are added only while all headers fit in this size. Many proxies allow 4 KiB; the
  * remainder is reserved for headers that the edge, CORS and caches add.
  */
-const TAGGED_BYTES_MAX = 3 * 1024;
+const HEADER_BYTES_MAX = 3 * 1024;
 
 export interface KeyName {
   readonly namespace: string;
@@ -128,14 +128,14 @@ export function answerNotModified(exchange: KeyExchange, found: Found): void {
 /** A failed condition includes the current entity tag, so that the client can retry with it. */
 export function answerFailure(exchange: KeyExchange, found: Failure): void {
   const failure = found.code === 'CONDITION_FAILED' ? explainCondition(exchange, found) : found;
-  const tag = presentTag(failure);
+  const tag = currentEntityTag(failure);
   answerProblem(exchange, failure, tag === undefined ? '' : `etag: ${tag}\r\n`);
 }
 
 /** `more` holds additional complete header lines. */
 export function answerProblem(exchange: KeyExchange, failure: Failure, more = ''): void {
   if (exchange.hasBegun) return;
-  const { status, headers, body } = problemAnswer(failure, exchange.requestId);
+  const { status, headers, body } = problemResponse(failure, exchange.requestId);
   let fields = '';
   for (const name in headers) fields += `${name}: ${headers[name]}\r\n`;
   exchange.respond(status, fields + more, body);
@@ -168,7 +168,7 @@ function withTags(lines: string, tags: readonly Tag[]): string {
   let omitted = 0;
   for (const { name, value } of tags) {
     const line = `kv-tag-${name}: ${encodeURIComponent(value)}\r\n`;
-    if (all.length + line.length <= TAGGED_BYTES_MAX) all += line;
+    if (all.length + line.length <= HEADER_BYTES_MAX) all += line;
     else omitted++;
   }
   return omitted === 0 ? all : `${all}kv-tags-omitted: ${omitted}\r\n`;

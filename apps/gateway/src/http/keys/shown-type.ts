@@ -9,13 +9,13 @@ import type { KvEntry } from '@kvstore/cluster-client';
 import { DEFAULT_CONTENT_TYPE } from '@kvstore/service';
 import { isPageRequest } from '../accept.ts';
 
-const VAGUE_TYPES: ReadonlySet<string> = new Set([
+const GENERIC_TYPES: ReadonlySet<string> = new Set([
   DEFAULT_CONTENT_TYPE,
   'application/x-www-form-urlencoded',
   'text/plain',
 ]);
 
 export function shownType(accept: string | undefined, { contentType, value }: KvEntry): string {
-  if (!isPageRequest(accept) || !VAGUE_TYPES.has(contentType)) return contentType;
+  if (!isPageRequest(accept) || !GENERIC_TYPES.has(contentType)) return contentType;
   return isUtf8(value) ? 'text/plain; charset=utf-8' : contentType;
 }

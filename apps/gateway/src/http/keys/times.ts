@@ -5,7 +5,7 @@
 import type { LogTimeMs } from '@kvstore/std';
 
 const MINUTE_MS = 60_000;
-const REMEMBERED = 64;
+const CACHE_SLOTS = 64;
 
 /** ISO 8601 UTC with milliseconds. */
 export function isoTime(time: LogTimeMs): string {
@@ -20,15 +20,15 @@ export function httpDate(time: LogTimeMs): string {
 }
 
 /** Formats a time up to the minute, such as `2026-01-02T03:04:`. */
-const minuteText = remembered((minute) => new Date(minute * MINUTE_MS).toISOString().slice(0, -7));
-const secondText = remembered((second) => new Date(second * 1_000).toUTCString());
+const minuteText = memoized((minute) => new Date(minute * MINUTE_MS).toISOString().slice(0, -7));
+const secondText = memoized((second) => new Date(second * 1_000).toUTCString());
 
 /** A direct-mapped cache. */
-function remembered(format: (unit: number) => string): (unit: number) => string {
-  const units = new Float64Array(REMEMBERED).fill(-1);
-  const texts = new Array<string>(REMEMBERED).fill('');
+function memoized(format: (unit: number) => string): (unit: number) => string {
+  const units = new Float64Array(CACHE_SLOTS).fill(-1);
+  const texts = new Array<string>(CACHE_SLOTS).fill('');
   return (unit) => {
-    const slot = unit % REMEMBERED;
+    const slot = unit % CACHE_SLOTS;
     if (units[slot] !== unit) {
       units[slot] = unit;
       texts[slot] = format(unit);

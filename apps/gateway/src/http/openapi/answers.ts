@@ -26,7 +26,7 @@ const HEADERS = {
 } as const satisfies Readonly<Record<string, readonly [string, Schema]>>;
 export type AnswerHeader = keyof typeof HEADERS;
 
-const AT_TIMES: ReadonlySet<AnswerHeader> = new Set([
+const OPTIONAL_HEADERS: ReadonlySet<AnswerHeader> = new Set([
   'KV-Expires-At',
   'KV-Tags-Omitted',
   'Retry-After',
@@ -35,7 +35,7 @@ const AT_TIMES: ReadonlySet<AnswerHeader> = new Set([
 export const headerComponents = Object.fromEntries(
   Object.entries(HEADERS).map(([name, [description, schema]]) => [
     name,
-    { description, schema, ...(!AT_TIMES.has(name as AnswerHeader) && { required: true }) },
+    { description, schema, ...(!OPTIONAL_HEADERS.has(name as AnswerHeader) && { required: true }) },
   ]),
 );
 
@@ -77,7 +77,7 @@ export const PROBLEM: Schema = {
 };
 
 /** Problems with these statuses have their own response. All others use `default`. */
-const OWN = {
+const PROBLEM_DESCRIPTIONS = {
   400: 'The request is malformed.',
   404: 'The key, lease or other named resource does not exist.',
   409: 'A condition does not hold. Nothing was changed.',
@@ -86,7 +86,7 @@ const OWN = {
   413: 'The body, or the value, is too large.',
   422: 'The idempotency key was used for a different request, or a value violates its schema.',
 } as const;
-export type ProblemStatus = keyof typeof OWN;
+export type ProblemStatus = keyof typeof PROBLEM_DESCRIPTIONS;
 
 function problemResponse(description: string): Schema {
   return {
@@ -98,7 +98,7 @@ function problemResponse(description: string): Schema {
 
 export const problemComponents = {
   ...Object.fromEntries(
-    Object.entries(OWN).map(([status, description]) => [
+    Object.entries(PROBLEM_DESCRIPTIONS).map(([status, description]) => [
       `Problem${status}`,
       problemResponse(description),
     ]),

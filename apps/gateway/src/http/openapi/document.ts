@@ -116,7 +116,12 @@ function operationsOf(name: OperationName, route: Route, schemas: Schemas): read
   const path = pathParameters(route.path, example);
   const errors = problems(problemsOf(described, route, request));
   const method = route.method.toLowerCase();
-  const ofValue = ({ table, headers, requestBody, responses }: ValueOperation): Schema => ({
+  const describeValueOperation = ({
+    table,
+    headers,
+    requestBody,
+    responses,
+  }: ValueOperation): Schema => ({
     ...common,
     parameters: [
       ...path,
@@ -128,9 +133,12 @@ function operationsOf(name: OperationName, route: Route, schemas: Schemas): read
   });
   if (name === 'Put' || name === 'Get' || name === 'Delete') {
     const { [name]: operation, Head: head } = valueOperations(schemas, example);
-    const own: Entry = [method, ofValue(operation)];
+    const own: Entry = [method, describeValueOperation(operation)];
     if (name !== 'Get') return [own];
-    return [own, ['head', { ...ofValue(head), summary: 'Reads only the metadata of a key' }]];
+    return [
+      own,
+      ['head', { ...describeValueOperation(head), summary: 'Reads only the metadata of a key' }],
+    ];
   }
   const operation = {
     ...common,
@@ -153,17 +161,17 @@ function operationsOf(name: OperationName, route: Route, schemas: Schemas): read
   return [[method, operation]];
 }
 
-const MERGING =
+const MERGE_PATCH_DESCRIPTION =
   'A JSON merge patch: objects are merged, `null` removes a member, and any other value replaces the stored one.';
 const PATCH_EXAMPLE = { theme: 'dark', trial: null };
 const PATCH_BODY: Schema = {
   required: true,
-  description: MERGING,
+  description: MERGE_PATCH_DESCRIPTION,
   content: { [MERGE_PATCH_TYPE]: { schema: {}, example: PATCH_EXAMPLE } },
 };
 const OPTIONAL_PATCH_BODY: Schema = {
   required: false,
-  description: `${MERGING} Without a body, only the time to live changes, and the value need not be JSON.`,
+  description: `${MERGE_PATCH_DESCRIPTION} Without a body, only the time to live changes, and the value need not be JSON.`,
   content: { [MERGE_PATCH_TYPE]: { schema: { examples: [PATCH_EXAMPLE] } } },
 };
 
@@ -203,18 +211,18 @@ function successOf(name: OperationName, { path, answer }: Route, schemas: Schema
   const { reply } = operationOf(name);
   const inner = reply.byName.get(answer)?.type as MessageSchema | undefined;
   const hasRevision = answer === '' && reply.byName.get('revision')?.rule === 'one';
-  const isOfOneKey = KEY_PATHS.has(path);
+  const isSingleKey = KEY_PATHS.has(path);
   return {
-    description: name === 'List' ? LISTED : 'The request succeeded.',
+    description: name === 'List' ? LIST_DESCRIPTION : 'The request succeeded.',
     headers: answerHeaders([
-      ...(isOfOneKey ? (['ETag'] as const) : []),
+      ...(isSingleKey ? (['ETag'] as const) : []),
       ...(hasRevision ? (['KV-Revision'] as const) : []),
     ]),
     content: { 'application/json': { schema: schemas.answer(inner ?? reply) } },
   };
 }
 
-const LISTED =
+const LIST_DESCRIPTION =
   `A page of keys. With \`Accept: ${STREAM_TYPE}\` the whole listing is streamed instead, one \`Entry\` per line. ` +
   'If a read fails during the stream, the connection is closed before the body is complete.';
 
@@ -224,17 +232,17 @@ function problemsOf(
   { byName }: MessageSchema,
 ): readonly ProblemStatus[] {
   // A write may name a lease that does not exist.
-  const needsKey = /\{(key|lease|name)\b/.test(path) || name === 'Transaction';
+  const canBeNotFound = /\{(key|lease|name)\b/.test(path) || name === 'Transaction';
   const hasConditions = body !== '*' && (byName.has('conditions') || name === 'Get');
   const changesMembers = path.startsWith('/api/v1/admin/') && method !== 'GET';
   const found: readonly (readonly [ProblemStatus, boolean])[] = [
     [400, true],
-    [404, needsKey],
+    [404, canBeNotFound],
     [409, name === 'Transaction' || name === 'Patch' || name === 'LockAcquire'],
     [410, byName.has('revision')],
     [412, hasConditions || changesMembers || name === 'LockRelease'],
     [413, body !== ''],
     [422, byName.has('idempotency_key')],
   ];
-  return found.flatMap(([status, isIt]) => (isIt ? [status] : []));
+  return found.flatMap(([status, applies]) => (applies ? [status] : []));
 }

@@ -11,7 +11,7 @@ import { failure, FailureException } from '@kvstore/contract';
 import type { HttpReply, HttpRequest } from '@kvstore/nest-kit';
 import { acceptsToken } from '../accept.ts';
 import { answerBytes } from '../json-answer.ts';
-import { answerFramedPage, BUILT } from '../pages/page-frame.ts';
+import { answerFramedPage, ASSETS_DIR } from '../pages/page-frame.ts';
 import { PAGE_FILES } from '../pages/page-files.ts';
 import { DOCS_PAGE } from './docs-page.ts';
 
@@ -49,7 +49,7 @@ export class OpenApiController {
     if (type === undefined) {
       throw new FailureException(failure('ROUTE_NOT_FOUND', 'There is no such route.'));
     }
-    const bytes = await readFile(new URL(`${name}.gz`, BUILT));
+    const bytes = await readFile(new URL(`${name}.gz`, ASSETS_DIR));
     const isGzipped = acceptsToken(request.raw.headers['accept-encoding'], 'gzip');
     answer(request, reply, isGzipped ? bytes : await promisify(gunzip)(bytes), {
       'content-type': type,

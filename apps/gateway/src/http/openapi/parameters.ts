@@ -15,7 +15,7 @@ export interface Parameter {
   readonly example?: unknown;
 }
 
-type Told = Pick<Parameter, 'description' | 'schema'>;
+type ParameterDoc = Pick<Parameter, 'description' | 'schema'>;
 type Fields = Readonly<Record<string, unknown>>;
 
 const DURATION: Schema = { type: 'string', pattern: '^[0-9]{1,16}(ms|s|m|h|d)?$' };
@@ -23,7 +23,7 @@ const seconds = (ms: number): string => `\`${ms / 1_000}s\``;
 const COUNT: Schema = { type: 'integer', minimum: 0 };
 
 /** Parameters whose description must say more than that of the declared field. */
-const KNOWN: Readonly<Record<string, Told>> = {
+const DOCS_BY_NAME: Readonly<Record<string, ParameterDoc>> = {
   namespace: {
     description: 'The namespace (a separate key space) to operate on. Default: `default`.',
     schema: { type: 'string', pattern: '^[a-z0-9][a-z0-9._-]{0,62}$' },
@@ -60,7 +60,7 @@ const KNOWN: Readonly<Record<string, Told>> = {
   },
 };
 
-const OF_MESSAGE: Readonly<Record<string, Told>> = {
+const DOCS_BY_MESSAGE: Readonly<Record<string, ParameterDoc>> = {
   'ChangesRequest.wait': {
     description:
       'The time to wait for a change if there is none (long polling), up to `60s`. Default: no wait.',
@@ -91,7 +91,7 @@ export function queryParameters(
       name,
       in: 'query',
       ...(field?.rule === 'required' && { required: true }),
-      ...told(schemas, request, name, field),
+      ...queryParameterDoc(schemas, request, name, field),
       ...(given !== undefined && {
         example: typeof given === 'number' && field?.name !== name ? `${given}s` : given,
       }),
@@ -99,13 +99,13 @@ export function queryParameters(
   });
 }
 
-function told(
+function queryParameterDoc(
   schemas: Schemas,
   { name: message }: MessageSchema,
   name: string,
   field: FieldSchema | undefined,
-): Told {
-  const known = OF_MESSAGE[`${message}.${name}`] ?? KNOWN[name];
+): ParameterDoc {
+  const known = DOCS_BY_MESSAGE[`${message}.${name}`] ?? DOCS_BY_NAME[name];
   if (known !== undefined) return known;
   if (field === undefined)
     throw new Error(`${message} has a query parameter ${name} without a description`);
@@ -115,13 +115,13 @@ function told(
   return { ...(description && { description }), schema };
 }
 
-const KEY: Told = {
+const KEY: ParameterDoc = {
   description:
     `The key: 1 to ${Limits.keyBytesMax} bytes of UTF-8, percent-encoded. A \`/\` may be written literally or as ` +
     '`%2F`: both are the same key. Nothing is normalised.',
   schema: { type: 'string', minLength: 1 },
 };
-const IN_PATH: Readonly<Record<string, Told>> = {
+const PATH_DOCS: Readonly<Record<string, ParameterDoc>> = {
   key: KEY,
   'locks/name': { ...KEY, description: `The name of the lock is its key. ${KEY.description}` },
   prefix: { description: 'The prefix of the keys to watch.', schema: { type: 'string' } },
@@ -138,27 +138,27 @@ export function pathParameters(path: string, example: Fields): readonly Paramete
     name,
     in: 'path',
     required: true,
-    ...pathText(path, name),
+    ...pathParameterDoc(path, name),
     example: example[name],
   }));
 }
 
-function pathText(path: string, name: string): Told {
+function pathParameterDoc(path: string, name: string): ParameterDoc {
   const collection = /([\w-]+)\/\{/.exec(path)?.[1];
   const qualified = `${collection}/${name}`;
   for (const { docs } of API_FEATURES) {
     const description = docs.pathParameters?.[qualified];
     if (description !== undefined) return { description, schema: { type: 'string' } };
   }
-  const text = IN_PATH[qualified] ?? IN_PATH[name];
+  const text = PATH_DOCS[qualified] ?? PATH_DOCS[name];
   if (text === undefined) throw new Error(`a path has ${name} without a description`);
   return text;
 }
 
-const TAGS = 'One or more comma-separated `ETag` values, or `*`.';
+const ETAG_LIST = 'One or more comma-separated `ETag` values, or `*`.';
 const HEADERS = {
-  'If-Match': `${TAGS} The request runs only if the key matches one of them or, with \`*\`, if it exists.`,
-  'If-None-Match': `${TAGS} The request runs only if the key matches none of them or, with \`*\`, if it does not exist.`,
+  'If-Match': `${ETAG_LIST} The request runs only if the key matches one of them or, with \`*\`, if it exists.`,
+  'If-None-Match': `${ETAG_LIST} The request runs only if the key matches none of them or, with \`*\`, if it does not exist.`,
   'Idempotency-Key':
     'A unique token that makes retries safe: the same request is applied only once within 24 hours, or within a shorter time set by a suffix, as in `8f2c;ttl=10m`. ' +
     'Reusing the token for a different request fails with 422.',

@@ -21,7 +21,7 @@ type Side = 'request' | 'answer';
  * In a response, every field is present unless the declaration calls it optional. The messages
  * below are exceptions: only the listed fields are required.
  */
-const ALWAYS_THERE: Readonly<Record<string, readonly string[]>> = {
+const REQUIRED_OVERRIDES: Readonly<Record<string, readonly string[]>> = {
   // With `keys_only` an entry has only these fields; in a history it may be a removal.
   Entry: ['key', 'mod_revision'],
   // A removal has only these fields.
@@ -42,7 +42,7 @@ const WITH_NULLS: ReadonlySet<string> = new Set([
 ]);
 
 /** Fields of `WITH_NULLS` responses that are still omitted instead of null. */
-const LEFT_OUT: ReadonlySet<string> = new Set(['Members.warning']);
+const OMITTED_FIELDS: ReadonlySet<string> = new Set(['Members.warning']);
 
 /** Additional JSON forms of a comparison. */
 const COMPARISON: Readonly<Record<string, Schema>> = {
@@ -74,9 +74,9 @@ export class Schemas {
     return this.#reference(message, 'answer');
   }
 
-  /** The schema of a body. `elsewhere` names the fields that are in the URL. */
-  body(message: MessageSchema, elsewhere: ReadonlySet<string>): Schema {
-    return this.#reference(message, 'request', elsewhere);
+  /** The schema of a body. `urlFields` names the fields that are in the URL. */
+  body(message: MessageSchema, urlFields: ReadonlySet<string>): Schema {
+    return this.#reference(message, 'request', urlFields);
   }
 
   /** The schema of a single value, without the field's description. */
@@ -102,11 +102,11 @@ export class Schemas {
     }
   }
 
-  #reference(message: MessageSchema, side: Side, elsewhere?: ReadonlySet<string>): Schema {
+  #reference(message: MessageSchema, side: Side, urlFields?: ReadonlySet<string>): Schema {
     const { name } = message;
     if (!this.#sides.has(name)) {
       this.#sides.set(name, side);
-      this.components[name] = this.#object(message, side, elsewhere ?? new Set());
+      this.components[name] = this.#object(message, side, urlFields ?? new Set());
     }
     // Why: one component cannot describe both the required fields of a request and those of a
     // response.
@@ -114,8 +114,8 @@ export class Schemas {
     return { $ref: `#/components/schemas/${name}` };
   }
 
-  #object(message: MessageSchema, side: Side, elsewhere: ReadonlySet<string>): Schema {
-    const fields = message.fields.filter(({ name }) => !elsewhere.has(name));
+  #object(message: MessageSchema, side: Side, urlFields: ReadonlySet<string>): Schema {
+    const fields = message.fields.filter(({ name }) => !urlFields.has(name));
     const properties = fields.map((field) => [field.name, this.#property(message, field, side)]);
     const required = fields.filter((field) => isRequired(message, field, side));
     return {
@@ -126,7 +126,7 @@ export class Schemas {
         ...(message.name === 'Compare' && COMPARISON),
         ...(message.name === 'LeaseGrantRequest' && { ttl: LEASE_TTL }),
         ...(side === 'request' && takesJsonValue(message) && { json: JSON_VALUE }),
-        ...(side === 'answer' && hasTypedValue(message) && { json: ANSWERED_JSON }),
+        ...(side === 'answer' && hasTypedValue(message) && { json: RESPONSE_JSON_VALUE }),
         ...(message.hasBytes && { encoding: ENCODING }),
       },
       ...(required.length > 0 && { required: required.map(({ name }) => name) }),
@@ -160,7 +160,7 @@ const JSON_VALUE: Schema = {
     'The value as JSON, instead of `value`. Numbers keep their full precision, and the content type is `application/json` by default.',
 };
 
-const ANSWERED_JSON: Schema = {
+const RESPONSE_JSON_VALUE: Schema = {
   description: 'The value as JSON. Replaces `value` if the request has `values=json`.',
 };
 
@@ -172,8 +172,10 @@ const ENCODING: Schema = {
 
 function isRequired(message: MessageSchema, { name, rule }: FieldSchema, side: Side): boolean {
   if (side === 'request') return rule === 'required' && message.name !== 'LeaseGrantRequest';
-  if (WITH_NULLS.has(message.name)) return !LEFT_OUT.has(`${message.name}.${name}`);
-  return ALWAYS_THERE[message.name]?.includes(name) ?? (rule !== 'optional' && rule !== 'map');
+  if (WITH_NULLS.has(message.name)) return !OMITTED_FIELDS.has(`${message.name}.${name}`);
+  return (
+    REQUIRED_OVERRIDES[message.name]?.includes(name) ?? (rule !== 'optional' && rule !== 'map')
+  );
 }
 
 function showsNull({ name }: MessageSchema, { rule, name: field }: FieldSchema): boolean {

@@ -24,7 +24,7 @@ export interface ConsolePage {
   readonly plot: Compressible;
 }
 
-const built = (file: string): Promise<string> =>
+const readBuiltFile = (file: string): Promise<string> =>
   readFile(new URL(`../../../../../dist/console/${file}`, import.meta.url), 'utf8');
 
 export async function consolePage({
@@ -33,10 +33,10 @@ export async function consolePage({
   version,
 }: GatewayIdentity): Promise<ConsolePage> {
   const [style, script, editor, plot] = await Promise.all([
-    built('console.css'),
-    built('console.js'),
-    built('editor.js'),
-    built('plot.js'),
+    readBuiltFile('console.css'),
+    readBuiltFile('console.js'),
+    readBuiltFile('editor.js'),
+    readBuiltFile('plot.js'),
   ]);
   const html = await compressible(`<!doctype html>
 <html lang="en">

@@ -24,7 +24,7 @@ export interface FramedPage {
 }
 
 /** The directory with the pages' built assets. */
-export const BUILT = new URL('../../../../../dist/console/', import.meta.url);
+export const ASSETS_DIR = new URL('../../../../../dist/console/', import.meta.url);
 
 const TITLES = { './': 'Console', docs: 'REST API', graphql: 'GraphQL' } as const;
 
@@ -44,7 +44,7 @@ export async function answerFramedPage(
   { path, files, style, script, body }: FramedPage,
 ): Promise<void> {
   const [colours = ''] =
-    /:root\{[^}]*\}/.exec(await readFile(new URL('console.css', BUILT), 'utf8')) ?? [];
+    /:root\{[^}]*\}/.exec(await readFile(new URL('console.css', ASSETS_DIR), 'utf8')) ?? [];
   const nonce = randomBytes(16).toString('base64');
   const links = Object.entries(TITLES).map(
     ([href, title]) =>

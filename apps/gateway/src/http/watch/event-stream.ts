@@ -25,23 +25,23 @@ export class EventStream implements WatchOutput {
   readonly format: WatchOutput['format'];
   readonly connection: EventResponse;
   readonly #request: HttpRequest;
-  readonly #opened: (why: Failure | undefined) => void;
+  readonly #onOpened: (why: Failure | undefined) => void;
   readonly #hasStoreInIds: boolean;
   readonly #valueForm: ValueForm;
   #idSuffix = '';
 
-  /** `opened` is called once, with the reason if the request must be refused. */
+  /** `onOpened` is called once, with the reason if the request must be refused. */
   constructor(
     request: HttpRequest,
     reply: HttpReply,
-    opened: (why: Failure | undefined) => void,
+    onOpened: (why: Failure | undefined) => void,
     { hasStoreInIds = false, valueForm = 'text', lingerMs }: EventStreamOptions = {},
   ) {
     this.format = JSON_FORMS[valueForm].format;
     this.#valueForm = valueForm;
     this.#request = request;
     this.connection = new EventResponse(request, reply, lingerMs);
-    this.#opened = opened;
+    this.#onOpened = onOpened;
     this.#hasStoreInIds = hasStoreInIds;
   }
 
@@ -50,7 +50,7 @@ export class EventStream implements WatchOutput {
     const event = eventOf('open', this.#idOf(revision), JSON.stringify({ revision, store }));
     this.#write(`retry: ${RETRY_MS}\n${event}`);
     if (this.#request.raw.method === 'HEAD') this.connection.end();
-    this.#opened(undefined);
+    this.#onOpened(undefined);
   }
 
   changes(watched: WatchedRevision): boolean {
@@ -74,17 +74,20 @@ export class EventStream implements WatchOutput {
    * Browsers reconnect by themselves. If history is missing, the event says so, and the browser
    * continues after the gap.
    */
-  end(why: Failure, told: Revision | undefined): void {
+  end(why: Failure, deliveredRevision: Revision | undefined): void {
     const oldest = why.code === 'REVISION_COMPACTED' ? why.extra?.['oldest'] : undefined;
     if (!this.connection.hasBegun && oldest === undefined) {
-      this.#opened(why);
+      this.#onOpened(why);
       return;
     }
-    const problem = JSON.stringify({ revision: told, ...problemOf(why, this.#request.id) });
+    const problem = JSON.stringify({
+      revision: deliveredRevision,
+      ...problemOf(why, this.#request.id),
+    });
     if (oldest !== undefined) this.#write(eventOf('compacted', oldest as Revision, problem));
     else this.#write(`event: failed\ndata: ${problem}\n\n`);
     this.connection.end();
-    this.#opened(undefined);
+    this.#onOpened(undefined);
   }
 
   /**

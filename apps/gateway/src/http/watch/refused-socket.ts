@@ -12,7 +12,7 @@ import { type OpenSocket, type SocketHandler, TRY_AGAIN_LATER } from '../websock
 const UNAUTHORIZED = 4401;
 const OTHER_STORE = 4421;
 
-const IGNORING: SocketHandler = {
+const NOOP_HANDLER: SocketHandler = {
   isIdle: true,
   receive: () => undefined,
   drained: () => undefined,
@@ -22,7 +22,7 @@ const IGNORING: SocketHandler = {
 export function refuseSocket(socket: OpenSocket, why: Failure): SocketHandler {
   socket.send(JSON.stringify({ op: 'error', ...problemOf(why, socket.requestId) }));
   socket.close(closeCodeOf(why), why.code);
-  return IGNORING;
+  return NOOP_HANDLER;
 }
 
 function closeCodeOf(why: Failure): number {

@@ -13,7 +13,7 @@ import type { OpenSocket } from '../websocket/open-socket.ts';
 export type SubscriptionId = string | number;
 
 interface Owner {
-  /** Queues the subscription. The owner must call its `goOn` when the socket has room. */
+  /** Queues the subscription. The owner must call its `tryResume` when the socket has room. */
   waits(subscription: Subscription): void;
   ended(subscription: Subscription): void;
 }
@@ -25,8 +25,8 @@ export class Subscription implements WatchOutput {
   readonly #owner: Owner;
   readonly #valueForm: ValueForm;
   #watching: Watching | undefined;
-  #next: WatchedRevision | undefined;
-  #given: Revision | undefined;
+  #pending: WatchedRevision | undefined;
+  #lastSentRevision: Revision | undefined;
 
   constructor(id: SubscriptionId, socket: OpenSocket, owner: Owner, valueForm: ValueForm) {
     this.format = JSON_FORMS[valueForm].format;
@@ -49,23 +49,23 @@ export class Subscription implements WatchOutput {
    * Sends the pending revision and resumes the watch. Returns false if the socket is full again, in
    * which case the caller must retry after the next drain.
    */
-  goOn(): boolean {
-    const next = this.#next;
-    if (next !== undefined) this.#watching?.guarded(() => this.#give(next));
-    this.#next = undefined;
+  tryResume(): boolean {
+    const next = this.#pending;
+    if (next !== undefined) this.#watching?.guarded(() => this.#sendChange(next));
+    this.#pending = undefined;
     if (this.connection.isFull) return false;
     this.#watching?.resume();
     return true;
   }
 
   open(revision: Revision, store?: string): void {
-    this.#given = revision;
-    this.#say('subscribed', { revision, store });
+    this.#lastSentRevision = revision;
+    this.#sendMessage('subscribed', { revision, store });
   }
 
   changes(revision: WatchedRevision): boolean {
-    if (this.connection.isFull) this.#next = revision;
-    else this.#give(revision);
+    if (this.connection.isFull) this.#pending = revision;
+    else this.#sendChange(revision);
     if (!this.connection.isFull) return true;
     this.#owner.waits(this);
     return false;
@@ -73,24 +73,25 @@ export class Subscription implements WatchOutput {
 
   /** Sends nothing if data is pending: that data will show the client that the connection is alive. */
   progress(revision: Revision): void {
-    if (this.#next === undefined && !this.connection.isFull) this.#say('progress', { revision });
+    if (this.#pending === undefined && !this.connection.isFull)
+      this.#sendMessage('progress', { revision });
   }
 
-  end(why: Failure, told: Revision | undefined): void {
+  end(why: Failure, deliveredRevision: Revision | undefined): void {
     this.#owner.ended(this);
     const op = why.code === 'REVISION_COMPACTED' ? 'compacted' : 'error';
-    const revision = this.#next === undefined ? told : this.#given;
-    this.#say(op, { revision, ...problemOf(why, this.connection.requestId) });
+    const revision = this.#pending === undefined ? deliveredRevision : this.#lastSentRevision;
+    this.#sendMessage(op, { revision, ...problemOf(why, this.connection.requestId) });
   }
 
-  #say(op: string, body: object): void {
+  #sendMessage(op: string, body: object): void {
     this.connection.send(JSON.stringify({ op, id: this.id, ...body }));
   }
 
-  #give(revision: WatchedRevision): void {
+  #sendChange(revision: WatchedRevision): void {
     const start = `{"op":"change","id":${JSON.stringify(this.id)},`;
     this.connection.sendParts(start, revision.as(REST_OF_CHANGE[this.#valueForm]));
-    this.#given = revision.revision;
+    this.#lastSentRevision = revision.revision;
   }
 }
 

@@ -17,7 +17,7 @@ export const SUBSCRIPTIONS_MAX = 1_000;
 const ID_LENGTH_MAX = 128;
 const EXAMPLE = '{"op": "subscribe", "id": 1, "prefix": "users/"}';
 
-const { request: asked } = streamOf('Watch');
+const { request: requestSchema } = streamOf('Watch');
 
 export class WatchSocket implements SocketHandler {
   readonly #socket: OpenSocket;
@@ -44,13 +44,13 @@ export class WatchSocket implements SocketHandler {
       else if (op === 'unsubscribe') this.#unsubscribe(id, fields);
       else refuse(`The op must be "subscribe" or "unsubscribe", as in ${EXAMPLE}.`);
     } catch (error) {
-      this.#refused(this.#failureOf(error));
+      this.#sendError(this.#failureOf(error));
     }
   }
 
   drained(): void {
     for (const subscription of this.#waiting) {
-      if (this.#socket.isFull || !subscription.goOn()) return;
+      if (this.#socket.isFull || !subscription.tryResume()) return;
       this.#waiting.delete(subscription);
     }
   }
@@ -79,20 +79,20 @@ export class WatchSocket implements SocketHandler {
       if (size >= SUBSCRIPTIONS_MAX) throw new FailureException(tooMany());
       const subscription = new Subscription(id, this.#socket, this, valueFormOf(values));
       const hasEmptyKey = fields['key'] === '';
-      const request = { ...decodeJson(asked, fields), hasEmptyKey };
+      const request = { ...decodeJson(requestSchema, fields), hasEmptyKey };
       const { sender } = this.#socket;
       subscription.begin(this.#service.watches.watch('websocket', sender, request, subscription));
       this.#subscriptions.set(id, subscription);
     } catch (error) {
-      this.#refused(this.#failureOf(error), id);
+      this.#sendError(this.#failureOf(error), id);
     }
   }
 
   /** The subscription may have ended by itself a moment ago, which is not an error. */
   #unsubscribe(id: SubscriptionId, fields: object): void {
-    const [more] = Object.keys(fields);
-    if (more !== undefined)
-      refuse(`An unsubscribe message does not accept the member ${JSON.stringify(more)}.`);
+    const [extraField] = Object.keys(fields);
+    if (extraField !== undefined)
+      refuse(`An unsubscribe message does not accept the member ${JSON.stringify(extraField)}.`);
     const subscription = this.#subscriptions.get(id);
     if (subscription !== undefined) {
       subscription.close();
@@ -101,7 +101,7 @@ export class WatchSocket implements SocketHandler {
     this.#socket.send(JSON.stringify({ op: 'unsubscribed', id }));
   }
 
-  #refused(why: Failure, id?: SubscriptionId): void {
+  #sendError(why: Failure, id?: SubscriptionId): void {
     const problem = problemOf(why, this.#socket.requestId);
     this.#socket.send(JSON.stringify({ op: 'error', id, ...problem }));
   }

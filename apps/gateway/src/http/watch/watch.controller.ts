@@ -10,8 +10,8 @@ import { requestDecoder } from '../json/request.ts';
 import { queryOf } from '../request-target.ts';
 import { EventStream } from './event-stream.ts';
 
-const { request: asked, routes } = streamOf('Watch');
-const decode = requestDecoder<StreamRequestOf<'Watch'>>(asked, routes[0] as Route);
+const { request: requestSchema, routes } = streamOf('Watch');
+const decode = requestDecoder<StreamRequestOf<'Watch'>>(requestSchema, routes[0] as Route);
 
 @Controller('api/v1/watch')
 export class WatchController {
@@ -38,10 +38,10 @@ export class WatchController {
     }
     const call = new HttpCall(request, reply);
     const hasEmptyKey = new URLSearchParams(queryOf(call.target)).get('key') === '';
-    const wanted = { ...withLastEvent(await decode(call), request), hasEmptyKey };
+    const watchRequest = { ...withLastEvent(await decode(call), request), hasEmptyKey };
     const opened = Promise.withResolvers<Failure | undefined>();
     const output = new EventStream(request, reply, opened.resolve, {
-      hasStoreInIds: wanted.current,
+      hasStoreInIds: watchRequest.current,
       valueForm: call.valueForm,
     });
     const { calls, watches } = this.#service;
@@ -49,7 +49,7 @@ export class WatchController {
     if (reply.raw.destroyed) return;
     if (isFailure(caller) && isOutage(caller)) opened.resolve(caller);
     else {
-      const watching = watches.watch('sse', call, wanted, output, call.timeoutMs);
+      const watching = watches.watch('sse', call, watchRequest, output, call.timeoutMs);
       reply.raw
         .on('drain', () => watching.resume())
         .on('close', () => {
@@ -64,7 +64,7 @@ export class WatchController {
     const resumes = 'last-event-id' in request.raw.headers;
     // The watch of the lost connection may still count toward the user's limit.
     const reconnects = isOutage(refusal)
-      ? resumes || wanted.current
+      ? resumes || watchRequest.current
       : resumes && refusal.code === 'RATE_LIMITED';
     if (!reconnects) throw new FailureException(refusal);
     output.askToReconnect(refusal);

@@ -30,7 +30,7 @@ export const TRY_AGAIN_LATER = 1013;
 const UNREAD_BYTES_MAX = 256 * 1024;
 const OPEN = 1;
 /** RFC 6455, 7.4.1: the peer has violated a policy. */
-const POLICY = 1008;
+const POLICY_VIOLATION = 1008;
 const INTERNAL_ERROR = 1011;
 
 const SILENT_TICKS_MAX = 3;
@@ -135,7 +135,7 @@ export class OpenSocket implements WatchConnection {
     if (this.#silentTicks++ >= SILENT_TICKS_MAX) {
       // If the peer does not read the close frame, the library cuts the connection within half a
       // minute.
-      const code = this.#handler?.silenceCode ?? POLICY;
+      const code = this.#handler?.silenceCode ?? POLICY_VIOLATION;
       this.close(code, 'nothing was read or answered for about a minute');
       return;
     }

@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import type { NodeId } from '@kvstore/std';
 import { nodeIds } from '../../testdata/replica.ts';
 import { JointQuorum } from '../quorum/joint.ts';
-import { changed, left, promoted, type Change } from './change.ts';
+import { changed, leaveJoint, promoteLearners, type Change } from './change.ts';
 import {
   configurationOf,
   isJoint,
@@ -54,38 +54,40 @@ describe('a change of membership', () => {
     const disks = [{ node: n4, disk: 'a1' }];
     const joining = changed(three, [{ kind: 'add-voter', node: n4, disk: 'a1' }]) as Configuration;
     expect(joining.disks).toEqual(disks);
-    const voting = left(promoted(joining, [n4]) as Configuration);
+    const voting = leaveJoint(promoteLearners(joining, [n4]) as Configuration);
     expect(voting.disks).toEqual(disks);
-    const demoted = left(changed(voting, [{ kind: 'add-learner', node: n4 }]) as Configuration);
+    const demoted = leaveJoint(
+      changed(voting, [{ kind: 'add-learner', node: n4 }]) as Configuration,
+    );
     const again = changed(demoted, [{ kind: 'add-voter', node: n4, disk: 'b2' }]) as Configuration;
     expect(again.disks).toEqual(disks);
     const leaving = changed(voting, [{ kind: 'remove', node: n4 }]) as Configuration;
     expect(leaving.disks).toEqual(disks);
-    expect(left(leaving).disks).toEqual([]);
+    expect(leaveJoint(leaving).disks).toEqual([]);
   });
 
   test('of one voter is joint already, and the one after it remembers the removed id', () => {
     const joint = changed(three, [{ kind: 'remove', node: n3 }]) as Configuration;
     expect(joint).toEqual({ ...three, voters: [n1, n2], outgoing: [n1, n2, n3] });
-    expect(left(joint)).toEqual({ ...three, voters: [n1, n2], removed: [n3] });
+    expect(leaveJoint(joint)).toEqual({ ...three, voters: [n1, n2], removed: [n3] });
   });
 
   test('makes a voter a learner, which stays one', () => {
     const joint = changed(three, [{ kind: 'add-learner', node: n3 }]) as Configuration;
     expect(joint).toMatchObject({ voters: [n1, n2], outgoing: [n1, n2, n3], learners: [n3] });
-    expect(left(joint)).toMatchObject({ voters: [n1, n2], learners: [n3], removed: [] });
+    expect(leaveJoint(joint)).toMatchObject({ voters: [n1, n2], learners: [n3], removed: [] });
   });
 
   test('promotes only joining learners', () => {
     const joining = changed(three, [{ kind: 'add-voter', node: n4 }]) as Configuration;
-    expect(promoted(joining, [n4])).toMatchObject({
+    expect(promoteLearners(joining, [n4])).toMatchObject({
       voters: [n1, n2, n3, n4],
       outgoing: [n1, n2, n3],
       joining: [],
     });
-    expect(promoted(three, [n4])).toBeUndefined();
+    expect(promoteLearners(three, [n4])).toBeUndefined();
     const learner = changed(three, [{ kind: 'add-learner', node: n4 }]) as Configuration;
-    expect(promoted(learner, [n4])).toBeUndefined();
+    expect(promoteLearners(learner, [n4])).toBeUndefined();
   });
 
   test.each<[string, Change[]]>([
@@ -119,7 +121,7 @@ describe('a change of membership', () => {
   test('remembers a bounded number of removed ids, the newest', () => {
     const removed = nodeIds(REMOVED_MAX + 3).slice(3);
     const next = changed({ ...three, removed }, [{ kind: 'remove', node: n3 }]) as Configuration;
-    expect(left(next).removed).toEqual([...removed.slice(1), n3]);
+    expect(leaveJoint(next).removed).toEqual([...removed.slice(1), n3]);
   });
 
   test('always gives valid configurations whose quorums overlap, and no id ever returns', () => {
@@ -139,13 +141,13 @@ describe('a change of membership', () => {
         let configuration = three;
         for (const each of changes) {
           const next =
-            changed(configuration, each) ?? promoted(configuration, configuration.joining);
+            changed(configuration, each) ?? promoteLearners(configuration, configuration.joining);
           if (next === undefined) continue;
           expect(isValidConfiguration(next)).toBe(true);
           expect(replicasOf(next).some((node) => configuration.removed.includes(node))).toBe(false);
           if (isJoint(next)) expect(next.outgoing).toEqual(configuration.voters);
           else expect(new Set(next.voters)).toEqual(new Set(configuration.voters));
-          const after = isJoint(next) ? left(next) : next;
+          const after = isJoint(next) ? leaveJoint(next) : next;
           expect(isValidConfiguration(after)).toBe(true);
           expect(mayDisagree(next, configuration)).toBe(false);
           expect(mayDisagree(next, after)).toBe(false);

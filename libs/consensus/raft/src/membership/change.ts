@@ -42,12 +42,12 @@ export function changed(
   if (isJoint(configuration)) return undefined;
   const lists = listsOf(configuration);
   for (const change of changes)
-    if (!carryOut(lists, configuration.removed, change)) return undefined;
-  return next(configuration, lists);
+    if (!applyChange(lists, configuration.removed, change)) return undefined;
+  return buildConfiguration(configuration, lists);
 }
 
 /** Returns the configuration in which these joining learners are voters. */
-export function promoted(
+export function promoteLearners(
   configuration: Configuration,
   nodes: readonly NodeId[],
 ): Configuration | undefined {
@@ -59,19 +59,19 @@ export function promoted(
 }
 
 /** The simple configuration after a joint one. Outgoing voters that are not members any more count as removed. */
-export function left(joint: Configuration): Configuration {
+export function leaveJoint(joint: Configuration): Configuration {
   const { voters, learners, joining, outgoing, removed } = joint;
-  const stays = new Set([...voters, ...learners, ...joining]);
-  const gone = outgoing.filter((node) => !stays.has(node));
+  const remaining = new Set([...voters, ...learners, ...joining]);
+  const departed = outgoing.filter((node) => !remaining.has(node));
   return {
     ...joint,
     outgoing: [],
-    removed: [...removed, ...gone].slice(-REMOVED_MAX),
-    disks: joint.disks.filter(({ node }) => stays.has(node)),
+    removed: [...removed, ...departed].slice(-REMOVED_MAX),
+    disks: joint.disks.filter(({ node }) => remaining.has(node)),
   };
 }
 
-function carryOut(lists: Lists, removed: readonly NodeId[], change: Change): boolean {
+function applyChange(lists: Lists, removed: readonly NodeId[], change: Change): boolean {
   const { voters, learners, joining, priorities, disks } = lists;
   const { node } = change;
   const isKnown = voters.has(node) || learners.has(node) || joining.has(node);
@@ -106,34 +106,34 @@ function carryOut(lists: Lists, removed: readonly NodeId[], change: Change): boo
   }
 }
 
-function next(before: Configuration, lists: Lists): Configuration | undefined {
+function buildConfiguration(before: Configuration, lists: Lists): Configuration | undefined {
   const voters = [...lists.voters];
-  const stays = new Set([...voters, ...lists.learners, ...lists.joining]);
+  const remaining = new Set([...voters, ...lists.learners, ...lists.joining]);
   // Outgoing voters are not counted as removed yet, because their votes count until the joint
   // configuration is left.
-  const gone = [...before.learners, ...before.joining].filter((node) => !stays.has(node));
+  const departed = [...before.learners, ...before.joining].filter((node) => !remaining.has(node));
   const after: Configuration = {
     voters,
-    outgoing: isSame(before.voters, voters) ? [] : before.voters,
+    outgoing: haveSameNodes(before.voters, voters) ? [] : before.voters,
     learners: [...lists.learners],
     joining: [...lists.joining],
-    removed: [...before.removed, ...gone].slice(-REMOVED_MAX),
+    removed: [...before.removed, ...departed].slice(-REMOVED_MAX),
     priorities: prioritiesOf(lists),
     disks: [...lists.disks]
-      .filter(([node]) => stays.has(node) || before.voters.includes(node))
+      .filter(([node]) => remaining.has(node) || before.voters.includes(node))
       .map(([node, disk]) => ({ node, disk })),
   };
-  if (voters.length === 0 || isSameAs(before, after)) return undefined;
+  if (voters.length === 0 || isSameConfiguration(before, after)) return undefined;
   return isValidConfiguration(after) ? after : undefined;
 }
 
 /** `removed` need not be compared: an id is added to it only when it leaves another list. */
-function isSameAs(before: Configuration, after: Configuration): boolean {
+function isSameConfiguration(before: Configuration, after: Configuration): boolean {
   const { voters, learners, joining, priorities } = after;
   return (
-    isSame(voters, before.voters) &&
-    isSame(learners, before.learners) &&
-    isSame(joining, before.joining) &&
+    haveSameNodes(voters, before.voters) &&
+    haveSameNodes(learners, before.learners) &&
+    haveSameNodes(joining, before.joining) &&
     priorities.length === before.priorities.length &&
     priorities.every(({ node, priority }) => priorityOf(before, node) === priority)
   );
@@ -153,6 +153,6 @@ function listsOf({ voters, learners, joining, priorities, disks }: Configuration
   };
 }
 
-function isSame(a: readonly NodeId[], b: readonly NodeId[]): boolean {
+function haveSameNodes(a: readonly NodeId[], b: readonly NodeId[]): boolean {
   return a.length === b.length && a.every((node) => b.includes(node));
 }

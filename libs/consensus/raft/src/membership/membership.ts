@@ -26,7 +26,7 @@ import {
 } from './configuration.ts';
 
 /** The parts of a log on which the cut point depends. */
-interface Cuttable {
+interface LogBounds {
   readonly base: LogBase;
   readonly commitIndex: LogIndex;
 }
@@ -34,7 +34,7 @@ interface Cuttable {
 export class Membership {
   readonly #configurations: ConfigurationLog;
   readonly #storages = new Map<NodeId, LogIndex>();
-  #quorumOf: Configuration;
+  #quorumConfiguration: Configuration;
   #quorum: JointQuorum;
   #cutPoint = logIndex(0);
   /** No earlier leader has published a cut point above this. */
@@ -42,8 +42,8 @@ export class Membership {
 
   constructor(configurations: ConfigurationLog) {
     this.#configurations = configurations;
-    this.#quorumOf = configurations.latest.configuration;
-    this.#quorum = quorumFor(this.#quorumOf);
+    this.#quorumConfiguration = configurations.latest.configuration;
+    this.#quorum = quorumFor(this.#quorumConfiguration);
   }
 
   get latest(): ConfigurationAt {
@@ -56,8 +56,8 @@ export class Membership {
 
   get quorum(): JointQuorum {
     const { configuration } = this;
-    if (configuration !== this.#quorumOf) {
-      this.#quorumOf = configuration;
+    if (configuration !== this.#quorumConfiguration) {
+      this.#quorumConfiguration = configuration;
       this.#quorum = quorumFor(configuration);
     }
     return this.#quorum;
@@ -103,7 +103,7 @@ export class Membership {
    * The highest index up to which any log may be compacted. Never below the base, which is the only
    * record of earlier cut points after a restart.
    */
-  cutPoint({ base, commitIndex }: Cuttable): LogIndex {
+  cutPoint({ base, commitIndex }: LogBounds): LogIndex {
     const held = Math.min(commitIndex, this.#heldBy(this.quorum));
     this.#cutPoint = logIndex(Math.max(this.#cutPoint, base.position.index, held));
     return this.#cutPoint;
@@ -121,12 +121,12 @@ export class Membership {
   }
 
   /** A storage counts for a change of voters if it holds everything up to here. Called only on a leader. */
-  changePoint(log: Cuttable): LogIndex {
+  changePoint(log: LogBounds): LogIndex {
     return logIndex(Math.max(this.cutPoint(log), this.#inheritedIndex));
   }
 
   /** Whether a quorum of storages would hold the change point if `next` were in effect. */
-  holdsChangePoint(next: Configuration, log: Cuttable): boolean {
+  holdsChangePoint(next: Configuration, log: LogBounds): boolean {
     return this.#heldBy(quorumFor(next)) >= this.changePoint(log);
   }
 

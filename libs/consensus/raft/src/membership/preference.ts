@@ -15,15 +15,15 @@ import type { Tracker } from '../tracker/tracker.ts';
 import { priorityOf } from './configuration.ts';
 
 /** Election timeouts between two attempts of a reluctant leader to hand over. */
-const RELIEF_PAUSE_TIMEOUTS = 10;
+const HANDOVER_PAUSE_TIMEOUTS = 10;
 
 export class Preference {
   readonly #state: ReplicaState;
   readonly #tracker: Tracker;
   readonly #keepsUpSince = new Map<NodeId, number>();
-  #commitBefore = logIndex(0);
+  #previousCommitIndex = logIndex(0);
   /** The last attempt of a reluctant leader to hand over. */
-  #relief: { readonly to: NodeId; readonly atTick: number } | undefined;
+  #lastHandover: { readonly to: NodeId; readonly atTick: number } | undefined;
 
   constructor(state: ReplicaState, tracker: Tracker) {
     this.#state = state;
@@ -44,11 +44,11 @@ export class Preference {
     let bestPriority = priorityOf(configuration, config.id);
     for (const node of configuration.voters) {
       const priority = priorityOf(configuration, node);
-      if (!this.#keepsUp(node, tick) || priority <= bestPriority) continue;
+      if (!this.#hasKeptUpLongEnough(node, tick) || priority <= bestPriority) continue;
       best = node;
       bestPriority = priority;
     }
-    this.#commitBefore = log.commitIndex;
+    this.#previousCommitIndex = log.commitIndex;
     return best;
   }
 
@@ -57,23 +57,26 @@ export class Preference {
     const { config, membership, reluctant, log } = this.#state;
     if (!reluctant.has(config.id)) return undefined;
     // Why the pause: a target that does not take over costs an election timeout without proposals.
-    const pauseTicks = RELIEF_PAUSE_TIMEOUTS * config.electionTicks;
-    if (this.#relief !== undefined && tick - this.#relief.atTick < pauseTicks) return undefined;
-    const able = membership.configuration.voters.filter((node) => {
+    const pauseTicks = HANDOVER_PAUSE_TIMEOUTS * config.electionTicks;
+    if (this.#lastHandover !== undefined && tick - this.#lastHandover.atTick < pauseTicks)
+      return undefined;
+    const eligible = membership.configuration.voters.filter((node) => {
       const progress = this.#tracker.of(node);
       // Require an answered heartbeat, because the response says whether the voter is reluctant.
       if (progress === undefined || progress.confirmedRound === 0 || reluctant.has(node))
         return false;
       return progress.matchIndex >= log.commitIndex && this.#tracker.isActive(node, tick);
     });
-    const to = able.sort((a, b) => this.#rank(b) - this.#rank(a))[0];
-    if (to !== undefined) this.#relief = { to, atTick: tick };
+    const to = eligible.sort((a, b) => this.#rank(b) - this.#rank(a))[0];
+    if (to !== undefined) this.#lastHandover = { to, atTick: tick };
     return to;
   }
 
   /** Ranks by priority, except that the target of the last failed handover comes last. */
   #rank(node: NodeId): number {
-    return node === this.#relief?.to ? -1 : priorityOf(this.#state.membership.configuration, node);
+    return node === this.#lastHandover?.to
+      ? -1
+      : priorityOf(this.#state.membership.configuration, node);
   }
 
   /** Whether a higher-priority voter is keeping up, but has not yet done so for `yieldTicks`. */
@@ -104,11 +107,11 @@ export class Preference {
 
   #fallsBehind(node: NodeId, tick: number): boolean {
     const progress = this.#tracker.of(node);
-    const isBehind = progress === undefined || progress.matchIndex < this.#commitBefore;
+    const isBehind = progress === undefined || progress.matchIndex < this.#previousCommitIndex;
     return isBehind || this.#state.reluctant.has(node) || !this.#tracker.isActive(node, tick);
   }
 
-  #keepsUp(node: NodeId, tick: number): boolean {
+  #hasKeptUpLongEnough(node: NodeId, tick: number): boolean {
     if (this.#fallsBehind(node, tick)) {
       this.#keepsUpSince.delete(node);
       return false;

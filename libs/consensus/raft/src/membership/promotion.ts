@@ -33,17 +33,17 @@ export class Promotion {
     const { joining, learners } = this.#state.membership.configuration;
     const all = [...joining, ...learners];
     for (const node of this.#rounds.keys()) if (!all.includes(node)) this.#rounds.delete(node);
-    const caughtUp = all.filter((node) => this.#watchLog(node, tick));
-    return caughtUp.filter((node) => joining.includes(node) && this.#hasStorage(node));
+    const caughtUp = all.filter((node) => this.#advanceRound(node, tick));
+    return caughtUp.filter((node) => joining.includes(node) && this.#isStorageCaughtUp(node));
   }
 
   /** Why a learner was not ready at the last tick, or undefined if it may vote. */
-  lackOf(node: NodeId): 'log-behind' | 'storage-behind' | undefined {
+  whyNotReady(node: NodeId): 'log-behind' | 'storage-behind' | undefined {
     if (this.#rounds.get(node)?.followsShort !== true) return 'log-behind';
-    return this.#hasStorage(node) ? undefined : 'storage-behind';
+    return this.#isStorageCaughtUp(node) ? undefined : 'storage-behind';
   }
 
-  #watchLog(node: NodeId, tick: number): boolean {
+  #advanceRound(node: NodeId, tick: number): boolean {
     const { config, log } = this.#state;
     const match = this.#tracker.of(node)?.matchIndex ?? 0;
     const round = this.#rounds.get(node);
@@ -57,7 +57,7 @@ export class Promotion {
     return round.followsShort && isShort;
   }
 
-  #hasStorage(node: NodeId): boolean {
+  #isStorageCaughtUp(node: NodeId): boolean {
     const { membership, log } = this.#state;
     return membership.storageOf(node) >= membership.changePoint(log);
   }

@@ -14,7 +14,7 @@ import { EntryKind } from '../entry.ts';
 import type { ChangeProposed } from '../raft-status.ts';
 import type { ReplicaState } from '../replica-state.ts';
 import type { Tracker } from '../tracker/tracker.ts';
-import { changed, left, promoted, type Change } from './change.ts';
+import { changed, leaveJoint, promoteLearners, type Change } from './change.ts';
 import { isJoint, type Configuration } from './configuration.ts';
 import { Promotion } from './promotion.ts';
 
@@ -36,7 +36,7 @@ export class Steering {
     this.#tick = tick;
     const ready = this.#promotion.ready(tick);
     if (ready.length === 0) return;
-    this.#propose(promoted(this.#state.membership.configuration, ready));
+    this.#propose(promoteLearners(this.#state.membership.configuration, ready));
   }
 
   change(changes: readonly Change[]): ChangeProposed {
@@ -44,7 +44,7 @@ export class Steering {
     const next = changed(configuration, changes);
     const promotions = next === undefined ? [] : changes.filter(({ kind }) => kind === 'promote');
     for (const { node } of promotions) {
-      const reason = this.#promotion.lackOf(node);
+      const reason = this.#promotion.whyNotReady(node);
       if (reason !== undefined) return { kind: 'refused', reason };
     }
     return this.#propose(next);
@@ -55,7 +55,7 @@ export class Steering {
     const { membership, log } = this.#state;
     const { index, configuration } = membership.latest;
     if (isJoint(configuration) && index <= log.commitIndex && this.hasCommitted) {
-      this.#append(left(configuration));
+      this.#append(leaveJoint(configuration));
     }
   }
 
@@ -84,7 +84,7 @@ export class Steering {
     if (next === undefined) return { kind: 'refused', reason: 'invalid' };
     // Only joint configurations need the check: if the voters are unchanged, their storages still
     // hold what they held before.
-    const halves = isJoint(next) ? [next, left(next)] : [];
+    const halves = isJoint(next) ? [next, leaveJoint(next)] : [];
     if (!halves.every((half) => membership.holdsChangePoint(half, log))) {
       return { kind: 'refused', reason: 'storages-behind' };
     }

@@ -24,7 +24,7 @@ export class Progress {
   /** The position before `next`, if the last append determined it. Otherwise it is looked up in the log. */
   #previous: LogPosition | undefined;
   /** An append is due even without entries: to find the match, or to find out whether appends were lost. */
-  #owesAppend = true;
+  #isAppendDue = true;
   #loadingFrom: LogIndex | undefined;
   #contactTick: number;
   #retriedAtTick = -1;
@@ -76,7 +76,7 @@ export class Progress {
   /** A new commit index alone is no reason for an append: it travels with the next append or heartbeat. */
   wantsAppend(last: LogIndex): boolean {
     if (this.#loadingFrom !== undefined) return false;
-    if (this.#owesAppend) return true;
+    if (this.#isAppendDue) return true;
     if (this.#mode === 'probe') return false;
     return this.#nextIndex <= last && this.hasRoom;
   }
@@ -84,7 +84,7 @@ export class Progress {
   /** Records that an append was sent whose entries follow `previous`. */
   sent(previous: LogPosition, entries: readonly Entry[]): void {
     assert(previous.index + 1 === this.#nextIndex, 'an append does not begin at next');
-    this.#owesAppend = false;
+    this.#isAppendDue = false;
     this.#previous = previous;
     const last = entries[entries.length - 1];
     if (this.#mode === 'probe' || last === undefined) return;
@@ -131,13 +131,13 @@ export class Progress {
     if (tick === this.#retriedAtTick) return;
     if (this.#mode === 'replicate' && this.#matchIndex >= last) return;
     this.#retriedAtTick = tick;
-    this.#owesAppend = true;
+    this.#isAppendDue = true;
   }
 
   /** Records that the base was sent. The follower answers it like a probe at that index. */
   sentBase(base: LogIndex): void {
     this.#becomeProbe(logIndex(base + 1));
-    this.#owesAppend = false;
+    this.#isAppendDue = false;
   }
 
   /** The log was compacted up to `base`. Entries at or below it will not be loaded any more. */
@@ -159,10 +159,10 @@ export class Progress {
   }
 
   inspect(): readonly unknown[] {
-    const places = [this.#matchIndex, this.#nextIndex, this.#previous, this.#loadingFrom];
+    const positions = [this.#matchIndex, this.#nextIndex, this.#previous, this.#loadingFrom];
     const ticks = [this.#contactTick, this.#retriedAtTick, this.#confirmedRound];
     const inflight = [this.#inflights.count, this.#inflights.bytes];
-    return [this.#mode, this.#owesAppend, ...places, ...ticks, ...inflight];
+    return [this.#mode, this.#isAppendDue, ...positions, ...ticks, ...inflight];
   }
 
   check(last: LogIndex): void {
@@ -175,7 +175,7 @@ export class Progress {
   #becomeReplicate(): void {
     this.#mode = 'replicate';
     this.#moveNext(logIndex(this.#matchIndex + 1));
-    this.#owesAppend = false;
+    this.#isAppendDue = false;
   }
 
   #becomeProbe(next: LogIndex): void {
@@ -183,7 +183,7 @@ export class Progress {
     this.#moveNext(next);
     this.#inflights.clear();
     this.#loadingFrom = undefined;
-    this.#owesAppend = true;
+    this.#isAppendDue = true;
   }
 
   #moveNext(next: LogIndex): void {

@@ -7,7 +7,7 @@
  * driver travels together, with the newest commit index.
  */
 import { logIndex, type LogPosition, type NodeId } from '@kvstore/std';
-import { fitting, type Entry } from '../entry.ts';
+import { entriesThatFit, type Entry } from '../entry.ts';
 import { addressTo, type ReplicaState } from '../replica-state.ts';
 import type { Progress } from './progress.ts';
 import type { Tracker } from './tracker.ts';
@@ -39,8 +39,12 @@ export class Replication {
     if (progress === undefined || !progress.finishLoading(logIndex(previous.index + 1))) return;
     // An earlier leadership may have requested these entries, and the log may have been overwritten
     // since.
-    if (!this.#isOurs(previous) || !entries.every((entry) => this.#isOurs(entry))) return;
-    this.#sendAppend(progress, previous, fitting(entries, this.#state.config.appendBytesMax));
+    if (!this.#isInLog(previous) || !entries.every((entry) => this.#isInLog(entry))) return;
+    this.#sendAppend(
+      progress,
+      previous,
+      entriesThatFit(entries, this.#state.config.appendBytesMax),
+    );
   }
 
   /** The log was compacted. Entries below its new base will not be loaded any more. */
@@ -92,7 +96,7 @@ export class Replication {
     progress.sentBase(base.position.index);
   }
 
-  #isOurs(position: LogPosition | Entry): boolean {
+  #isInLog(position: LogPosition | Entry): boolean {
     return this.#state.log.termAt(position.index) === position.term;
   }
 }

@@ -22,12 +22,12 @@ import { JUMP_MS, ClockSkewMonitor, REPORT_EVERY_MS } from './clock-skew.ts';
 const ELECTIONS_MAX = 5;
 const ELECTION_EVERY_MS = 60_000;
 /** Reply timeout. The request is retried while this node leads. Without a majority, it soon steps down. */
-const ASK_MS_MAX = 500;
+const REPLY_TIMEOUT_MS = 500;
 /**
  * After this long without a check, or a wall clock jump of this size, a write checks the clocks
  * itself. Ticks are more frequent.
  */
-const UNSEEN_MS_MAX = 2_000;
+const UNCHECKED_MS_MAX = 2_000;
 
 export interface MonitoredClocks {
   readonly raft: Pick<RaftNode, 'standAgain'>;
@@ -45,9 +45,9 @@ export interface MonitoredClocks {
 }
 
 export class ClockMonitor {
-  readonly #of: MonitoredClocks;
+  readonly #options: MonitoredClocks;
   /** Set while the other voters are being asked for their time. */
-  #question: { readonly askedAtMs: number; isConfirmed: boolean } | undefined;
+  #timeRequest: { readonly askedAtMs: number; isConfirmed: boolean } | undefined;
   /**
    * Monotonic time of the last check, and the wall clock's offset from it at that moment. -∞ means
    * that a check is due.
@@ -60,8 +60,8 @@ export class ClockMonitor {
    * all clocks may have jumped with it.
    */
   #knownAheadMs = 0;
-  #elections = ELECTIONS_MAX;
-  #electionsAtMs = 0;
+  #electionTokens = ELECTIONS_MAX;
+  #tokensRefilledAtMs = 0;
   /**
    * When each kind of notice was reported. Cleared when log time follows a jump. A condition is
    * reported once while it lasts, and at most every ten minutes.
@@ -70,10 +70,10 @@ export class ClockMonitor {
   readonly #skew: ClockSkewMonitor;
   readonly #clients = new ClientClocks();
 
-  constructor(of: MonitoredClocks) {
-    this.#of = of;
+  constructor(options: MonitoredClocks) {
+    this.#options = options;
     this.#skew = new ClockSkewMonitor((node, aheadMs) => {
-      of.onNotice({ kind: 'clock-skew', node, aheadMs });
+      options.onNotice({ kind: 'clock-skew', node, aheadMs });
     });
   }
 
@@ -84,21 +84,21 @@ export class ClockMonitor {
    */
   lead(): void {
     this.#skew.reset();
-    this.#question = undefined;
+    this.#timeRequest = undefined;
     this.#knownAheadMs = 0;
     this.#checkedAtMs = Number.NEGATIVE_INFINITY;
   }
 
   /** Called on each tick while this node leads. */
   tick(): void {
-    this.#skew.check(this.aheadMs, this.#of.clock.monotonicMs());
+    this.#skew.check(this.aheadMs, this.#options.clock.monotonicMs());
     if (!this.#awaitsAnswers()) this.#check();
   }
 
   /** How far the clock of each member, gateway and backup service is ahead of a majority's. */
   get aheadMs(): ReadonlyMap<string, number> {
-    const clients = this.#clients.aheadMs(this.#of.clock.monotonicMs());
-    return new Map([...clients, ...this.#of.wallsAheadMs()]);
+    const clients = this.#clients.aheadMs(this.#options.clock.monotonicMs());
+    return new Map([...clients, ...this.#options.wallsAheadMs()]);
   }
 
   get wrongClocks(): readonly WrongClock[] {
@@ -109,28 +109,28 @@ export class ClockMonitor {
   /** Records the clock of a gateway or of the backup service, and returns the log time. */
   exchangeTime(client: ProcessClock): ClusterTime {
     const { time } = this;
-    this.#clients.hear(client, time.logTimeMs - time.aheadMs, this.#of.clock.monotonicMs());
+    this.#clients.hear(client, time.logTimeMs - time.aheadMs, this.#options.clock.monotonicMs());
     return time;
   }
 
   get time(): ClusterTime {
-    const { clusterClock } = this.#of;
+    const { clusterClock } = this.#options;
     return { logTimeMs: clusterClock.now(), aheadMs: -clusterClock.aheadMs };
   }
 
   /** Whether writes have to wait for a moment. Called before each entry, so it usually reads only two clocks. */
   get holdsWrites(): boolean {
     if (this.#awaitsAnswers()) return true;
-    const { clock } = this.#of;
+    const { clock } = this.#options;
     const nowMs = clock.monotonicMs();
     const movedMs = Math.abs(clock.wallMs() - nowMs - this.#offsetMs);
-    if (movedMs < UNSEEN_MS_MAX && nowMs - this.#checkedAtMs < UNSEEN_MS_MAX) return false;
+    if (movedMs < UNCHECKED_MS_MAX && nowMs - this.#checkedAtMs < UNCHECKED_MS_MAX) return false;
     return this.#check();
   }
 
   /** Returns whether writes have to wait. */
   #check(): boolean {
-    const { clusterClock, clock } = this.#of;
+    const { clusterClock, clock } = this.#options;
     const logMs = clusterClock.now();
     const wallMs = clock.wallMs();
     this.#checkedAtMs = clock.monotonicMs();
@@ -139,7 +139,7 @@ export class ClockMonitor {
     if (aheadMs > JUMP_MS) return this.#followJump(aheadMs);
     const ownAheadMs = wallMs - logMs;
     if (-aheadMs > JUMP_MS) this.#reportOnce({ kind: 'clocks-behind', behindMs: -aheadMs });
-    else if (-aheadMs < JUMP_MS / 2) this.#isOver('clocks-behind');
+    else if (-aheadMs < JUMP_MS / 2) this.#clearNotice('clocks-behind');
     this.#knownAheadMs = Math.min(this.#knownAheadMs, ownAheadMs);
     if (ownAheadMs - this.#knownAheadMs <= JUMP_MS) return false;
     this.#askOthers().catch(crash);
@@ -148,11 +148,11 @@ export class ClockMonitor {
 
   /** Asks the other voters for their time: they may have slept too, and sent nothing since. */
   async #askOthers(): Promise<void> {
-    const question = { askedAtMs: this.#of.clock.monotonicMs(), isConfirmed: false };
-    this.#question = question;
-    question.isConfirmed = await this.#of.confirm(ASK_MS_MAX);
-    if (question.isConfirmed || this.#question !== question) return;
-    this.#question = undefined;
+    const timeRequest = { askedAtMs: this.#options.clock.monotonicMs(), isConfirmed: false };
+    this.#timeRequest = timeRequest;
+    timeRequest.isConfirmed = await this.#options.confirm(REPLY_TIMEOUT_MS);
+    if (timeRequest.isConfirmed || this.#timeRequest !== timeRequest) return;
+    this.#timeRequest = undefined;
     this.#checkedAtMs = Number.NEGATIVE_INFINITY;
   }
 
@@ -162,15 +162,15 @@ export class ClockMonitor {
    * only the third clock shows which of them is right.
    */
   #awaitsAnswers(): boolean {
-    if (this.#question === undefined) return false;
-    const { askedAtMs, isConfirmed } = this.#question;
+    if (this.#timeRequest === undefined) return false;
+    const { askedAtMs, isConfirmed } = this.#timeRequest;
     if (!isConfirmed) return true;
-    const { clock, clusterClock } = this.#of;
+    const { clock, clusterClock } = this.#options;
     clusterClock.now();
-    const isLate = clock.monotonicMs() - askedAtMs >= ASK_MS_MAX;
-    const isKnown = clusterClock.aheadMs > JUMP_MS || this.#of.hasClocksSince(askedAtMs);
+    const isLate = clock.monotonicMs() - askedAtMs >= REPLY_TIMEOUT_MS;
+    const isKnown = clusterClock.aheadMs > JUMP_MS || this.#options.hasClocksSince(askedAtMs);
     if (!isKnown && !isLate) return true;
-    this.#question = undefined;
+    this.#timeRequest = undefined;
     this.#knownAheadMs = Number.POSITIVE_INFINITY;
     this.#checkedAtMs = Number.NEGATIVE_INFINITY;
     return false;
@@ -181,29 +181,29 @@ export class ClockMonitor {
       this.#reportOnce({ kind: 'clocks-ahead', aheadMs, isFollowed: false });
       return false;
     }
-    if (!this.#of.raft.standAgain()) return false;
-    this.#elections -= 1;
+    if (!this.#options.raft.standAgain()) return false;
+    this.#electionTokens -= 1;
     this.#reported.clear();
-    this.#of.onNotice({ kind: 'clocks-ahead', aheadMs, isFollowed: true });
-    this.#of.advance();
+    this.#options.onNotice({ kind: 'clocks-ahead', aheadMs, isFollowed: true });
+    this.#options.advance();
     return true;
   }
 
   #mayElect(): boolean {
-    const nowMs = this.#of.clock.monotonicMs();
-    const earned = (nowMs - this.#electionsAtMs) / ELECTION_EVERY_MS;
-    this.#elections = Math.min(ELECTIONS_MAX, this.#elections + earned);
-    this.#electionsAtMs = nowMs;
-    return this.#elections >= 1;
+    const nowMs = this.#options.clock.monotonicMs();
+    const earned = (nowMs - this.#tokensRefilledAtMs) / ELECTION_EVERY_MS;
+    this.#electionTokens = Math.min(ELECTIONS_MAX, this.#electionTokens + earned);
+    this.#tokensRefilledAtMs = nowMs;
+    return this.#electionTokens >= 1;
   }
 
   #reportOnce(notice: ClockNotice): void {
     if (this.#reported.has(notice.kind)) return;
-    this.#reported.set(notice.kind, this.#of.clock.monotonicMs());
-    this.#of.onNotice(notice);
+    this.#reported.set(notice.kind, this.#options.clock.monotonicMs());
+    this.#options.onNotice(notice);
   }
 
-  #isOver(kind: ClockNotice['kind']): void {
+  #clearNotice(kind: ClockNotice['kind']): void {
     const reportedAtMs = this.#reported.get(kind) ?? this.#checkedAtMs;
     if (this.#checkedAtMs - reportedAtMs >= REPORT_EVERY_MS) this.#reported.delete(kind);
   }

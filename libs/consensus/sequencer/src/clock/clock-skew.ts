@@ -20,7 +20,7 @@ interface Skew {
   readonly reportedAtMs: number;
 }
 
-const NEVER: Skew = { sinceMs: undefined, reportedAtMs: Number.NEGATIVE_INFINITY };
+const NO_SKEW: Skew = { sinceMs: undefined, reportedAtMs: Number.NEGATIVE_INFINITY };
 
 export class ClockSkewMonitor {
   readonly #onSkew: (node: string, aheadMs: number) => void;
@@ -36,22 +36,22 @@ export class ClockSkewMonitor {
   }
 
   /**
-   * Called on each tick while this node leads. `aheads` holds how far each known clock is ahead of
+   * Called on each tick while this node leads. `offsetsMs` holds how far each known clock is ahead of
    * the majority's time, in ms.
    */
-  check(aheads: ReadonlyMap<string, number>, nowMs: number): void {
+  check(offsetsMs: ReadonlyMap<string, number>, nowMs: number): void {
     for (const [node, { reportedAtMs }] of this.#known) {
-      if (!aheads.has(node) && nowMs - reportedAtMs >= REPORT_EVERY_MS) this.#known.delete(node);
+      if (!offsetsMs.has(node) && nowMs - reportedAtMs >= REPORT_EVERY_MS) this.#known.delete(node);
     }
-    for (const [node, aheadMs] of aheads) {
-      const known = this.#known.get(node) ?? NEVER;
-      const isOff = Math.abs(aheadMs) > JUMP_MS;
-      if (isOff) this.#known.set(node, this.#judge(node, aheadMs, nowMs, known));
+    for (const [node, aheadMs] of offsetsMs) {
+      const known = this.#known.get(node) ?? NO_SKEW;
+      const isSkewed = Math.abs(aheadMs) > JUMP_MS;
+      if (isSkewed) this.#known.set(node, this.#reportIfDue(node, aheadMs, nowMs, known));
       else if (known.sinceMs !== undefined) this.#known.set(node, { ...known, sinceMs: undefined });
     }
   }
 
-  #judge(
+  #reportIfDue(
     node: string,
     aheadMs: number,
     nowMs: number,

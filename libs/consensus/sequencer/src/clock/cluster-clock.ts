@@ -58,8 +58,8 @@ export class ClusterClock {
     this.#nowMs += elapsed;
     this.#readAtMs = readAt;
     this.#aheadMs = (this.#referenceMs() ?? this.#nowMs) - this.#nowMs;
-    const bend = SLEW_MAX * elapsed;
-    this.#nowMs += Math.min(bend, Math.max(-bend, this.#aheadMs));
+    const slewMs = SLEW_MAX * elapsed;
+    this.#nowMs += Math.min(slewMs, Math.max(-slewMs, this.#aheadMs));
     return logTimeMs(Math.max(this.#lastStamp, Math.floor(this.#nowMs)));
   }
 

@@ -25,8 +25,8 @@ const SERVICES_MAX = 16;
 
 export class BackupNeeds {
   /** The last report of each service, oldest first. */
-  readonly #heard = new Map<string, { readonly needs: LogIndex; readonly atMs: number }>();
-  #everythingUntilMs = -Infinity;
+  readonly #reports = new Map<string, { readonly needs: LogIndex; readonly atMs: number }>();
+  #holdAllUntilMs = -Infinity;
   #isExpected = false;
 
   /** Starts in the absent state, in which it is unknown whether a backup service exists. */
@@ -41,14 +41,14 @@ export class BackupNeeds {
   /** Releases the hold on the log until a service reports again. */
   release(): void {
     this.#isExpected = false;
-    this.#everythingUntilMs = -Infinity;
-    this.#heard.clear();
+    this.#holdAllUntilMs = -Infinity;
+    this.#reports.clear();
   }
 
   /** Holds the whole log, for a service whose position is unknown. */
   holdEverything(nowMs: number): void {
     this.#isExpected = true;
-    this.#everythingUntilMs = nowMs + SILENT_MS;
+    this.#holdAllUntilMs = nowMs + SILENT_MS;
   }
 
   /**
@@ -57,16 +57,16 @@ export class BackupNeeds {
    */
   hear(service: string, needs: LogIndex, nowMs: number): void {
     this.#isExpected = true;
-    const known = needs > 0 ? needs : this.#heard.get(service)?.needs;
+    const known = needs > 0 ? needs : this.#reports.get(service)?.needs;
     if (known === undefined) {
       this.holdEverything(nowMs);
       return;
     }
-    this.#everythingUntilMs = -Infinity;
-    this.#heard.delete(service);
-    this.#heard.set(service, { needs: known, atMs: nowMs });
-    const [oldest = service] = this.#heard.keys();
-    if (this.#heard.size > SERVICES_MAX) this.#heard.delete(oldest);
+    this.#holdAllUntilMs = -Infinity;
+    this.#reports.delete(service);
+    this.#reports.set(service, { needs: known, atMs: nowMs });
+    const [oldest = service] = this.#reports.keys();
+    if (this.#reports.size > SERVICES_MAX) this.#reports.delete(oldest);
   }
 
   /**
@@ -74,11 +74,11 @@ export class BackupNeeds {
    * it is absent.
    */
   lowest(nowMs: number): LogIndex | 'everything' | undefined {
-    if (nowMs <= this.#everythingUntilMs) return 'everything';
-    for (const [service, { atMs }] of this.#heard) {
-      if (nowMs - atMs > SILENT_MS) this.#heard.delete(service);
+    if (nowMs <= this.#holdAllUntilMs) return 'everything';
+    for (const [service, { atMs }] of this.#reports) {
+      if (nowMs - atMs > SILENT_MS) this.#reports.delete(service);
     }
-    const needs = Array.from(this.#heard.values(), (each) => each.needs);
+    const needs = Array.from(this.#reports.values(), (each) => each.needs);
     return needs.length === 0 ? undefined : logIndex(Math.min(...needs));
   }
 }

@@ -124,9 +124,9 @@ export class LogCutter {
     const limit = this.#limit(commitIndex);
     const index =
       cutIndex(log, this.#sizes(nowMs), limit, readers) ??
-      this.#placeInReserve(limit, readers, nowMs);
+      this.#cutIndexInReserve(limit, readers, nowMs);
     const beginsAt = logIndex((index ?? raft.status().baseIndex) + 1);
-    for (const reader of readers) this.#judge(reader, beginsAt);
+    for (const reader of readers) this.#reportIfOvertaken(reader, beginsAt);
     this.#checkSize(index !== undefined);
     if (index === undefined) return;
     this.#isCutting = true;
@@ -163,7 +163,7 @@ export class LogCutter {
     return { ...config, logReserveBytes: Math.max(config.logReserveBytes, config.logLagBytesMax) };
   }
 
-  #placeInReserve(
+  #cutIndexInReserve(
     limit: LogIndex,
     readers: readonly LogReader[],
     nowMs: number,
@@ -213,15 +213,15 @@ export class LogCutter {
     const { log, raft, counters } = this.#options;
     const [entry] = await log.read(index, 0);
     // Another base may have been installed while the entry was read.
-    const isVoid = index <= raft.status().baseIndex || index > raft.durableIndex;
-    if (entry === undefined || entry.index !== index || isVoid) return;
+    const isStale = index <= raft.status().baseIndex || index > raft.durableIndex;
+    if (entry === undefined || entry.index !== index || isStale) return;
     const { term, chain } = entry;
     const note = encodeBaseNote(decodeEntryHeader(entry.body));
     await log.cut(raft.cutLog({ index, term, chain }, note));
     counters.logCuts += 1;
   }
 
-  #judge({ kind, node, needs }: LogReader, beginsAt: LogIndex): void {
+  #reportIfOvertaken({ kind, node, needs }: LogReader, beginsAt: LogIndex): void {
     const who = `${kind} ${node}`;
     if (needs >= beginsAt) {
       this.#overtaken.delete(who);

@@ -14,14 +14,14 @@ import type { LogStore } from './log-store.ts';
 const RESERVED_BYTES = 64 * 1024;
 export const RECORD_OVERHEAD_BYTES = 256;
 /** A larger queue does not wait for room. Its entries are proposed or refused one by one. */
-const AWAITED_BYTES_MAX = 4 * 1024 * 1024;
-const AWAITED_MS_MAX = 1_000;
+const WAITING_BYTES_MAX = 4 * 1024 * 1024;
+const WAIT_MS_MAX = 1_000;
 
 export class LogRoom {
   readonly #log: LogStore;
   readonly #clock: Clock;
   readonly #logBytesMax: number;
-  #awaitedFromMs: number | undefined;
+  #waitingSinceMs: number | undefined;
 
   constructor(log: LogStore, clock: Clock, logBytesMax: number) {
     this.#log = log;
@@ -30,16 +30,16 @@ export class LogRoom {
   }
 
   /** Whether the next segment is still being created and the queue may wait for it. */
-  isComing(queueBytes: number): boolean {
+  shouldWaitForSpace(queueBytes: number): boolean {
     const needed = queueBytes + RECORD_OVERHEAD_BYTES + RESERVED_BYTES;
-    const hoped = this.#log.spaceError === undefined && needed < AWAITED_BYTES_MAX;
-    if (this.#log.roomBytes >= needed || !hoped) {
-      this.#awaitedFromMs = undefined;
+    const mayWait = this.#log.spaceError === undefined && needed < WAITING_BYTES_MAX;
+    if (this.#log.roomBytes >= needed || !mayWait) {
+      this.#waitingSinceMs = undefined;
       return false;
     }
     const nowMs = this.#clock.monotonicMs();
-    this.#awaitedFromMs ??= nowMs;
-    return nowMs - this.#awaitedFromMs < AWAITED_MS_MAX;
+    this.#waitingSinceMs ??= nowMs;
+    return nowMs - this.#waitingSinceMs < WAIT_MS_MAX;
   }
 
   /**

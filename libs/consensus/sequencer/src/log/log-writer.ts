@@ -16,11 +16,11 @@ export class LogWriter {
   readonly #onDurable: () => void;
   readonly #onFatal: (error: unknown) => void;
   /** Set while a hard state is being saved or a base installed. Later effects wait for it. */
-  #chain: Promise<void> | undefined;
+  #pendingStep: Promise<void> | undefined;
   /** The newest append. The store completes appends in order. */
-  #appended: Promise<void> = Promise.resolve();
+  #lastAppend: Promise<void> = Promise.resolve();
   #unfinished = 0;
-  #idle: (() => void) | undefined;
+  #resolveIdle: (() => void) | undefined;
 
   constructor(
     raft: RaftNode,
@@ -36,15 +36,15 @@ export class LogWriter {
 
   write(effects: Effects): void {
     const { hardState, install, append } = effects;
-    if (hardState === undefined && install === undefined && this.#chain === undefined) {
+    if (hardState === undefined && install === undefined && this.#pendingStep === undefined) {
       if (append.length > 0) this.#append(append);
       return;
     }
-    const step = (this.#chain ?? Promise.resolve()).then(() => this.#writeInTurn(effects));
-    this.#chain = step;
+    const step = (this.#pendingStep ?? Promise.resolve()).then(() => this.#writeInOrder(effects));
+    this.#pendingStep = step;
     this.#track(
       step.then(() => {
-        if (this.#chain === step) this.#chain = undefined;
+        if (this.#pendingStep === step) this.#pendingStep = undefined;
       }),
     );
   }
@@ -52,13 +52,13 @@ export class LogWriter {
   /** Resolves when nothing is being written. */
   async idle(): Promise<void> {
     if (this.#unfinished === 0) return;
-    assert(this.#idle === undefined, 'one waiter for idle');
+    assert(this.#resolveIdle === undefined, 'one waiter for idle');
     await new Promise<void>((resolve) => {
-      this.#idle = resolve;
+      this.#resolveIdle = resolve;
     });
   }
 
-  async #writeInTurn({ hardState, install, append }: Effects): Promise<void> {
+  async #writeInOrder({ hardState, install, append }: Effects): Promise<void> {
     if (hardState !== undefined) {
       await this.#hardStates.save(hardState);
       this.#raft.hardStatePersisted(hardState);
@@ -70,7 +70,7 @@ export class LogWriter {
 
   async #install(base: LogBase): Promise<void> {
     // The core ignores reports of pending appends by now, but the store must finish them first.
-    await this.#appended;
+    await this.#lastAppend;
     await this.#log.install(base);
     const { index, term } = base.position;
     this.#raft.persisted(index, term);
@@ -80,11 +80,11 @@ export class LogWriter {
     const last = entries[entries.length - 1];
     assert(last !== undefined, 'nothing to append');
     const acknowledged = this.#raft.durableIndex;
-    this.#appended = this.#log.append(entries, acknowledged).then(() => {
+    this.#lastAppend = this.#log.append(entries, acknowledged).then(() => {
       this.#raft.persisted(last.index, last.term);
       this.#onDurable();
     });
-    this.#track(this.#appended);
+    this.#track(this.#lastAppend);
   }
 
   #track(work: Promise<void>): void {
@@ -100,6 +100,6 @@ export class LogWriter {
 
   readonly #finished = (): void => {
     this.#unfinished -= 1;
-    if (this.#unfinished === 0) this.#idle?.();
+    if (this.#unfinished === 0) this.#resolveIdle?.();
   };
 }

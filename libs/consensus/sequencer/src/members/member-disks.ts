@@ -37,8 +37,8 @@ export class MemberDisks {
     const { progress } = this.#raft.status();
     const active = progress.filter((each) => each.recentlyActive).map(({ node }) => node);
     if (!active.some((node) => isDirectoryFault(this.faultOf(node)))) return false;
-    const keeps = (voter: NodeId): number =>
+    const persists = (voter: NodeId): number =>
       Number(active.includes(voter) && !this.#faults.has(voter));
-    return this.#members.reachedByMajority(keeps) === 0;
+    return this.#members.reachedByMajority(persists) === 0;
   }
 }

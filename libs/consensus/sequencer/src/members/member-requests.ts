@@ -67,7 +67,7 @@ const STARTING_PAUSE_MS = 100;
 export class MemberRequests {
   readonly #of: MemberSequencer;
   #wakers: (() => void)[] = [];
-  #open = 0;
+  #pendingCount = 0;
   #stopped = false;
   /** The number of requests that are waiting for storages to flush. */
   #awaitingStorages = 0;
@@ -97,8 +97,9 @@ export class MemberRequests {
   async answer({ request, waitMs }: MemberQuestion): Promise<MemberReply> {
     const invalid = checkMemberRequest(request);
     if (invalid !== undefined) return invalid;
-    if (this.#open >= WAITING_MAX) return busy('Too many membership requests are already waiting.');
-    this.#open += 1;
+    if (this.#pendingCount >= WAITING_MAX)
+      return busy('Too many membership requests are already waiting.');
+    this.#pendingCount += 1;
     const { clock, timers } = this.#of;
     const deadlineMs = clock.monotonicMs() + Math.min(Math.max(waitMs, 0), WAIT_MS_MAX);
     // Why: without another event, the request would not notice its timeout.
@@ -110,48 +111,48 @@ export class MemberRequests {
       return await this.#ensure(request, deadlineMs);
     } finally {
       end.cancel();
-      this.#open -= 1;
+      this.#pendingCount -= 1;
     }
   }
 
   // --- changes ----------------------------------------------------------------------------------
 
   async #ensure(request: ChangeRequest, deadlineMs: number): Promise<MemberReply> {
-    let begun = false;
+    let hasStarted = false;
     let disk: string | undefined;
-    let inTheWay = busy('Another membership change is in progress.');
+    let timeoutFailure = busy('Another membership change is in progress.');
     for (;;) {
       const step = this.#step(request, disk);
       if (step.kind === 'so') return this.#list();
       // This check must follow the success check above: a removed leader no longer leads once its
       // removal is committed.
-      if (!this.#leads) return begun ? { kind: 'unsettled' } : this.#notLeader;
-      if (isFailure(step) && !begun) return step;
+      if (!this.#leads) return hasStarted ? { kind: 'unsettled' } : this.#notLeader;
+      if (isFailure(step) && !hasStarted) return step;
       if (this.#of.clock.monotonicMs() >= deadlineMs) {
-        return begun ? { kind: 'unsettled' } : inTheWay;
+        return hasStarted ? { kind: 'unsettled' } : timeoutFailure;
       }
       if (step.kind === 'greet') {
-        const met = await this.#meet(request.node);
-        if (typeof met === 'object') return met;
-        disk = met;
-        if (met === undefined) {
-          inTheWay = busy(
+        const diskOrFailure = await this.#fetchDiskId(request.node);
+        if (typeof diskOrFailure === 'object') return diskOrFailure;
+        disk = diskOrFailure;
+        if (diskOrFailure === undefined) {
+          timeoutFailure = busy(
             `${request.node} has not reached any member yet: check its initial_cluster.`,
           );
           await new Promise<void>((resolve) => this.#of.timers.after(STARTING_PAUSE_MS, resolve));
         }
         continue;
       }
-      if (step.kind === 'change' && !begun) {
+      if (step.kind === 'change' && !hasStarted) {
         const refusal = this.#propose(step.change);
         if (refusal === undefined) {
-          begun = true;
+          hasStarted = true;
           this.#of.advance();
           continue;
         }
         if (refusal === 'storages-behind') {
-          inTheWay = storagesBehind(this.#of.raft.status());
-          await this.#storagesHeard();
+          timeoutFailure = storagesBehind(this.#of.raft.status());
+          await this.#waitForStorages();
           continue;
         }
         if (refusal !== 'later') return refusal;
@@ -161,7 +162,7 @@ export class MemberRequests {
   }
 
   /** Waits for the next event. Meanwhile the leader's marks (commit announcements) ask storages to flush. */
-  async #storagesHeard(): Promise<void> {
+  async #waitForStorages(): Promise<void> {
     this.#awaitingStorages += 1;
     await this.#woken();
     this.#awaitingStorages -= 1;
@@ -189,7 +190,7 @@ export class MemberRequests {
    * Returns the node's disk id, the reason why the node cannot be added, or undefined if it is
    * still starting.
    */
-  async #meet(node: NodeId): Promise<string | Failure | undefined> {
+  async #fetchDiskId(node: NodeId): Promise<string | Failure | undefined> {
     const hello = await this.#of.hello(node);
     if (hello === undefined) {
       return failure(
@@ -209,14 +210,14 @@ export class MemberRequests {
 
   async #transfer(to: NodeId, deadlineMs: number): Promise<MemberReply> {
     const { raft, clock } = this.#of;
-    let begun = false;
+    let hasStarted = false;
     for (;;) {
       const status = raft.status();
       if (status.leader === to) return this.#list();
       if (this.#stopped || (!this.#leads && status.leader !== undefined)) {
-        return begun ? { kind: 'unsettled' } : this.#notLeader;
+        return hasStarted ? { kind: 'unsettled' } : this.#notLeader;
       }
-      if (begun && this.#leads && status.transferringTo !== to) {
+      if (hasStarted && this.#leads && status.transferringTo !== to) {
         return failure(
           'UNAVAILABLE',
           `${to} did not take over within an election timeout: the leader is unchanged.`,
@@ -224,15 +225,15 @@ export class MemberRequests {
         );
       }
       if (clock.monotonicMs() >= deadlineMs) {
-        return begun
+        return hasStarted
           ? { kind: 'unsettled' }
           : busy('A leadership transfer is already in progress.');
       }
-      if (this.#leads && !begun) {
+      if (this.#leads && !hasStarted) {
         const refused = refusalToTransfer(to, status, this.#of.canStore(to));
         if (refused !== undefined) return refused;
-        begun = raft.transferLeadership(to) === 'started';
-        if (begun) {
+        hasStarted = raft.transferLeadership(to) === 'started';
+        if (hasStarted) {
           // Advance only after starting a transfer: `advance` wakes all waiting requests, and they
           // would wake each other for ever.
           this.#of.advance();

@@ -34,7 +34,7 @@ export type Step =
   | { readonly kind: 'greet' }
   | Failure;
 
-const SO: Step = { kind: 'so' };
+const DONE: Step = { kind: 'so' };
 const RETRY_AFTER_MS = 1_000;
 
 /** `disk`: the disk id of a node to be added, once the node has reported it. */
@@ -46,7 +46,7 @@ export function stepTo(
 ): Step {
   const { node } = request;
   if (request.kind === 'add') return stepToAdd(configuration, node, disk);
-  if (request.kind === 'remove' && configuration.removed.includes(node)) return SO;
+  if (request.kind === 'remove' && configuration.removed.includes(node)) return DONE;
   if (!replicasOf(configuration).includes(node)) return unknownMember(node);
   switch (request.kind) {
     case 'remove':
@@ -55,7 +55,7 @@ export function stepTo(
       return stepToPromote(configuration, node, status);
     case 'priority': {
       const { priority } = request;
-      if (priorityOf(configuration, node) === priority) return SO;
+      if (priorityOf(configuration, node) === priority) return DONE;
       return { kind: 'change', change: { kind: 'set-priority', node, priority } };
     }
     default:
@@ -64,7 +64,7 @@ export function stepTo(
 }
 
 function stepToAdd(configuration: Configuration, node: NodeId, disk: string | undefined): Step {
-  if (replicasOf(configuration).includes(node)) return SO;
+  if (replicasOf(configuration).includes(node)) return DONE;
   if (configuration.removed.includes(node)) {
     return failure(
       'INVALID_ARGUMENT',
@@ -78,31 +78,31 @@ function stepToAdd(configuration: Configuration, node: NodeId, disk: string | un
 function stepToRemove({ voters }: Configuration, node: NodeId, status: RaftStatus): Step {
   const remove: Step = { kind: 'change', change: { kind: 'remove', node } };
   if (!voters.includes(node)) return remove;
-  const stay = voters.filter((voter) => voter !== node);
-  if (stay.length === 0) {
+  const remaining = voters.filter((voter) => voter !== node);
+  if (remaining.length === 0) {
     return failure('INVALID_ARGUMENT', `${node} is the only voter: a cluster needs at least one.`);
   }
-  return lackOfMajority(stay, `Without ${node}`, status) ?? remove;
+  return checkMajority(remaining, `Without ${node}`, status) ?? remove;
 }
 
 function stepToPromote({ voters }: Configuration, node: NodeId, status: RaftStatus): Step {
-  if (voters.includes(node)) return SO;
+  if (voters.includes(node)) return DONE;
   const promote: Step = { kind: 'change', change: { kind: 'promote', node } };
-  return lackOfMajority([...voters, node], `With ${node}`, status) ?? promote;
+  return checkMajority([...voters, node], `With ${node}`, status) ?? promote;
 }
 
 /** Without an answering majority a configuration could never be changed again. */
-function lackOfMajority(
+function checkMajority(
   voters: readonly NodeId[],
-  what: string,
+  messagePrefix: string,
   { progress }: RaftStatus,
 ): Failure | undefined {
   const answering = progress.filter((each) => each.recentlyActive).map(({ node }) => node);
-  const answer = voters.filter((voter) => answering.includes(voter)).length;
-  if (answer > Math.floor(voters.length / 2)) return undefined;
+  const answeringCount = voters.filter((voter) => answering.includes(voter)).length;
+  if (answeringCount > Math.floor(voters.length / 2)) return undefined;
   return failure(
     'CONDITION_FAILED',
-    `${what} only ${answer} of ${voters.length} voters would answer, which is not a majority.`,
+    `${messagePrefix} only ${answeringCount} of ${voters.length} voters would answer, which is not a majority.`,
   );
 }
 
@@ -126,8 +126,8 @@ export function refusalToTransfer(
   }
   // The transfer is allowed if the leader's disk is full too, because leadership then stays with
   // the target.
-  const leads = progress.find(({ node }) => node === leader);
-  if (!target.isReluctant || leads?.isReluctant === true) return undefined;
+  const leaderStatus = progress.find(({ node }) => node === leader);
+  if (!target.isReluctant || leaderStatus?.isReluctant === true) return undefined;
   return failure('CONDITION_FAILED', `The disk of ${to} is full: it would refuse writes.`);
 }
 
@@ -185,7 +185,7 @@ export function memberList(
 ): MemberList {
   const { term, leader, progress } = status;
   const { index, configuration } = status.configuration;
-  const ahead = prospects(status, time);
+  const predictions = prospects(status, time);
   const { voters, outgoing, joining } = configuration;
   return {
     kind: 'members',
@@ -202,7 +202,7 @@ export function memberList(
         priority: priorityOf(configuration, node),
         matchIndex: known?.matchIndex ?? 0,
         healthy: (known?.recentlyActive ?? node === leader) && canStore(node),
-        ...prospectOf(ahead.get(node)),
+        ...prospectOf(predictions.get(node)),
       };
     }),
   };

@@ -26,30 +26,30 @@ export function prospects(
   { yieldTicks, tickMs }: YieldTime,
 ): ReadonlyMap<NodeId, Prospect> {
   const { configuration } = at;
-  const found = new Map<NodeId, Prospect>();
+  const predictions = new Map<NodeId, Prospect>();
   if (leader === undefined || yieldTicks === 0 || configuration.priorities.length === 0) {
-    return found;
+    return predictions;
   }
-  const own = priorityOf(configuration, leader);
-  const able: Candidate[] = [];
+  const leaderPriority = priorityOf(configuration, leader);
+  const eligible: Candidate[] = [];
   for (const member of progress) {
     const { node, keptUpTicks } = member;
     const priority = priorityOf(configuration, node);
-    if (priority <= own) continue;
+    if (priority <= leaderPriority) continue;
     const by = obstacle(member, configuration.voters);
-    if (by !== undefined) found.set(node, { kind: 'held-back', by });
-    else able.push({ node, priority, leftTicks: Math.max(yieldTicks - (keptUpTicks ?? 0), 0) });
+    if (by !== undefined) predictions.set(node, { kind: 'held-back', by });
+    else eligible.push({ node, priority, leftTicks: Math.max(yieldTicks - (keptUpTicks ?? 0), 0) });
   }
-  const [next] = able.toSorted((a, b) => a.leftTicks - b.leftTicks || b.priority - a.priority);
-  const [highest] = able.toSorted((a, b) => b.priority - a.priority);
-  if (next === undefined || highest === undefined) return found;
-  found.set(next.node, { kind: 'leads', inMs: next.leftTicks * tickMs });
+  const [next] = eligible.toSorted((a, b) => a.leftTicks - b.leftTicks || b.priority - a.priority);
+  const [highest] = eligible.toSorted((a, b) => b.priority - a.priority);
+  if (next === undefined || highest === undefined) return predictions;
+  predictions.set(next.node, { kind: 'leads', inMs: next.leftTicks * tickMs });
   if (highest.priority > next.priority) {
     // A new leader restarts the measurement.
     const inMs = (next.leftTicks + yieldTicks) * tickMs;
-    found.set(highest.node, { kind: 'leads', inMs });
+    predictions.set(highest.node, { kind: 'leads', inMs });
   }
-  return found;
+  return predictions;
 }
 
 function obstacle(member: MemberStatus, voters: readonly NodeId[]): HeldBack | undefined {

@@ -22,105 +22,108 @@ export interface ClusterMonitorOptions {
   readonly onNotice: ((notice: SequencerNotice) => void) | undefined;
 }
 
-interface Lost {
+interface MajorityLoss {
   readonly silent: readonly NodeId[];
   readonly sinceMs: number;
   readonly reportedAtMs: number;
 }
 
 export class ClusterMonitor {
-  readonly #of: ClusterMonitorOptions;
-  readonly #heardAtMs = new Map<NodeId, number>();
+  readonly #options: ClusterMonitorOptions;
+  readonly #lastSeenMs = new Map<NodeId, number>();
   /** The last leader that was known. */
   #leader: NodeId | undefined;
-  #isLed = false;
+  #hasLeader = false;
   #leaderlessSinceMs: number | undefined;
-  #lost: Lost | undefined;
+  #majorityLoss: MajorityLoss | undefined;
   #members: Configuration;
 
   constructor(options: ClusterMonitorOptions) {
-    this.#of = options;
+    this.#options = options;
     this.#members = options.members.inForce;
   }
 
   /** Whether this member has no leader and cannot reach a majority. */
   get isMajorityLost(): boolean {
-    return this.#lost !== undefined;
+    return this.#majorityLoss !== undefined;
   }
 
   /** Records that a Raft message was received from `node`. */
   heard(node: NodeId, nowMs: number): void {
-    if (this.#of.members.all.includes(node)) this.#heardAtMs.set(node, nowMs);
+    if (this.#options.members.all.includes(node)) this.#lastSeenMs.set(node, nowMs);
   }
 
   /** Monotonic time of the last message of another member; undefined when there was none. */
   heardAtMs(node: NodeId): number | undefined {
-    return this.#heardAtMs.get(node);
+    return this.#lastSeenMs.get(node);
   }
 
   /** Called when the role, the term or the leader changes. */
   follow({ leader, term }: SoftState, nowMs: number): void {
-    this.#isLed = leader !== undefined;
+    this.#hasLeader = leader !== undefined;
     if (leader === undefined) return;
     this.#leaderlessSinceMs = undefined;
-    this.#found(leader, nowMs);
+    this.#reportMajorityBack(leader, nowMs);
     if (leader === this.#leader) return;
     const before = this.#leader;
     this.#leader = leader;
     // Not worth reporting for a single node.
-    if (!this.#of.members.hasOtherVoters(leader)) return;
-    this.#of.onNotice?.({ kind: 'leader-changed', leader, before, term });
+    if (!this.#options.members.hasOtherVoters(leader)) return;
+    this.#options.onNotice?.({ kind: 'leader-changed', leader, before, term });
   }
 
   /** Called when a new configuration may have been committed. */
   followMembers(): void {
-    const { settled } = this.#of.members;
+    const { settled } = this.#options.members;
     if (settled === undefined || settled.configuration === this.#members) return;
     const before = this.#members;
     this.#members = settled.configuration;
-    for (const node of this.#heardAtMs.keys()) {
-      if (!this.#of.members.all.includes(node)) this.#heardAtMs.delete(node);
+    for (const node of this.#lastSeenMs.keys()) {
+      if (!this.#options.members.all.includes(node)) this.#lastSeenMs.delete(node);
     }
     // A member that was just admitted knew no others before.
     if (before.voters.length === 0) return;
     const changes = [...changesOf(before, this.#members)];
     const { voters } = this.#members;
-    if (changes.length > 0) this.#of.onNotice?.({ kind: 'members-changed', changes, voters });
+    if (changes.length > 0) this.#options.onNotice?.({ kind: 'members-changed', changes, voters });
   }
 
   tick(nowMs: number): void {
-    if (this.#isLed || this.#lost !== undefined) return;
+    if (this.#hasLeader || this.#majorityLoss !== undefined) return;
     this.#leaderlessSinceMs ??= nowMs;
     if (nowMs - this.#leaderlessSinceMs < GRACE_MS) return;
-    const { node, members, onNotice } = this.#of;
-    const isHeard = (other: NodeId): boolean =>
-      other === node || nowMs - (this.#heardAtMs.get(other) ?? -SILENT_MS) < SILENT_MS;
-    if (members.reachedByMajority((voter) => Number(isHeard(voter))) !== 0) return;
+    const { node, members, onNotice } = this.#options;
+    const isResponsive = (other: NodeId): boolean =>
+      other === node || nowMs - (this.#lastSeenMs.get(other) ?? -SILENT_MS) < SILENT_MS;
+    if (members.reachedByMajority((voter) => Number(isResponsive(voter))) !== 0) return;
     const { voters, outgoing } = members.inForce;
-    const silent = [...new Set([...voters, ...outgoing])].filter((other) => !isHeard(other)).sort();
-    this.#lost = { silent, sinceMs: this.#leaderlessSinceMs, reportedAtMs: nowMs };
+    const silent = [...new Set([...voters, ...outgoing])]
+      .filter((other) => !isResponsive(other))
+      .sort();
+    this.#majorityLoss = { silent, sinceMs: this.#leaderlessSinceMs, reportedAtMs: nowMs };
     onNotice?.({ kind: 'majority-lost', silent });
   }
 
   /** Reports that the majority is back, which the existence of a leader proves. */
-  #found(leader: NodeId, nowMs: number): void {
-    if (this.#lost === undefined) return;
-    const { silent, sinceMs, reportedAtMs } = this.#lost;
-    this.#lost = undefined;
-    const back = silent.filter((node) => (this.#heardAtMs.get(node) ?? 0) > reportedAtMs);
-    this.#of.onNotice?.({ kind: 'majority-back', back, leader, lostMs: nowMs - sinceMs });
+  #reportMajorityBack(leader: NodeId, nowMs: number): void {
+    if (this.#majorityLoss === undefined) return;
+    const { silent, sinceMs, reportedAtMs } = this.#majorityLoss;
+    this.#majorityLoss = undefined;
+    const back = silent.filter((node) => (this.#lastSeenMs.get(node) ?? 0) > reportedAtMs);
+    this.#options.onNotice?.({ kind: 'majority-back', back, leader, lostMs: nowMs - sinceMs });
   }
 }
 
 function* changesOf(before: Configuration, now: Configuration): Generator<MemberChange> {
-  const was = replicasOf(before);
-  const are = replicasOf(now);
-  for (const node of are) {
+  const oldReplicas = replicasOf(before);
+  const newReplicas = replicasOf(now);
+  for (const node of newReplicas) {
     const votes = now.voters.includes(node);
     if (votes && !before.voters.includes(node)) yield { node, change: 'votes' };
-    if (!votes && !was.includes(node)) yield { node, change: 'joins' };
+    if (!votes && !oldReplicas.includes(node)) yield { node, change: 'joins' };
     const priority = priorityOf(now, node);
     if (priority !== priorityOf(before, node)) yield { node, change: { priority } };
   }
-  for (const node of was) if (!are.includes(node)) yield { node, change: 'removed' };
+  for (const node of oldReplicas)
+    if (!newReplicas.includes(node)) yield { node, change: 'removed' };
 }

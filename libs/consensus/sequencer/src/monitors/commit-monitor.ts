@@ -12,7 +12,7 @@ import type { LogIndex } from '@kvstore/std';
 export class CommitMonitor {
   readonly #timeoutTicks: number;
   #commitIndex = 0;
-  #still = 0;
+  #stalledTicks = 0;
 
   constructor(timeoutTicks: number) {
     this.#timeoutTicks = timeoutTicks;
@@ -22,19 +22,20 @@ export class CommitMonitor {
   tick(
     commitIndex: LogIndex,
     lastIndex: LogIndex,
-    isCutOff: boolean,
+    isDisconnected: boolean,
   ): 'wait' | 'reconnect' | 'resign' {
-    const stands = commitIndex === this.#commitIndex && lastIndex > commitIndex;
+    const isStalled = commitIndex === this.#commitIndex && lastIndex > commitIndex;
     this.#commitIndex = commitIndex;
-    this.#still = stands || isCutOff ? this.#still + 1 : 0;
-    const timeout = isCutOff ? this.#timeoutTicks : 2 * this.#timeoutTicks;
-    if (this.#still < timeout) return this.#still === this.#timeoutTicks ? 'reconnect' : 'wait';
-    this.#still = 0;
+    this.#stalledTicks = isStalled || isDisconnected ? this.#stalledTicks + 1 : 0;
+    const timeout = isDisconnected ? this.#timeoutTicks : 2 * this.#timeoutTicks;
+    if (this.#stalledTicks < timeout)
+      return this.#stalledTicks === this.#timeoutTicks ? 'reconnect' : 'wait';
+    this.#stalledTicks = 0;
     return 'resign';
   }
 
   /** Called when leadership begins or ends. */
   reset(): void {
-    this.#still = 0;
+    this.#stalledTicks = 0;
   }
 }

@@ -10,7 +10,7 @@ import type { LogIndex } from '@kvstore/std';
 export class DiskMonitor {
   readonly #timeoutTicks: number;
   #durableIndex = 0;
-  #still = 0;
+  #stalledTicks = 0;
 
   constructor(timeoutTicks: number) {
     this.#timeoutTicks = timeoutTicks;
@@ -21,16 +21,16 @@ export class DiskMonitor {
    * progress for too long.
    */
   tick(durableIndex: LogIndex, lastIndex: LogIndex): 'wait' | 'resign' {
-    const stands = durableIndex === this.#durableIndex && lastIndex > durableIndex;
+    const isStalled = durableIndex === this.#durableIndex && lastIndex > durableIndex;
     this.#durableIndex = durableIndex;
-    this.#still = stands ? this.#still + 1 : 0;
-    if (this.#still < this.#timeoutTicks) return 'wait';
-    this.#still = 0;
+    this.#stalledTicks = isStalled ? this.#stalledTicks + 1 : 0;
+    if (this.#stalledTicks < this.#timeoutTicks) return 'wait';
+    this.#stalledTicks = 0;
     return 'resign';
   }
 
   /** Called when leadership begins or ends. */
   reset(): void {
-    this.#still = 0;
+    this.#stalledTicks = 0;
   }
 }

@@ -48,12 +48,12 @@ export class LeaderMonitor {
 
   /** Called on each tick while this node leads. */
   tick(): void {
-    const isHeld = this.#isHeldByFullDisks;
-    if (isHeld) this.#commits.reset();
+    const isBlocked = this.#isBlockedByFullDisks;
+    if (isBlocked) this.#commits.reset();
     else this.#checkCommits();
     // Check `spaceError` too: a disk still counts as full for a while after space is freed, and may
     // stall meanwhile.
-    if (isHeld && this.#options.log.spaceError !== undefined) this.#disk.reset();
+    if (isBlocked && this.#options.log.spaceError !== undefined) this.#disk.reset();
     // A single voter cannot hand leadership to another one.
     else if (this.#hasOtherVoters) this.#checkDisk();
   }
@@ -62,7 +62,7 @@ export class LeaderMonitor {
    * Whether full disks would prevent any leader from committing. Stepping down would only rotate
    * leadership until space is freed.
    */
-  get #isHeldByFullDisks(): boolean {
+  get #isBlockedByFullDisks(): boolean {
     const { progress } = this.#raft.status();
     if (!progress.some((each) => each.isReluctant)) return false;
     const withRoom = new Map(progress.map((each) => [each.node, each.isReluctant ? 0 : 1]));

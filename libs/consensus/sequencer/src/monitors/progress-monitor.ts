@@ -31,25 +31,25 @@ interface Standstill {
 }
 
 /** The minimum interval between checks: a little less than the tick interval of an idle leader. */
-const LOOK_MS = 950;
+const CHECK_MS = 950;
 /**
  * Checks without progress before a part counts as stuck. A storage gets more, because it may pause
  * for a flush or a heavy entry.
  */
-const LOOKS_MAX: Readonly<Record<MemberPart, number>> = { consensus: 5, storage: 15 };
+const CHECKS_MAX: Readonly<Record<MemberPart, number>> = { consensus: 5, storage: 15 };
 
 export class ProgressMonitor {
-  readonly #of: ProgressMonitorOptions;
-  #lookedAtMs = Number.NEGATIVE_INFINITY;
+  readonly #options: ProgressMonitorOptions;
+  #checkedAtMs = Number.NEGATIVE_INFINITY;
   /** The lagging logs and storages, keyed by part and node. */
   #behind: ReadonlyMap<string, Standstill> = new Map();
 
   constructor(options: ProgressMonitorOptions) {
-    this.#of = options;
+    this.#options = options;
   }
 
   isStuck(part: MemberPart, node: NodeId): boolean {
-    return (this.#behind.get(`${part} ${node}`)?.looks ?? 0) >= LOOKS_MAX[part];
+    return (this.#behind.get(`${part} ${node}`)?.looks ?? 0) >= CHECKS_MAX[part];
   }
 
   /** Called when leadership begins or ends. */
@@ -59,17 +59,17 @@ export class ProgressMonitor {
 
   /** Called on each tick while this node leads. */
   tick(nowMs: number, commitIndex: number): void {
-    if (nowMs - this.#lookedAtMs < LOOK_MS) return;
-    this.#lookedAtMs = nowMs;
+    if (nowMs - this.#checkedAtMs < CHECK_MS) return;
+    this.#checkedAtMs = nowMs;
     const behind = new Map<string, Standstill>();
-    for (const { node, part, index } of this.#of.positions()) {
+    for (const { node, part, index } of this.#options.positions()) {
       const name = `${part} ${node}`;
       const before = this.#behind.get(name);
       const looks = before?.index === index ? before.looks + 1 : 0;
       if (index < commitIndex) behind.set(name, { index, looks });
-      if (looks === LOOKS_MAX[part]) this.#of.onNotice({ kind: 'stuck', node, part, index });
+      if (looks === CHECKS_MAX[part]) this.#options.onNotice({ kind: 'stuck', node, part, index });
       else if (looks === 0 && this.isStuck(part, node)) {
-        this.#of.onNotice({ kind: 'advances-again', node, part });
+        this.#options.onNotice({ kind: 'advances-again', node, part });
       }
     }
     this.#behind = behind;

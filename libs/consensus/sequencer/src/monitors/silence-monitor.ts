@@ -36,7 +36,7 @@ interface Silence extends SilentPart {
 }
 
 export class SilenceMonitor {
-  readonly #of: SilenceMonitorOptions;
+  readonly #options: SilenceMonitorOptions;
   /** When this node became leader or last resumed after a stall. Silence before that time does not count. */
   #sinceMs = 0;
   #tickedAtMs = Number.NEGATIVE_INFINITY;
@@ -46,7 +46,7 @@ export class SilenceMonitor {
   #silent: ReadonlyMap<string, Silence> = new Map();
 
   constructor(options: SilenceMonitorOptions) {
-    this.#of = options;
+    this.#options = options;
   }
 
   /** The processes reported as silent, in member order. */
@@ -64,32 +64,36 @@ export class SilenceMonitor {
   tick(nowMs: number): void {
     if (nowMs - this.#tickedAtMs > TICK_MS_MAX) this.#sinceMs = nowMs;
     this.#tickedAtMs = nowMs;
-    const { all } = this.#of.members;
+    const { all } = this.#options.members;
     const before = this.#memberSinceMs;
     this.#memberSinceMs = new Map(all.map((node) => [node, before.get(node) ?? nowMs]));
     const silent = new Map<string, Silence>();
     for (const node of all) {
       for (const part of ['consensus', 'storage'] as const) {
-        if (part === 'consensus' && node === this.#of.node) continue;
+        if (part === 'consensus' && node === this.#options.node) continue;
         const name = `${part} ${node}`;
-        const silence = this.#judge({ node, part }, this.#silent.get(name), nowMs);
+        const silence = this.#checkSilence({ node, part }, this.#silent.get(name), nowMs);
         if (silence !== undefined) silent.set(name, silence);
       }
     }
     this.#silent = silent;
   }
 
-  #judge(each: SilentPart, reported: Silence | undefined, nowMs: number): Silence | undefined {
-    const heardAtMs = this.#of.heardAtMs(each.part, each.node) ?? Number.NEGATIVE_INFINITY;
-    if (reported !== undefined && heardAtMs <= reported.sinceMs) return reported;
+  #checkSilence(
+    each: SilentPart,
+    reported: Silence | undefined,
+    nowMs: number,
+  ): Silence | undefined {
+    const lastSeenMs = this.#options.heardAtMs(each.part, each.node) ?? Number.NEGATIVE_INFINITY;
+    if (reported !== undefined && lastSeenMs <= reported.sinceMs) return reported;
     if (reported !== undefined) {
-      this.#of.onNotice({ kind: 'heard-again', ...each, silentMs: nowMs - reported.sinceMs });
+      this.#options.onNotice({ kind: 'heard-again', ...each, silentMs: nowMs - reported.sinceMs });
     }
     const memberSinceMs = this.#memberSinceMs.get(each.node) ?? nowMs;
-    const sinceMs = Math.max(heardAtMs, this.#sinceMs, memberSinceMs);
+    const sinceMs = Math.max(lastSeenMs, this.#sinceMs, memberSinceMs);
     const silentMs = nowMs - sinceMs;
     if (silentMs <= TIMEOUTS_MS[each.part]) return undefined;
-    this.#of.onNotice({ kind: 'silent', ...each, silentMs });
+    this.#options.onNotice({ kind: 'silent', ...each, silentMs });
     return { ...each, sinceMs };
   }
 }

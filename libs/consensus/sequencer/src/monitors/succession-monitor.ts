@@ -10,7 +10,7 @@ import { type Prospect, prospects, type YieldTime } from '../members/succession.
 
 /** Longer than a new leader takes to find out who answers. */
 const SETTLED_MS = 500;
-const REPORTS = { pauseMsMin: 10_000, pauseMsMax: 600_000 };
+const REPORT_BACKOFF = { pauseMsMin: 10_000, pauseMsMax: 600_000 };
 
 interface Seen {
   readonly what: string;
@@ -51,7 +51,7 @@ export class SuccessionMonitor {
     const all = prospects(status, this.#time);
     for (const node of this.#seen.keys()) if (!all.has(node)) this.#seen.delete(node);
     for (const [node, prospect] of all) {
-      if (!this.#isNews(node, prospect, nowMs)) continue;
+      if (!this.#shouldReport(node, prospect, nowMs)) continue;
       const priority = priorityOf(configuration, node);
       const own = priorityOf(configuration, status.leader as NodeId);
       if (prospect.kind === 'leads') {
@@ -63,7 +63,7 @@ export class SuccessionMonitor {
     }
   }
 
-  #isNews(node: NodeId, prospect: Prospect, nowMs: number): boolean {
+  #shouldReport(node: NodeId, prospect: Prospect, nowMs: number): boolean {
     const what = prospect.kind === 'leads' ? prospect.kind : prospect.by;
     const seen = this.#seen.get(node);
     if (seen?.what !== what) this.#seen.set(node, { what, sinceMs: nowMs });
@@ -72,7 +72,7 @@ export class SuccessionMonitor {
     if (
       reported !== undefined &&
       (reported.what === what ||
-        nowMs - reported.atMs < backoffMs(REPORTS, reported.earlierReports))
+        nowMs - reported.atMs < backoffMs(REPORT_BACKOFF, reported.earlierReports))
     ) {
       return false;
     }

@@ -13,7 +13,7 @@ export class CommitTimer {
   onCommitted: ((seconds: number) => void) | undefined;
   readonly #clock: Clock;
   /** Entries that are not yet both locally durable and committed, in log order. */
-  readonly #open = new Map<LogIndex, Proposed>();
+  readonly #pending = new Map<LogIndex, Proposed>();
   readonly #recent = new RecentTimes<CommitTimes>();
 
   constructor(clock: Clock) {
@@ -23,39 +23,39 @@ export class CommitTimer {
   /** `arrivedMs` is when the entry's first batch was received. */
   proposed(index: LogIndex, arrivedMs: number): void {
     const atMs = this.#clock.monotonicMs();
-    this.#open.set(index, { waitMs: atMs - arrivedMs, atMs });
+    this.#pending.set(index, { waitMs: atMs - arrivedMs, atMs });
   }
 
   /** Called when all entries up to `durableIndex` are on the local disk. */
   durable(durableIndex: LogIndex): void {
-    for (const [index, entry] of this.#open) {
+    for (const [index, entry] of this.#pending) {
       if (index > durableIndex) return;
       entry.syncMs ??= this.#clock.monotonicMs() - entry.atMs;
-      this.#keep(index, entry);
+      this.#recordTimes(index, entry);
     }
   }
 
   committed(index: LogIndex): void {
-    const entry = this.#open.get(index);
+    const entry = this.#pending.get(index);
     if (entry === undefined) return;
     entry.commitMs = this.#clock.monotonicMs() - entry.atMs;
     this.onCommitted?.((entry.waitMs + entry.commitMs) / 1_000);
-    this.#keep(index, entry);
+    this.#recordTimes(index, entry);
   }
 
   /** Called when leadership is lost, because other entries may then be committed at these indexes. */
   abandon(): void {
-    this.#open.clear();
+    this.#pending.clear();
   }
 
   timesOf(indexes: readonly number[]): readonly CommitTimes[] {
     return this.#recent.of(indexes);
   }
 
-  #keep(index: LogIndex, { waitMs, syncMs, commitMs }: Proposed): void {
+  #recordTimes(index: LogIndex, { waitMs, syncMs, commitMs }: Proposed): void {
     if (commitMs === undefined) return;
     if (syncMs === undefined) return this.#recent.put({ index, waitMs, commitMs });
     this.#recent.put({ index, waitMs, commitMs, syncMs });
-    this.#open.delete(index);
+    this.#pending.delete(index);
   }
 }

@@ -140,7 +140,7 @@ export class Proposer {
     const expiry = storages.expiry(clusterClock.now(), this.#lastClockEntry, nowMs);
     if (expiry === 'idle') return;
     if (expiry === 'unheard' && nowMs - this.#lastClockEntryAtMs < CLOCK_ENTRY_PERIOD_MS) return;
-    const index = this.#proposeBare(() => this.#of.headers.next());
+    const index = this.#proposeEmpty(() => this.#of.headers.next());
     if (index === undefined) return;
     this.#lastClockEntry = index;
     this.#lastClockEntryAtMs = nowMs;
@@ -150,7 +150,7 @@ export class Proposer {
    * Called when the leader receives a storage's status message (beacon), so that expirations need
    * not wait for the next tick.
    */
-  heardStorage(): void {
+  onBeacon(): void {
     const { clock, clusterClock, storages } = this.#of;
     const nowMs = clock.monotonicMs();
     if (storages.expiry(clusterClock.now(), this.#lastClockEntry, nowMs) !== 'due') return;
@@ -168,12 +168,12 @@ export class Proposer {
   beginEpoch(): void {
     const { headers } = this.#of;
     if (headers.isEpochComing) return;
-    this.#proposeBare(() => headers.nextEpoch());
+    this.#proposeEmpty(() => headers.nextEpoch());
     this.#of.advance();
   }
 
   /** Proposes an entry without batches. Returns undefined if it was not appended. */
-  #proposeBare(header: () => EntryHeader): LogIndex | undefined {
+  #proposeEmpty(header: () => EntryHeader): LogIndex | undefined {
     if (!this.#room.takesBareEntry) return undefined;
     const proposed = this.#of.raft.propose(encodeEntryBody(header(), []));
     return proposed.kind === 'appended' ? proposed.index : undefined;
@@ -187,7 +187,7 @@ export class Proposer {
       return;
     }
     const { clockMonitor } = this.#of;
-    if (clockMonitor.holdsWrites || this.#room.isComing(this.#proposals.queueBytes)) {
+    if (clockMonitor.holdsWrites || this.#room.shouldWaitForSpace(this.#proposals.queueBytes)) {
       this.#of.timers.after(HOLD_POLL_MS, () => this.#propose());
       return;
     }

@@ -1,6 +1,6 @@
 import { clusterIdOf, type MemberHello } from '@kvstore/contract';
 import { type NodeId, nodeId } from '@kvstore/std';
-import { decideFounding, decideReturn } from './founding.ts';
+import { decideFounding, decideRejoin } from './founding.ts';
 
 const [a, b, c] = ['node-1', 'node-2', 'node-3'].map(nodeId) as [NodeId, NodeId, NodeId];
 const voters = [a, b, c];
@@ -97,17 +97,17 @@ describe('a disk that has taken part comes back', () => {
   });
 
   test('without asking, to the founders that are configured', () => {
-    expect(decideReturn(a, of('ours', a, b, c), voters, answers())).toEqual({ kind: 'ours' });
-    expect(decideReturn(a, of('ours', a), [a], answers())).toEqual({ kind: 'ours' });
+    expect(decideRejoin(a, of('ours', a, b, c), voters, answers())).toEqual({ kind: 'ours' });
+    expect(decideRejoin(a, of('ours', a), [a], answers())).toEqual({ kind: 'ours' });
   });
 
   test('without asking, when the log has admitted it', () => {
-    expect(decideReturn(a, of('ours', b), [b, c], answers())).toEqual({ kind: 'ours' });
+    expect(decideRejoin(a, of('ours', b), [b, c], answers())).toEqual({ kind: 'ours' });
   });
 
   test('with other founders than the configured ones, once a configured node confirms its cluster', () => {
     const back = (...reporter: [NodeId, MemberHello][]) =>
-      decideReturn(a, of('ours', a), voters, answers(...reporter));
+      decideRejoin(a, of('ours', a), voters, answers(...reporter));
     expect(back()).toEqual({ kind: 'wait', missing: [b, c] });
     expect(back([b, empty('B')])).toEqual({ kind: 'wait', missing: [c] });
     expect(back([b, of('theirs', a, b, c)])).toEqual({ kind: 'foreign', reporter: b });

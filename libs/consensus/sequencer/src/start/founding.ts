@@ -16,7 +16,7 @@
  * Any other disk waits until the missing answers arrive, or until it is added as a member.
  *
  * A disk that has taken part rejoins without asking, because every decision that it accepts needs a
- * majority of its own cluster. There is one exception (`decideReturn`). If its cluster was founded
+ * majority of its own cluster. There is one exception (`decideRejoin`). If its cluster was founded
  * by other nodes than those configured, it may have been started alone by mistake, and would be its
  * own majority.
  */
@@ -51,8 +51,10 @@ export function decideFounding(
   required: readonly NodeId[] = initial,
   mayFound = true,
 ): Founding {
-  const begun = [...answers].flatMap(([node, hello]) => decideByMember(self, disk, node, hello));
-  const decided = begun.find(({ kind }) => kind !== 'not-a-member') ?? begun[0];
+  const fromMembers = [...answers].flatMap(([node, hello]) =>
+    decideByMember(self, disk, node, hello),
+  );
+  const decided = fromMembers.find(({ kind }) => kind !== 'not-a-member') ?? fromMembers[0];
   if (decided !== undefined) return decided;
   const missing = required.filter((node) => node !== self && !answers.has(node));
   if (missing.length > 0 || !initial.includes(self)) return { kind: 'wait', missing };
@@ -79,7 +81,7 @@ function decideByMember(
   return [{ kind: isTaken ? 'name-is-taken' : 'not-a-member', reporter }];
 }
 
-export type Return =
+export type RejoinDecision =
   | { readonly kind: 'ours' }
   /** Nodes have not answered yet. */
   | { readonly kind: 'wait'; readonly missing: readonly NodeId[] }
@@ -93,12 +95,12 @@ export type Return =
  * Whether a disk that belongs to a cluster may take part when `initial` are the configured nodes. If those are not the
  * founders of its cluster, one of them has to confirm that it belongs to the same cluster, or all have to be new.
  */
-export function decideReturn(
+export function decideRejoin(
   self: NodeId,
   own: MemberHello,
   initial: readonly NodeId[],
   answers: ReadonlyMap<NodeId, MemberHello>,
-): Return {
+): RejoinDecision {
   const { disk, clusterId, founders = {} } = own;
   const others = initial.filter((node) => node !== self);
   const isAsConfigured =
@@ -106,9 +108,9 @@ export function decideReturn(
   // A disk that was admitted by the log is configured with the members at the time of its
   // admission, not with the founders.
   if (isAsConfigured || founders[self] !== disk) return { kind: 'ours' };
-  const begun = [...answers].filter(([, hello]) => hello.clusterId !== undefined);
-  if (begun.some(([, hello]) => hello.clusterId === clusterId)) return { kind: 'ours' };
-  const foreign = begun[0];
+  const fromMembers = [...answers].filter(([, hello]) => hello.clusterId !== undefined);
+  if (fromMembers.some(([, hello]) => hello.clusterId === clusterId)) return { kind: 'ours' };
+  const foreign = fromMembers[0];
   if (foreign !== undefined) return { kind: 'foreign', reporter: foreign[0] };
   const missing = others.filter((node) => !answers.has(node));
   return missing.length === 0 ? { kind: 'ours' } : { kind: 'wait', missing };

@@ -56,7 +56,7 @@ export type StartNotice =
   /** The `missing` members have to answer before the older copy can be repaired. */
   | { readonly kind: 'older-copy-waits'; readonly missing: readonly NodeId[] };
 
-const ANSWER_MS = 500;
+const REPLY_TIMEOUT_MS = 500;
 const PAUSE_MS = 100;
 /** How long to wait before reporting the missing members. */
 const REPORT_AFTER_MS = 3_000;
@@ -85,7 +85,7 @@ async function announceStart(
   const { node, clusterId, starts, bus, frames, subjects, process } = options;
   const start: DiskStart = { ...starts.own, node, clusterId, isRepaired };
   const subject = subjects.control('consensus', member, ControlOperation.hello);
-  const hello = await requestHello(bus, frames, subject, process, ANSWER_MS, start);
+  const hello = await requestHello(bus, frames, subject, process, REPLY_TIMEOUT_MS, start);
   return hello?.member;
 }
 
@@ -144,8 +144,9 @@ class MemberStart {
     await Promise.all(this.#missing.map((member) => this.#ask(member)));
     const reporter = [...this.#answers].find(([, { forgotten }]) => forgotten !== undefined)?.[0];
     const isAlone = [...voters, ...outgoing].every((voter) => voter === node);
-    const isOlder = (reporter !== undefined || starts.isDoubted) && !this.#isRepaired && !isAlone;
-    if (isOlder) {
+    const isOlderCopy =
+      (reporter !== undefined || starts.isDoubted) && !this.#isRepaired && !isAlone;
+    if (isOlderCopy) {
       this.#report({ kind: 'older-copy', reporter });
       await this.#repair();
       return false;
@@ -181,12 +182,12 @@ class MemberStart {
   async #ask(member: NodeId): Promise<void> {
     const answer = await announceStart(this.#options, member, this.#isRepaired);
     const { clusterId } = this.#options;
-    if (answer?.clusterId === clusterId) await this.#answered(member, answer);
+    if (answer?.clusterId === clusterId) await this.#recordAnswer(member, answer);
     else if (answer?.clusterId !== undefined)
       this.#report({ kind: 'foreign-member', node: member });
   }
 
-  async #answered(member: NodeId, answer: MemberHello): Promise<void> {
+  async #recordAnswer(member: NodeId, answer: MemberHello): Promise<void> {
     const { founders = {}, admitted = {}, removed = [], start } = answer;
     const { clusterId, starts } = this.#options;
     this.#answers.set(member, { term: answer.term, forgotten: answer.forgotten });

@@ -20,10 +20,10 @@ import { Alarm, type Clock, type NodeId, type Timers } from '@kvstore/std';
 
 /** Shorter than the time after which a storage would pull the missing entry. */
 const PAUSE_MS = 4;
-const UNREAD_PAUSE_MS = 25;
+const NO_READERS_PAUSE_MS = 25;
 /** Several times the period in which a storage reports its readers. */
 const READERS_MS = 10_000;
-const HELD_BYTES_MAX = 64 * 1024;
+const BUFFERED_BYTES_MAX = 64 * 1024;
 
 export interface LiveLaneOptions {
   readonly node: NodeId;
@@ -37,19 +37,19 @@ export interface LiveLaneOptions {
   readonly broadcast: (entry: LogEntry, routes: readonly OutcomeRoute[]) => void;
 }
 
-interface Held {
+interface BufferedEntry {
   readonly entry: LogEntry;
   readonly routes: readonly OutcomeRoute[];
 }
 
 export class LiveLane {
   readonly #options: LiveLaneOptions;
-  readonly #due: Alarm;
+  readonly #flushAlarm: Alarm;
   /** The followers that feed their storages. */
   readonly #feeders = new Set<NodeId>();
   /** Buffered entries. They are consecutive and were committed during one leadership. */
-  #held: Held[] = [];
-  #heldBytes = 0;
+  #buffered: BufferedEntry[] = [];
+  #bufferedBytes = 0;
   /** For each follower that was notified early, how many of the buffered entries it already knows about. */
   readonly #notified = new Map<NodeId, number>();
   #sentAtMs = Number.NEGATIVE_INFINITY;
@@ -57,17 +57,17 @@ export class LiveLane {
 
   constructor(options: LiveLaneOptions) {
     this.#options = options;
-    this.#due = new Alarm(options.clock, options.timers, () => this.flush());
+    this.#flushAlarm = new Alarm(options.clock, options.timers, () => this.flush());
   }
 
   publish(entry: LogEntry, routes: readonly OutcomeRoute[]): void {
     const { node, clock } = this.#options;
-    this.#held.push({ entry, routes });
-    this.#heldBytes += entry.body.length;
+    this.#buffered.push({ entry, routes });
+    this.#bufferedBytes += entry.body.length;
     const nowMs = clock.monotonicMs();
-    const dueMs = this.#sentAtMs + (nowMs < this.#readUntilMs ? PAUSE_MS : UNREAD_PAUSE_MS);
-    if (dueMs <= nowMs || this.#heldBytes > HELD_BYTES_MAX) return this.flush();
-    if (this.#held.length === 1) this.#due.set(dueMs);
+    const dueMs = this.#sentAtMs + (nowMs < this.#readUntilMs ? PAUSE_MS : NO_READERS_PAUSE_MS);
+    if (dueMs <= nowMs || this.#bufferedBytes > BUFFERED_BYTES_MAX) return this.flush();
+    if (this.#buffered.length === 1) this.#flushAlarm.set(dueMs);
     for (const { home } of routes) {
       if (home === node) continue;
       if (!this.#canFeed(home, entry)) return this.flush();
@@ -100,7 +100,7 @@ export class LiveLane {
   }
 
   flush(): void {
-    const last = this.#held.at(-1);
+    const last = this.#buffered.at(-1);
     if (last === undefined) return;
     const { node, clock, members, broadcast } = this.#options;
     const followers = members().filter((member) => member !== node);
@@ -109,11 +109,11 @@ export class LiveLane {
     if (followers.every(isFed) && last.routes.every(({ home }) => isFed(home))) {
       for (const follower of followers) this.#notify(follower);
     } else {
-      for (const { entry, routes } of this.#held) broadcast(entry, routes);
+      for (const { entry, routes } of this.#buffered) broadcast(entry, routes);
     }
-    this.#due.cancel();
-    this.#held = [];
-    this.#heldBytes = 0;
+    this.#flushAlarm.cancel();
+    this.#buffered = [];
+    this.#bufferedBytes = 0;
     this.#notified.clear();
     this.#sentAtMs = clock.monotonicMs();
   }
@@ -123,10 +123,10 @@ export class LiveLane {
   }
 
   #notify(follower: NodeId): void {
-    const first = this.#held[this.#notified.get(follower) ?? 0];
-    const last = this.#held.at(-1);
+    const first = this.#buffered[this.#notified.get(follower) ?? 0];
+    const last = this.#buffered.at(-1);
     if (first === undefined || last === undefined) return;
-    this.#notified.set(follower, this.#held.length);
+    this.#notified.set(follower, this.#buffered.length);
     this.#options.notify(follower, {
       firstIndex: first.entry.index,
       lastIndex: last.entry.index,

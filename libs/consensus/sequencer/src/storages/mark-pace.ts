@@ -11,24 +11,24 @@ const REPEATED = 3;
 const IDLE_HEARTBEATS = 3;
 
 export class MarkPace {
-  #marked: LogIndex = logIndex(0);
-  /** Heartbeats since `#marked` was first published. */
+  #publishedIndex: LogIndex = logIndex(0);
+  /** Heartbeats since `#publishedIndex` was first published. */
   #heartbeats = 0;
 
   /** Whether to send a mark with this heartbeat. Call it once per heartbeat. */
   isDue(commitIndex: LogIndex): boolean {
-    if (commitIndex !== this.#marked) return true;
+    if (commitIndex !== this.#publishedIndex) return true;
     this.#heartbeats += 1;
     return this.#heartbeats <= REPEATED || this.#heartbeats % IDLE_HEARTBEATS === 0;
   }
 
   published(commitIndex: LogIndex): void {
-    if (commitIndex !== this.#marked) this.#heartbeats = 0;
-    this.#marked = commitIndex;
+    if (commitIndex !== this.#publishedIndex) this.#heartbeats = 0;
+    this.#publishedIndex = commitIndex;
   }
 
   /** Called when this node becomes leader. Marks of an earlier leadership do not count. */
   reset(): void {
-    this.#marked = logIndex(0);
+    this.#publishedIndex = logIndex(0);
   }
 }

@@ -72,8 +72,8 @@ describe('the state that storages report', () => {
 
   test('it is known whether all voters have sent their time since a question', () => {
     const storages = new Storages(members);
-    storages.hearWall(nodes[1]!, 0, 100);
-    storages.hearWall(nodes[2]!, 0, 99);
+    storages.recordWallClock(nodes[1]!, 0, 100);
+    storages.recordWallClock(nodes[2]!, 0, 99);
     expect(storages.hasClocksSince(nodes[0]!, 99)).toBe(true);
     expect(storages.hasClocksSince(nodes[0]!, 100)).toBe(false);
     expect(storages.hasClocksSince(nodes[2]!, 99)).toBe(false);

@@ -9,7 +9,7 @@ import { type Beacon, STORAGE_SILENT_MS } from '@kvstore/contract';
 import { logIndex, type LogIndex, type LogTimeMs, type NodeId } from '@kvstore/std';
 import type { Members } from '../members/members.ts';
 
-interface Heard {
+interface LastBeacon {
   readonly beacon: Beacon;
   readonly atMs: number;
 }
@@ -26,9 +26,9 @@ interface Hold {
 
 export class Storages {
   readonly #members: Members;
-  readonly #heard = new Map<NodeId, Heard>();
+  readonly #lastBeacons = new Map<NodeId, LastBeacon>();
   readonly #holds = new Map<NodeId, Hold>();
-  readonly #walls = new Map<NodeId, { readonly wallMs: number; readonly atMs: number }>();
+  readonly #wallClocks = new Map<NodeId, { readonly wallMs: number; readonly atMs: number }>();
 
   constructor(members: Members) {
     this.#members = members;
@@ -36,19 +36,19 @@ export class Storages {
 
   hear(node: NodeId, beacon: Beacon, nowMs: number): void {
     if (!this.#isMember(node)) return;
-    this.#heard.set(node, { beacon, atMs: nowMs });
-    this.#hold(node, beacon.needs, nowMs);
-    this.hearWall(node, beacon.wallMs, nowMs);
+    this.#lastBeacons.set(node, { beacon, atMs: nowMs });
+    this.#updateHold(node, beacon.needs, nowMs);
+    this.recordWallClock(node, beacon.wallMs, nowMs);
   }
 
   /** Monotonic time of the last beacon of a member's storage; undefined when there was none. */
   heardAtMs(node: NodeId): number | undefined {
-    return this.#heard.get(node)?.atMs;
+    return this.#lastBeacons.get(node)?.atMs;
   }
 
   /** The applied index of a storage. Undefined if it is silent, does not serve, or receives a snapshot. */
   appliedBy(node: NodeId, nowMs: number): LogIndex | undefined {
-    const heard = this.#heard.get(node);
+    const heard = this.#lastBeacons.get(node);
     if (heard === undefined || !isFresh(heard.atMs, nowMs)) return undefined;
     const { healthy, needs, applied } = heard.beacon;
     return healthy && needs === undefined ? applied : undefined;
@@ -56,12 +56,12 @@ export class Storages {
 
   /** Whether one of these storages is not known to hold everything up to `index` durably. */
   isBehind(nodes: readonly NodeId[], index: LogIndex): boolean {
-    return nodes.some((node) => (this.#heard.get(node)?.beacon.durable ?? 0) < index);
+    return nodes.some((node) => (this.#lastBeacons.get(node)?.beacon.durable ?? 0) < index);
   }
 
   /** `wallMs` is the wall clock of a node when it sent the message that has just arrived. */
-  hearWall(node: NodeId, wallMs: number, nowMs: number): void {
-    if (this.#isMember(node)) this.#walls.set(node, { wallMs, atMs: nowMs });
+  recordWallClock(node: NodeId, wallMs: number, nowMs: number): void {
+    if (this.#isMember(node)) this.#wallClocks.set(node, { wallMs, atMs: nowMs });
   }
 
   /**
@@ -77,7 +77,7 @@ export class Storages {
     }
   }
 
-  #hold(node: NodeId, needs: LogIndex | undefined, nowMs: number): void {
+  #updateHold(node: NodeId, needs: LogIndex | undefined, nowMs: number): void {
     if (needs === undefined) {
       this.#holds.delete(node);
       return;
@@ -96,7 +96,7 @@ export class Storages {
    */
   *needs(): Generator<readonly [NodeId, LogIndex | undefined]> {
     for (const member of this.#members.all) {
-      const beacon = this.#heard.get(member)?.beacon;
+      const beacon = this.#lastBeacons.get(member)?.beacon;
       if (beacon === undefined) yield [member, undefined];
       else if (beacon.healthy) yield [member, logIndex(beacon.durable + 1)];
     }
@@ -110,7 +110,7 @@ export class Storages {
    */
   medianApplied(): LogIndex | undefined {
     const reached = this.#members.reachedByMajority((voter) => {
-      const beacon = this.#heard.get(voter)?.beacon;
+      const beacon = this.#lastBeacons.get(voter)?.beacon;
       return beacon?.healthy === false ? 0 : beacon?.applied;
     });
     return reached === undefined ? undefined : logIndex(reached);
@@ -120,34 +120,34 @@ export class Storages {
    * The latest time that the wall clocks of a majority of the voters have reached. For other nodes it is the time that they
    * sent, plus the time since. Undefined without a majority.
    */
-  majorityWallMs(own: NodeId, ownWallMs: number, nowMs: number): number | undefined {
+  majorityWallMs(self: NodeId, ownWallMs: number, nowMs: number): number | undefined {
     return this.#members.reachedByMajority((voter) =>
-      voter === own ? ownWallMs : this.#wallMsOf(voter, nowMs),
+      voter === self ? ownWallMs : this.#wallMsOf(voter, nowMs),
     );
   }
 
   /** How far each known wall clock of a member is ahead of `majorityWallMs`. */
-  wallsAheadMs(own: NodeId, ownWallMs: number, nowMs: number): ReadonlyMap<NodeId, number> {
-    const reached = this.majorityWallMs(own, ownWallMs, nowMs);
+  wallsAheadMs(self: NodeId, ownWallMs: number, nowMs: number): ReadonlyMap<NodeId, number> {
+    const reached = this.majorityWallMs(self, ownWallMs, nowMs);
     if (reached === undefined) return new Map();
-    const aheadMs = new Map([[own, ownWallMs - reached]]);
-    for (const node of this.#walls.keys()) {
+    const aheadMs = new Map([[self, ownWallMs - reached]]);
+    for (const node of this.#wallClocks.keys()) {
       const wallMs = this.#wallMsOf(node, nowMs);
-      if (node !== own && wallMs !== undefined) aheadMs.set(node, wallMs - reached);
+      if (node !== self && wallMs !== undefined) aheadMs.set(node, wallMs - reached);
     }
     return aheadMs;
   }
 
   /** Whether every other voter has sent its wall clock since `sinceMs`. */
-  hasClocksSince(own: NodeId, sinceMs: number): boolean {
+  hasClocksSince(self: NodeId, sinceMs: number): boolean {
     const { voters, outgoing } = this.#members.inForce;
-    const isTold = (node: NodeId): boolean =>
-      node === own || (this.#walls.get(node)?.atMs ?? Number.NEGATIVE_INFINITY) >= sinceMs;
-    return voters.every(isTold) && outgoing.every(isTold);
+    const hasReported = (node: NodeId): boolean =>
+      node === self || (this.#wallClocks.get(node)?.atMs ?? Number.NEGATIVE_INFINITY) >= sinceMs;
+    return voters.every(hasReported) && outgoing.every(hasReported);
   }
 
   #wallMsOf(node: NodeId, nowMs: number): number | undefined {
-    const wall = this.#walls.get(node);
+    const wall = this.#wallClocks.get(node);
     if (wall === undefined || !isFresh(wall.atMs, nowMs)) return undefined;
     return wall.wallMs + (nowMs - wall.atMs);
   }
@@ -159,7 +159,7 @@ export class Storages {
    */
   expiry(now: LogTimeMs, lastClockEntry: LogIndex, nowMs: number): 'due' | 'unheard' | 'idle' {
     let heard = false;
-    for (const { beacon, atMs } of this.#heard.values()) {
+    for (const { beacon, atMs } of this.#lastBeacons.values()) {
       if (!isFresh(atMs, nowMs)) continue;
       heard = true;
       const due = beacon.nextDue !== undefined && beacon.nextDue <= now;
@@ -171,7 +171,7 @@ export class Storages {
   /** Also drops what is known of former members, so that all maps stay bounded. */
   #isMember(node: NodeId): boolean {
     const { all } = this.#members;
-    for (const known of [this.#heard, this.#holds, this.#walls]) {
+    for (const known of [this.#lastBeacons, this.#holds, this.#wallClocks]) {
       if (known.size <= all.length) continue;
       for (const each of known.keys()) if (!all.includes(each)) known.delete(each);
     }

@@ -120,8 +120,8 @@ export class QuorumFirst {
     this.#configuration = this.#options.configuration();
     const { voters, outgoing } = this.#configuration;
     const followers = voters.filter((voter) => voter !== this.#options.node);
-    const isPlain = outgoing.length === 0 && followers.length < voters.length;
-    const needed = isPlain ? Math.floor(voters.length / 2) : followers.length;
+    const isSimpleQuorum = outgoing.length === 0 && followers.length < voters.length;
+    const needed = isSimpleQuorum ? Math.floor(voters.length / 2) : followers.length;
     this.#byAppends = new Ranking(followers, needed);
     this.#byHeartbeats = new Ranking(followers, needed);
     this.#sentAtMs.clear();
@@ -131,10 +131,10 @@ export class QuorumFirst {
     const { to } = next;
     const held = this.#appends.get(to);
     this.#appends.delete(to);
-    const isJoined = held !== undefined && continues(held, next) && bytesOf(next) <= HELD_BYTES_MAX;
-    if (held !== undefined && !isJoined) this.#transmit(held);
-    const append = isJoined ? joined(held, next) : next;
-    if (isJoined && next.commitIndex >= next.previousIndex) this.#committedAtMs = nowMs;
+    const canMerge = held !== undefined && continues(held, next) && bytesOf(next) <= HELD_BYTES_MAX;
+    if (held !== undefined && !canMerge) this.#transmit(held);
+    const append = canMerge ? mergeAppends(held, next) : next;
+    if (canMerge && next.commitIndex >= next.previousIndex) this.#committedAtMs = nowMs;
     let dueMs = this.#dueMs(to);
     const isSpare = this.#byAppends.isSpare(to);
     if (isSpare && nowMs < dueMs && bytesOf(append) <= HELD_BYTES_MAX) {
@@ -193,7 +193,7 @@ class Ranking {
 
   /** Whether the quorum does not need this follower. Always false until a quorum has answered. */
   isSpare(node: NodeId): boolean {
-    return this.reached > 0 && this.#placeOf(node) >= this.#needed;
+    return this.reached > 0 && this.#rankOf(node) >= this.#needed;
   }
 
   asked(value: number, atMs: number): void {
@@ -202,19 +202,19 @@ class Ranking {
 
   answered(node: NodeId, value: number, nowMs: number): void {
     const order = this.#order;
-    const place = this.#placeOf(node);
-    const follower = order[place];
+    const rank = this.#rankOf(node);
+    const follower = order[rank];
     if (follower === undefined || value <= follower.reached) return;
     follower.reached = value;
     // The sort is stable, so on a tie the follower that answered first stays ahead.
-    if (place > 0) order.sort((a, b) => b.reached - a.reached);
+    if (rank > 0) order.sort((a, b) => b.reached - a.reached);
     if (this.#timed === undefined || this.reached < this.#timed.value) return;
     const tookMs = Math.min(nowMs - this.#timed.atMs, HOLD_MS_MAX);
     this.#responseMs += (tookMs - this.#responseMs) / 8;
     this.#timed = undefined;
   }
 
-  #placeOf(node: NodeId): number {
+  #rankOf(node: NodeId): number {
     return this.#order.findIndex((each) => each.node === node);
   }
 }
@@ -227,7 +227,7 @@ function continues(first: Append, next: Append): boolean {
   return next.term === first.term && next.previousIndex === lastIndexOf(first);
 }
 
-function joined(first: Append, { entries, commitIndex }: Append): Append {
+function mergeAppends(first: Append, { entries, commitIndex }: Append): Append {
   return { ...first, entries: first.entries.concat(entries), commitIndex };
 }
 

@@ -60,20 +60,20 @@ export interface WireListener {
   /** A beacon of the storage of `node`. */
   beacon(node: NodeId, beacon: Beacon): void;
   mark(mark: Mark): void;
-  raft(message: Message, envelope: Heard): void;
+  raft(message: Message, envelope: ReceivedEnvelope): void;
   committed(notice: CommitNotice, leaderTerm: Term): void;
   /** Called when a Raft message or mark from the process `name` belongs to a separately founded cluster. */
   foreign(name: string): void;
 }
 
-export interface Heard extends Omit<Envelope, 'clusterTag'> {
+export interface ReceivedEnvelope extends Omit<Envelope, 'clusterTag'> {
   /** The state of the sender's disk. Undefined for messages that do not say. */
   readonly disk: DiskState | undefined;
   /** Whether the sender accepts commit notices. Undefined for messages that do not say. */
   readonly feedsStorage: boolean | undefined;
 }
 
-const HELLO_MS = 500;
+const HELLO_TIMEOUT_MS = 500;
 /**
  * Codes sent in the `restMs` field of heartbeat responses while the follower's disk is full or
  * faulty. The field is reused because build `66b2b92` parses it but ignores it in responses.
@@ -134,7 +134,7 @@ export class Wire {
   start(clusterId: string, listener: WireListener): void {
     this.#clusterTag = clusterTagOf(clusterId);
     const { node } = this.#options;
-    const own = (operation: ConsensusOperation): string =>
+    const ownSubject = (operation: ConsensusOperation): string =>
       this.#subjects.consensus(node, operation);
     const raft = (message: BusMessage): void => {
       // Commit notices share the subject of appends, because a notice must not overtake the entries
@@ -143,11 +143,15 @@ export class Wire {
         this.#onNotice(message, listener);
       else this.#onRaft(message, listener);
     };
-    this.#listen('data', own(ConsensusOperation.propose), (m) => this.#onPropose(m, listener));
-    this.#listen('data', own(ConsensusOperation.readIndex), (m) => this.#onReadIndex(m, listener));
-    this.#listen('data', own(ConsensusOperation.pull), (m) => this.#onPull(m, listener));
-    this.#listen('data', own(ConsensusOperation.raft), raft);
-    this.#listen('control', own(ConsensusOperation.vote), raft);
+    this.#listen('data', ownSubject(ConsensusOperation.propose), (m) =>
+      this.#onPropose(m, listener),
+    );
+    this.#listen('data', ownSubject(ConsensusOperation.readIndex), (m) =>
+      this.#onReadIndex(m, listener),
+    );
+    this.#listen('data', ownSubject(ConsensusOperation.pull), (m) => this.#onPull(m, listener));
+    this.#listen('data', ownSubject(ConsensusOperation.raft), raft);
+    this.#listen('control', ownSubject(ConsensusOperation.vote), raft);
     this.#listen('control', this.#subjects.beacon, (m) => this.#onBeacon(m, listener));
     this.#listen('control', this.#subjects.mark, (m) => this.#onMark(m, listener));
   }
@@ -206,7 +210,7 @@ export class Wire {
     const bus = this.#options.lanes.control;
     const subject = this.#subjects.control(SenderRole.consensus, node, ControlOperation.hello);
     // Why this name: a process ignores requests under its own name, and no process is called 'sequencer'.
-    const hello = await requestHello(bus, this.frames, subject, 'sequencer', HELLO_MS);
+    const hello = await requestHello(bus, this.frames, subject, 'sequencer', HELLO_TIMEOUT_MS);
     return hello?.member;
   }
 
@@ -248,13 +252,13 @@ export class Wire {
     const received = this.frames.receive(message.payload, FrameKind.beacon, decodeBeacon);
     const node = received?.frame.sender.name;
     if (received === undefined || node === undefined || !isNodeId(node)) return;
-    if (this.#isOurs(received.body)) listener.beacon(node, received.body);
+    if (this.#isFromOurCluster(received.body)) listener.beacon(node, received.body);
   }
 
   #onMark(message: BusMessage, listener: WireListener): void {
     const received = this.frames.receive(message.payload, FrameKind.mark, decodeMark);
     if (received === undefined) return;
-    if (this.#isOurs(received.body)) listener.mark(received.body);
+    if (this.#isFromOurCluster(received.body)) listener.mark(received.body);
     else listener.foreign(received.frame.sender.name);
   }
 
@@ -264,7 +268,7 @@ export class Wire {
       FrameKind.commitNotice,
       decodeCommitNotice,
     );
-    if (received === undefined || !this.#isOurs(received.body)) return;
+    if (received === undefined || !this.#isFromOurCluster(received.body)) return;
     listener.committed(received.body, received.frame.term);
   }
 
@@ -272,7 +276,7 @@ export class Wire {
     const received = this.frames.receive(message.payload, FrameKind.raft, decodeMessage);
     if (received === undefined) return;
     const { sender } = received.frame;
-    if (!this.#isOurs(received.body)) {
+    if (!this.#isFromOurCluster(received.body)) {
       listener.foreign(sender.name);
       return;
     }
@@ -300,7 +304,7 @@ export class Wire {
   }
 
   /** Whether the message is from this founded cluster. Others are counted. */
-  #isOurs({ clusterTag }: { readonly clusterTag: number }): boolean {
+  #isFromOurCluster({ clusterTag }: { readonly clusterTag: number }): boolean {
     if (clusterTag === this.#clusterTag) return true;
     this.frames.refuse(FrameRefusal.foreign);
     return false;

@@ -36,7 +36,7 @@ export const aggregate: Handler<'Aggregate'> = async (request, context) => {
   const query = entriesQuery(request);
   const listing = ['aggregate', query.namespace, prefix, field, groupBy, revision];
   const scan = new Scan(request, context, 'raise it, or set paged and follow next_cursor');
-  const isPageDue = (): boolean => request.paged && scan.isLate;
+  const shouldEndPage = (): boolean => request.paged && scan.isLate;
   let { at, resumeAt } = cursor === '' ? query : decodeCursor(cursor, listing, readPosition);
   do {
     const slice: RangeResult = await scan.ask({ ...query, at, resumeAt });
@@ -44,7 +44,7 @@ export const aggregate: Handler<'Aggregate'> = async (request, context) => {
     const items = new RangeItems(slice.items);
     while (items.nextEntry()) totals.add(items);
     slice.release();
-  } while (resumeAt !== undefined && !isPageDue());
+  } while (resumeAt !== undefined && !shouldEndPage());
   const position = resumeAt && writePoint(new ByteWriter(), at).bytes16(resumeAt).finish();
   const next_cursor = position && encodeCursor(listing, position);
   return { ...totals.reply(), revision: at.revision, next_cursor };
@@ -85,8 +85,8 @@ class Totals {
   reply(): ReplyOf<'Aggregate'> {
     const groups = [...this.#groups].toSorted(([a], [b]) => (a < b ? -1 : 1));
     return {
-      ...this.#figuresOf(this.#all),
-      groups: groups.map(([group, each]) => ({ group, ...this.#figuresOf(each) })),
+      ...this.#summarize(this.#all),
+      groups: groups.map(([group, each]) => ({ group, ...this.#summarize(each) })),
       skipped: [...this.#skipped.values()],
     };
   }
@@ -98,7 +98,7 @@ class Totals {
     if (typeof value !== 'number' || !Number.isFinite(value)) return 'not_a_number';
     if (this.#groupBy !== undefined) {
       const group = valueAt(json, this.#groupBy);
-      if (!isGroup(group)) return 'no_group';
+      if (!isValidGroupValue(group)) return 'no_group';
       this.#groupOf(JSON.stringify(group)).add(value);
     }
     this.#all.add(value);
@@ -116,7 +116,7 @@ class Totals {
     return group;
   }
 
-  #figuresOf(statistics: Statistics) {
+  #summarize(statistics: Statistics) {
     const { count, min, max } = statistics;
     if (count === 0 || this.#field === undefined) return { count };
     return { count, sum: statistics.sum, min, max };
@@ -124,7 +124,7 @@ class Totals {
 }
 
 /** Numbers other than safe integers may have been rounded, which would merge different groups. */
-function isGroup(value: unknown): boolean {
+function isValidGroupValue(value: unknown): boolean {
   if (typeof value === 'string') return value.length <= GROUP_LENGTH_MAX;
   return typeof value === 'boolean' || Number.isSafeInteger(value);
 }

@@ -1,13 +1,13 @@
 /** `HotKeys`: the hottest keys of this gateway that the caller may list. */
 import { isFailure } from '@kvstore/contract';
-import { type Handler, knownNamespace, limitOf } from '@kvstore/service';
+import { type Handler, validatedNamespace, limitOf } from '@kvstore/service';
 
 const KEYS_DEFAULT = 20;
 const KEYS_MAX = 100;
 
 export const hotKeys: Handler<'HotKeys'> = async (request, { client, identity }) => {
   const limit = limitOf(request.limit, KEYS_DEFAULT, KEYS_MAX);
-  const only = request.only_namespace && knownNamespace({ namespace: request.only_namespace });
+  const only = request.only_namespace && validatedNamespace({ namespace: request.only_namespace });
   const report = await client.sampledKeys();
   if (isFailure(report)) return report;
   const keys = report.keys.filter(({ namespace }) => only === '' || namespace === only);

@@ -11,7 +11,7 @@ import {
   decodeCursor,
   encodeCursor,
   type Handler,
-  knownNamespace,
+  validatedNamespace,
   limitOf,
   pointOf,
   readPoint,
@@ -49,7 +49,7 @@ export const usage: Handler<'Usage'> = async (request, context) => {
   const listing = ['usage', query.namespace, prefix, delimiter, request.revision];
   const scan = new Scan(request, context, 'raise it, or set paged and follow next_cursor');
   const start = cursor === '' ? undefined : decodeCursor(cursor, listing, decodePosition);
-  const isPageDue = (): boolean => request.paged && scan.isLate;
+  const shouldEndPage = (): boolean => request.paged && scan.isLate;
 
   let { at, resumeAt } = start ?? query;
   let openGroup = start?.openGroup ?? NO_GROUP;
@@ -65,7 +65,7 @@ export const usage: Handler<'Usage'> = async (request, context) => {
         openGroup = group;
       }
     }
-  } while (resumeAt !== undefined && !isPageDue());
+  } while (resumeAt !== undefined && !shouldEndPage());
 
   let nextCursor: string | undefined;
   if (resumeAt === undefined) largest.add(openGroup);
@@ -90,7 +90,7 @@ function isFolder({ name }: NamedGroup, { prefix, delimiter }: UsageRequest): bo
 function queryOf(request: UsageRequest): UsageQuery {
   return {
     kind: 'usage',
-    namespace: knownNamespace(request),
+    namespace: validatedNamespace(request),
     prefix: boundOf(request, 'prefix'),
     delimiter: boundOf(request, 'delimiter'),
     at: pointOf(request),

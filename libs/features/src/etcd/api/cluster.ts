@@ -35,7 +35,7 @@ export function serveCluster(
     if (request.alarm === AlarmType.CORRUPT) return { header };
     if (!(await alarm.isOn(context.timeoutMs))) return { header };
     if (request.action === AlarmAction.DEACTIVATE) {
-      const denied = await disarmRefusal(keyspace, context);
+      const denied = await checkDisarmPermission(keyspace, context);
       if (denied !== undefined) return denied;
       await alarm.disarm();
       // The response to DEACTIVATE lists only the alarms that were turned off.
@@ -46,7 +46,7 @@ export function serveCluster(
   // There is nothing to do: storages compact their files in the background.
   registry.unary('Defragment', async (_, context) => ({ header: await headerFor(context) }));
   registry.unary('MemberList', async (_, context) => {
-    const clientURLs = clientUrls ?? [reachedUrl(context.call)];
+    const clientURLs = clientUrls ?? [urlOfConnection(context.call)];
     // There is no port for peers, but clients expect the field.
     const member = {
       ID: keyspace.memberId,
@@ -67,19 +67,19 @@ export function serveCluster(
       raftTerm: header.raft_term,
       leader: keyspace.hasLeader ? keyspace.memberId : undefined,
       errors,
-      ...(await figuresFor(context)),
+      ...(await storeStatsFor(context)),
     };
   });
 }
 
 /** The alarm concerns the whole namespace, so disarming it needs the permission of `Compact`. */
-async function disarmRefusal(
+async function checkDisarmPermission(
   keyspace: EtcdKeyspace,
   context: OperationContext,
 ): Promise<Failure | undefined> {
   const compact = {
     kind: 'mark-compacted',
-    ...keyspace.writeBy(context),
+    ...keyspace.commandFields(context),
     revision: revision(0),
   } as const;
   const needs = needsOfWrite(compact, context.client.definitionKinds);
@@ -87,7 +87,7 @@ async function disarmRefusal(
 }
 
 /** These figures describe the whole store, so only a caller with `cluster:read` gets them. */
-async function figuresFor({ client, timeoutMs }: OperationContext): Promise<StatusResponse> {
+async function storeStatsFor({ client, timeoutMs }: OperationContext): Promise<StatusResponse> {
   const nodes = await client.status(Math.min(timeoutMs, STATUS_MS));
   if (isFailure(nodes)) return {};
   const storages = nodes.flatMap(({ storage }) => storage ?? []);
@@ -100,7 +100,7 @@ async function figuresFor({ client, timeoutMs }: OperationContext): Promise<Stat
   };
 }
 
-function reachedUrl({ socket }: Call): string {
+function urlOfConnection({ socket }: Call): string {
   const { encrypted, servername, localAddress = '', localPort } = socket as Partial<TLSSocket>;
   const address = localAddress.replace(/^::ffff:/, '');
   const host = servername || (address.includes(':') ? `[${address}]` : address);

@@ -20,40 +20,44 @@ export function etcdError(code: ErrorCode, text: string, status?: number): Failu
 }
 
 const { failedPrecondition, invalidArgument, outOfRange, unavailable } = GrpcStatus;
-const of = (code: ErrorCode, text: string, status?: number): Failure =>
+const serverError = (code: ErrorCode, text: string, status?: number): Failure =>
   etcdError(code, `etcdserver: ${text}`, status);
 
 export const EtcdErrors = {
-  emptyKey: of('INVALID_ARGUMENT', 'key is not provided'),
-  keyNotFound: of('KEY_NOT_FOUND', 'key not found', invalidArgument),
-  valueProvided: of('INVALID_ARGUMENT', 'value is provided'),
-  leaseProvided: of('INVALID_ARGUMENT', 'lease is provided'),
-  tooManyOperations: of('INVALID_ARGUMENT', 'too many operations in txn request'),
-  duplicateKey: of('INVALID_ARGUMENT', 'duplicate key given in txn request'),
-  invalidSort: of('INVALID_ARGUMENT', 'invalid sort option'),
-  tooLarge: of('VALUE_TOO_LARGE', 'request is too large'),
-  compacted: of('REVISION_COMPACTED', 'mvcc: required revision has been compacted'),
-  futureRevision: of(
+  emptyKey: serverError('INVALID_ARGUMENT', 'key is not provided'),
+  keyNotFound: serverError('KEY_NOT_FOUND', 'key not found', invalidArgument),
+  valueProvided: serverError('INVALID_ARGUMENT', 'value is provided'),
+  leaseProvided: serverError('INVALID_ARGUMENT', 'lease is provided'),
+  tooManyOperations: serverError('INVALID_ARGUMENT', 'too many operations in txn request'),
+  duplicateKey: serverError('INVALID_ARGUMENT', 'duplicate key given in txn request'),
+  invalidSort: serverError('INVALID_ARGUMENT', 'invalid sort option'),
+  tooLarge: serverError('VALUE_TOO_LARGE', 'request is too large'),
+  compacted: serverError('REVISION_COMPACTED', 'mvcc: required revision has been compacted'),
+  futureRevision: serverError(
     'INVALID_ARGUMENT',
     'mvcc: required revision is a future revision',
     outOfRange,
   ),
-  noSpace: of('QUOTA_EXCEEDED', 'mvcc: database space exceeded'),
-  leaseNotFound: of('LEASE_NOT_FOUND', 'requested lease not found'),
-  leaseExists: of('CONDITION_FAILED', 'lease already exists'),
-  leaseTtlTooLarge: of('INVALID_ARGUMENT', 'too large lease TTL', outOfRange),
-  tooManyRequests: of('OVERLOADED', 'too many requests'),
-  noLeader: of('NO_LEADER', 'no leader'),
-  timedOut: of('COMMIT_UNKNOWN', 'request timed out', unavailable),
-  permissionDenied: of('PERMISSION_DENIED', 'permission denied'),
-  invalidToken: of('UNAUTHENTICATED', 'invalid auth token'),
-  noUser: of('UNAUTHENTICATED', 'user name is empty', invalidArgument),
-  loginFailed: of(
+  noSpace: serverError('QUOTA_EXCEEDED', 'mvcc: database space exceeded'),
+  leaseNotFound: serverError('LEASE_NOT_FOUND', 'requested lease not found'),
+  leaseExists: serverError('CONDITION_FAILED', 'lease already exists'),
+  leaseTtlTooLarge: serverError('INVALID_ARGUMENT', 'too large lease TTL', outOfRange),
+  tooManyRequests: serverError('OVERLOADED', 'too many requests'),
+  noLeader: serverError('NO_LEADER', 'no leader'),
+  timedOut: serverError('COMMIT_UNKNOWN', 'request timed out', unavailable),
+  permissionDenied: serverError('PERMISSION_DENIED', 'permission denied'),
+  invalidToken: serverError('UNAUTHENTICATED', 'invalid auth token'),
+  noUser: serverError('UNAUTHENTICATED', 'user name is empty', invalidArgument),
+  loginFailed: serverError(
     'UNAUTHENTICATED',
     'authentication failed, invalid user ID or password',
     invalidArgument,
   ),
-  authNotEnabled: of('INVALID_ARGUMENT', 'authentication is not enabled', failedPrecondition),
+  authNotEnabled: serverError(
+    'INVALID_ARGUMENT',
+    'authentication is not enabled',
+    failedPrecondition,
+  ),
 } as const;
 
 const EQUIVALENTS: Partial<Record<ErrorCode, Failure>> = {
@@ -87,10 +91,10 @@ const ACCESS_STATUS_NAMES = new Map([
  * Converts a failure to the status for an etcd client. A failure with no etcd equivalent keeps its
  * own message.
  */
-export function etcdStatusOf(why: Failure): EtcdStatus {
-  const reason = why.extra?.['reason'];
-  const equivalent = REASONS.get(reason) ?? EQUIVALENTS[why.code] ?? why;
-  const { code, detail } = statuses.has(why.detail) ? why : equivalent;
+export function etcdStatusOf(cause: Failure): EtcdStatus {
+  const reason = cause.extra?.['reason'];
+  const equivalent = REASONS.get(reason) ?? EQUIVALENTS[cause.code] ?? cause;
+  const { code, detail } = statuses.has(cause.detail) ? cause : equivalent;
   const known = statuses.get(detail);
   if (known !== undefined) return { code: known, message: detail };
   const isOverLimit =
@@ -103,8 +107,8 @@ export function etcdStatusOf(why: Failure): EtcdStatus {
  * The cancel reason of a watch. etcd formats an access refusal like a Go gRPC status, and clients
  * match that text.
  */
-export function cancelReasonOf(why: Failure): string {
-  const { message } = etcdStatusOf(why);
+export function cancelReasonOf(cause: Failure): string {
+  const { message } = etcdStatusOf(cause);
   const name = ACCESS_STATUS_NAMES.get(message);
   return name === undefined ? message : `rpc error: code = ${name} desc = ${message}`;
 }

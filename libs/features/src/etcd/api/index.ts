@@ -29,7 +29,7 @@ export type { EtcdHandler, EtcdRegistry, EtcdStream, StreamReceiver } from './re
 export { serveEtcd } from './services.ts';
 export { SpaceAlarm } from './space-alarm.ts';
 export { etcdSubjectOf } from './subject.ts';
-export { basicOf, EtcdTokens } from './tokens.ts';
+export { basicAuthorization, EtcdTokens } from './tokens.ts';
 export { UNIMPLEMENTED } from './unimplemented.ts';
 export { ETCD_CLUSTER_VERSION, ETCD_VERSION } from './version.ts';
 export { MARKER_KEY, unfinishedImport } from './import-marker.ts';

@@ -16,7 +16,7 @@ export class EtcdKeyspace {
   readonly memberId: number;
   readonly #clusterId: number;
   readonly #leadership: Leadership;
-  readonly #highestOfThreads: BigUint64Array | undefined;
+  readonly #sharedHighestRevision: BigUint64Array | undefined;
   #highestRevision = 0;
 
   /** `revisionMemory`: eight bytes in which the gateway threads of a node share `highestRevision`. */
@@ -26,7 +26,7 @@ export class EtcdKeyspace {
     leadership: Leadership,
     revisionMemory?: SharedArrayBuffer,
   ) {
-    this.#highestOfThreads = revisionMemory && new BigUint64Array(revisionMemory);
+    this.#sharedHighestRevision = revisionMemory && new BigUint64Array(revisionMemory);
     this.namespace = namespace;
     this.#clusterId = stableId(identity.cluster);
     this.memberId = stableId(`${identity.cluster}/${identity.gateway}`);
@@ -39,7 +39,7 @@ export class EtcdKeyspace {
 
   /** The highest revision that this gateway has sent in a header. */
   get highestRevision(): Revision {
-    const shared = this.#highestOfThreads;
+    const shared = this.#sharedHighestRevision;
     return (shared ? Number(Atomics.load(shared, 0)) : this.#highestRevision) as Revision;
   }
 
@@ -52,7 +52,7 @@ export class EtcdKeyspace {
   }
 
   /** The fields that every command has. */
-  writeBy({ principal }: { readonly principal: string }) {
+  commandFields({ principal }: { readonly principal: string }) {
     return { namespace: this.namespace, principal, idempotencyKey: undefined };
   }
 
@@ -60,7 +60,7 @@ export class EtcdKeyspace {
   header(revision: number): ResponseHeader {
     if (revision > this.#highestRevision) {
       this.#highestRevision = revision;
-      if (this.#highestOfThreads) raiseTo(this.#highestOfThreads, BigInt(revision));
+      if (this.#sharedHighestRevision) atomicMax(this.#sharedHighestRevision, BigInt(revision));
     }
     return {
       cluster_id: this.#clusterId,
@@ -71,7 +71,7 @@ export class EtcdKeyspace {
   }
 }
 
-function raiseTo(cell: BigUint64Array, value: bigint): void {
+function atomicMax(cell: BigUint64Array, value: bigint): void {
   for (let seen = Atomics.load(cell, 0); seen < value; seen = Atomics.load(cell, 0)) {
     Atomics.compareExchange(cell, 0, seen, value);
   }

@@ -12,7 +12,7 @@ import type {
   LeaseTimeToLiveRequest,
   LeaseTimeToLiveResponse,
 } from './messages.ts';
-import { ifCurrent } from './region-fence.ts';
+import { ifRegionIsCurrent } from './region-fence.ts';
 import type { EtcdRegistry, EtcdStream } from './registry.ts';
 
 /** Shorter TTLs are raised to this minimum, as in etcd. */
@@ -34,19 +34,21 @@ export function serveLeases(registry: EtcdRegistry): void {
     if (request.TTL > TTL_SECONDS_MAX) return EtcdErrors.leaseTtlTooLarge;
     const TTL = Math.max(request.TTL, TTL_SECONDS_MIN);
     const lease = { ttlMs: TTL * 1_000, wide: { id: request.ID } };
-    const grant = { kind: 'lease-grant', ...keyspace.writeBy(context), ...lease } as const;
+    const grant = { kind: 'lease-grant', ...keyspace.commandFields(context), ...lease } as const;
     const { wide } = orThrow(await context.kv.write(grant, context.timeoutMs));
     return { header: keyspace.header(wide?.revision ?? 0), ID: wide?.id, TTL };
   });
   registry.unary('LeaseRevoke', async ({ ID }, context) => {
-    const revoke = { kind: 'lease-revoke', ...keyspace.writeBy(context), lease: ID } as const;
+    const revoke = { kind: 'lease-revoke', ...keyspace.commandFields(context), lease: ID } as const;
     const { revision } = orThrow(await context.kv.write(revoke, context.timeoutMs));
     return { header: keyspace.header(revision) };
   });
   registry.unary('LeaseTimeToLive', (request, context) =>
-    ifCurrent(context, timeToLive(keyspace, request, context)),
+    ifRegionIsCurrent(context, timeToLive(keyspace, request, context)),
   );
-  registry.unary('LeaseLeases', (_, context) => ifCurrent(context, listLeases(keyspace, context)));
+  registry.unary('LeaseLeases', (_, context) =>
+    ifRegionIsCurrent(context, listLeases(keyspace, context)),
+  );
   serveKeepAlive(registry);
 }
 
@@ -101,7 +103,11 @@ async function timeToLive(
 function serveKeepAlive(registry: EtcdRegistry): void {
   const { keyspace } = registry;
   const renew = registry.step<LeaseId, LeaseResponse>('LeaseRenew', async ({ ID }, context) => {
-    const command = { kind: 'lease-keep-alive', ...keyspace.writeBy(context), lease: ID } as const;
+    const command = {
+      kind: 'lease-keep-alive',
+      ...keyspace.commandFields(context),
+      lease: ID,
+    } as const;
     const done = await context.kv.write(command, context.timeoutMs);
     if (!isFailure(done))
       return { header: keyspace.header(done.wide?.revision ?? 0), ID, TTL: seconds(done.ttlMs) };

@@ -8,7 +8,7 @@ import { SINK_KIND } from '../../feed/apply/index.ts';
 import { REVISIONS_APART } from '../../regions/apply/index.ts';
 import type { Quota } from '../../quotas/apply/index.ts';
 import { historyOf } from './kv/history.ts';
-import { safe } from './kv/txn-command.ts';
+import { clampToSafeInteger } from './kv/txn-command.ts';
 import { TTL_SECONDS_MAX } from './leases.ts';
 import type { EtcdRegistry } from './registry.ts';
 
@@ -30,7 +30,7 @@ export function serveMigration(registry: EtcdRegistry): void {
     const { client, timeoutMs } = context;
     const lease = { lease: 1n, ttlMs: 0, remainingMs: 0 };
     const needs = needsOfWrite(
-      { kind: 'lease-import', ...keyspace.writeBy(context), ...lease },
+      { kind: 'lease-import', ...keyspace.commandFields(context), ...lease },
       client.definitionKinds,
     );
     const denied = await client.refusalOfNeeds(needs, timeoutMs);
@@ -57,8 +57,8 @@ export function serveMigration(registry: EtcdRegistry): void {
     const { present } = await historyOf(keyspace, context);
     if (!needsJump(request.revision, present)) return { header: keyspace.header(present) };
     if (!request.drop_history && (await isInUse(present, context))) return STORE_IN_USE;
-    const revision = safe(request.revision + REVISIONS_AHEAD) as Revision;
-    const command = { ...keyspace.writeBy(context), ...jumpTo(revision, present) };
+    const revision = clampToSafeInteger(request.revision + REVISIONS_AHEAD) as Revision;
+    const command = { ...keyspace.commandFields(context), ...jumpTo(revision, present) };
     const { outcome } = orThrow(await context.client.write(command, context.timeoutMs));
     return outcome.kind === 'rejected' ? rejection(outcome) : { header: keyspace.header(revision) };
   });
@@ -67,7 +67,7 @@ export function serveMigration(registry: EtcdRegistry): void {
     if (TTL < 1 || TTL > grantedTTL || grantedTTL > TTL_SECONDS_MAX) return INVALID_TIMES;
     const command = {
       kind: 'lease-import',
-      ...keyspace.writeBy(context),
+      ...keyspace.commandFields(context),
       lease: ID,
       ttlMs: grantedTTL * 1_000,
       remainingMs: TTL * 1_000,

@@ -37,7 +37,7 @@ export function regionFence(service: Service): RegionFence {
  * Guards a linearizable read. The region's role is read concurrently, so a read that begins after a
  * demotion fails.
  */
-export function ifCurrent<Result>(
+export function ifRegionIsCurrent<Result>(
   context: OperationContext,
   read: Promise<Result>,
 ): Promise<Result> {

@@ -9,14 +9,14 @@ import type { GatewayThread, ThreadChannel } from '@kvstore/lifecycle';
 import { decodeQuota, type Quota, QUOTA_KIND, usedPercent } from '../../quotas/apply/index.ts';
 import type { EtcdKeyspace } from './keyspace.ts';
 
-const READ_MS = 2_000;
+const READ_TIMEOUT_MS = 2_000;
 
 export class SpaceAlarm {
   readonly #definitions: Definitions;
   readonly #keyspace: EtcdKeyspace;
   readonly #threads: ThreadChannel<Quota | undefined, boolean> | undefined;
-  #atRefusal: Quota | undefined;
-  #noting: Promise<void> | undefined;
+  #quotaAtRefusal: Quota | undefined;
+  #recordingRefusal: Promise<void> | undefined;
 
   /** `client` has no access checks. */
   constructor(client: KvClient, keyspace: EtcdKeyspace, thread?: GatewayThread) {
@@ -28,7 +28,7 @@ export class SpaceAlarm {
   }
 
   /** Reads the quota of the namespace, if it has one. The read needs no leader. */
-  async quota(timeoutMs = READ_MS): Promise<Quota | Failure | undefined> {
+  async quota(timeoutMs = READ_TIMEOUT_MS): Promise<Quota | Failure | undefined> {
     const { namespace, serializable } = this.#keyspace;
     const found = await this.#definitions.listIn(QUOTA_KIND, namespace, timeoutMs, serializable);
     return isFailure(found) ? found : found.map(decodeQuota)[0];
@@ -36,15 +36,15 @@ export class SpaceAlarm {
 
   /** Records that the quota has refused a write. */
   noteRefusal(): void {
-    this.#noting ??= this.quota().then((quota) => {
-      if (quota !== undefined && !isFailure(quota)) this.#atRefusal = quota;
-      this.#noting = undefined;
+    this.#recordingRefusal ??= this.quota().then((quota) => {
+      if (quota !== undefined && !isFailure(quota)) this.#quotaAtRefusal = quota;
+      this.#recordingRefusal = undefined;
     });
   }
 
   /** Throws `FailureException`. */
   async isOn(timeoutMs: number): Promise<boolean> {
-    await this.#noting;
+    await this.#recordingRefusal;
     const quota = orThrow(await this.quota(timeoutMs));
     const hasRefusal = await this.#anyThreadHasRefusal(quota);
     return quota !== undefined && (hasRefusal || usedPercent(quota) >= 100);
@@ -65,10 +65,10 @@ export class SpaceAlarm {
    * free space since the refusal.
    */
   async #hasRefusal(quota: Quota | undefined): Promise<boolean> {
-    await this.#noting;
-    if (quota === undefined || hasMoreRoom(quota, this.#atRefusal ?? quota))
-      this.#atRefusal = undefined;
-    return this.#atRefusal !== undefined;
+    await this.#recordingRefusal;
+    if (quota === undefined || hasMoreRoom(quota, this.#quotaAtRefusal ?? quota))
+      this.#quotaAtRefusal = undefined;
+    return this.#quotaAtRefusal !== undefined;
   }
 }
 

@@ -46,9 +46,9 @@ export function etcdSubjectOf(namespace: string, request: object, response: Leas
   const parameters = [
     ...Object.entries(PARAMETERS).map(([field, name]) => [
       name,
-      shown((request as Message)[field]),
+      toAuditValue((request as Message)[field]),
     ]),
-    ['lease', shown(response.ID ?? (response.leader ?? response).lease)],
+    ['lease', toAuditValue(response.ID ?? (response.leader ?? response).lease)],
     ['disarm', (request as Message)['action'] === AlarmAction.DEACTIVATE],
     ['ranges', ranges.length > 0 && ranges.slice(0, KEYS_MAX)],
     ['range_count', ranges.length > KEYS_MAX && ranges.length],
@@ -76,12 +76,16 @@ function keysOf(message: Message): string[] {
 function rangesOf(messages: readonly Message[]): object[] {
   return Object.entries(RANGE_OPERATIONS).flatMap(([field, operation]) =>
     (messages.flatMap((message) => message[field] ?? []) as Message[])
-      .map(({ key, range_end }) => ({ operation, key: shown(key), end: shown(range_end) }))
+      .map(({ key, range_end }) => ({
+        operation,
+        key: toAuditValue(key),
+        end: toAuditValue(range_end),
+      }))
       .filter(({ end }) => end),
   );
 }
 
-function shown(value: unknown): unknown {
+function toAuditValue(value: unknown): unknown {
   if (value instanceof Uint8Array) return shortText(value);
   return typeof value === 'bigint' && value !== 0n ? String(value) : value;
 }

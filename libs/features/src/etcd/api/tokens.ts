@@ -17,9 +17,9 @@ import { earlierLoginOf, ldapLoginOf, type LdapSession } from '@kvstore/service'
 import { crash } from '@kvstore/std';
 import type { AuthenticateRequest } from './messages.ts';
 
-const LIFE_MS = 3_600_000;
+const LIFETIME_MS = 3_600_000;
 /** Beyond this many cached tokens, the least recently used loses its extension. */
-const OPENED_MAX = 50_000;
+const CACHED_TOKENS_MAX = 50_000;
 /** A token in constant use is extended this often. */
 const EXTEND_MS = 1_000;
 /** The interval at which a token in use is broadcast to the other gateway threads. */
@@ -48,7 +48,7 @@ export class EtcdTokens {
   /** The second secret is accepted during a rotation. */
   readonly #secrets: readonly [Uint8Array, Uint8Array?];
   /** The decrypted tokens, in order of expiry. */
-  readonly #opened = new Map<string, Login>();
+  readonly #decrypted = new Map<string, Login>();
   readonly #threads: ThreadChannel<TokenUse> | undefined;
 
   constructor(secret: FrameSecret, thread?: GatewayThread) {
@@ -56,7 +56,7 @@ export class EtcdTokens {
     this.#threads = thread?.channel<TokenUse>('etcd tokens', ({ token, atMs }) => {
       const login = this.#loginOf(token);
       if (login !== undefined)
-        this.#extend(token, { ...login, sharedExpiryMs: atMs + LIFE_MS }, atMs);
+        this.#extend(token, { ...login, sharedExpiryMs: atMs + LIFETIME_MS }, atMs);
     });
   }
 
@@ -64,7 +64,7 @@ export class EtcdTokens {
     const login = encodeProof(proof);
     const salt = randomBytes(SALT_BYTES);
     const cipher = createCipheriv('aes-256-gcm', keyOf(this.#secrets[0], salt), NONCE);
-    const sealed = [cipher.update(`${nowMs + LIFE_MS},${login}`), cipher.final()];
+    const sealed = [cipher.update(`${nowMs + LIFETIME_MS},${login}`), cipher.final()];
     return Buffer.concat([salt, cipher.getAuthTag(), ...sealed]).toString('base64url');
   }
 
@@ -75,34 +75,35 @@ export class EtcdTokens {
   authorizationOf(token: string, nowMs = Date.now()): string {
     const login = this.#loginOf(token);
     if (login === undefined || login.expiresAtMs <= nowMs) return `Bearer ${token}`;
-    const isExtended = this.#opened.has(token) && login.expiresAtMs > nowMs + LIFE_MS - EXTEND_MS;
+    const isExtended =
+      this.#decrypted.has(token) && login.expiresAtMs > nowMs + LIFETIME_MS - EXTEND_MS;
     if (!isExtended) this.#extend(token, login, nowMs);
     return login.authorization;
   }
 
   #loginOf(token: string): Login | undefined {
-    let login = this.#opened.get(token);
-    for (const secret of this.#secrets) login ??= secret && this.#open(token, secret);
+    let login = this.#decrypted.get(token);
+    for (const secret of this.#secrets) login ??= secret && this.#decrypt(token, secret);
     return login;
   }
 
   #extend(token: string, { authorization, sharedExpiryMs }: Login, nowMs: number): void {
-    const expiryMs = nowMs + LIFE_MS;
+    const expiryMs = nowMs + LIFETIME_MS;
     const isDue = expiryMs - sharedExpiryMs >= SHARE_MS;
     if (isDue) this.#threads?.askOthers({ token, atMs: nowMs }).catch(crash);
-    this.#opened.delete(token);
-    this.#opened.set(token, {
+    this.#decrypted.delete(token);
+    this.#decrypted.set(token, {
       authorization,
       expiresAtMs: expiryMs,
       sharedExpiryMs: isDue ? expiryMs : sharedExpiryMs,
     });
-    for (const [oldest, { expiresAtMs }] of this.#opened) {
-      if (expiresAtMs > nowMs && this.#opened.size <= OPENED_MAX) break;
-      this.#opened.delete(oldest);
+    for (const [oldest, { expiresAtMs }] of this.#decrypted) {
+      if (expiresAtMs > nowMs && this.#decrypted.size <= CACHED_TOKENS_MAX) break;
+      this.#decrypted.delete(oldest);
     }
   }
 
-  #open(token: string, secret: Uint8Array): Login | undefined {
+  #decrypt(token: string, secret: Uint8Array): Login | undefined {
     const bytes = Buffer.from(token, 'base64url');
     if (bytes.length <= HEAD_BYTES || bytes.toString('base64url') !== token) return undefined;
     const decipher = createDecipheriv(
@@ -124,7 +125,7 @@ export class EtcdTokens {
 }
 
 function encodeProof(proof: Proof): string {
-  if ('password' in proof) return basicOf(proof);
+  if ('password' in proof) return basicAuthorization(proof);
   if ('passwordId' in proof) return `User,${proof.passwordId},${proof.name}`;
   return `Ldap,${JSON.stringify(proof)}`;
 }
@@ -140,6 +141,6 @@ function keyOf(secret: Uint8Array, salt: Uint8Array): Buffer {
   return Buffer.from(hkdfSync('sha256', secret, salt, 'kvstore etcd token', 32));
 }
 
-export function basicOf({ name, password }: AuthenticateRequest): string {
+export function basicAuthorization({ name, password }: AuthenticateRequest): string {
   return `Basic ${Buffer.from(`${name}:${password}`).toString('base64')}`;
 }

@@ -79,15 +79,19 @@ export function isCursor(text: string): boolean {
 
 /** `present`: the revision of the store, read after the text was received. */
 export function parseCursor(text: string, cluster: string, present: Revision): Cursor | Failure {
-  const [, of, digits, n, run, sent, next = ''] = TEXT.exec(text) ?? [];
+  const [, cursorCluster, digits, n, run, sent, next = ''] = TEXT.exec(text) ?? [];
   const revision = Number(digits) as Revision;
   const hasPlace = n !== undefined || run !== undefined;
-  if (!isCount(revision) || (hasPlace && of === undefined) || (n !== undefined && revision === 0)) {
+  if (
+    !isCount(revision) ||
+    (hasPlace && cursorCluster === undefined) ||
+    (n !== undefined && revision === 0)
+  ) {
     return invalid('is not a cursor: pass a page’s `next`, the id of a change, or a revision');
   }
-  if (of !== undefined && of !== cluster) {
+  if (cursorCluster !== undefined && cursorCluster !== cluster) {
     return invalid(
-      `is a cursor of the cluster ${of}, and this is ${cluster}: read the current keys, and continue after their revision`,
+      `is a cursor of the cluster ${cursorCluster}, and this is ${cluster}: read the current keys, and continue after their revision`,
     );
   }
   if (revision > present) {

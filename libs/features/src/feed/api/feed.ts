@@ -85,11 +85,11 @@ export class Feed {
   readonly #parts: FeedParts;
   readonly #range: FeedRange;
   readonly #prefix: Uint8Array;
-  readonly #idEnd: string;
+  readonly #idSuffix: string;
 
   /** `run` is the suffix that a sink adds to the ids of events. */
   constructor(parts: FeedParts, range: FeedRange, refusal: Refusal, run?: string) {
-    this.#idEnd = run === undefined ? '' : `-${run}`;
+    this.#idSuffix = run === undefined ? '' : `-${run}`;
     this.refusal = refusal;
     this.#parts = parts;
     this.#range = range;
@@ -100,8 +100,8 @@ export class Feed {
   async read(from: Cursor, limit = Infinity): Promise<Page | Failure> {
     try {
       const page = await (isInSnapshot(from)
-        ? this.#keys(from, limit)
-        : this.#changes(from, limit));
+        ? this.#readSnapshotPage(from, limit)
+        : this.#readChanges(from, limit));
       return (await this.refusal()) ?? page;
     } catch (error) {
       if (error instanceof FailureException) return error.failure;
@@ -109,7 +109,7 @@ export class Feed {
     }
   }
 
-  async #changes(from: Cursor, limit: number): Promise<Page> {
+  async #readChanges(from: Cursor, limit: number): Promise<Page> {
     const { client, clock, timers } = this.#parts;
     const at = { revision: (from.revision + 1) as Revision, taken: from.taken };
     const askedMs = clock.monotonicMs();
@@ -161,27 +161,30 @@ export class Feed {
     for (const change of changes) {
       const { modRevision } = change.record;
       if (modRevision !== revision) [revision, taken] = [modRevision, 0];
-      if (this.#has(change)) {
+      if (this.#isInRange(change)) {
         if (events.length === limit) {
           return { events, next: { revision: (revision - 1) as Revision, taken } };
         }
-        events.push(this.#eventOf(change, `${cluster}:${revision}:${taken}${this.#idEnd}`));
+        events.push(this.#eventOf(change, `${cluster}:${revision}:${taken}${this.#idSuffix}`));
       }
       taken += 1;
     }
     return { events, next: { revision: (next.revision - 1) as Revision, taken: next.taken } };
   }
 
-  #has({ namespace, key }: Change): boolean {
-    const only = this.#range.namespace;
+  #isInRange({ namespace, key }: Change): boolean {
+    const onlyNamespace = this.#range.namespace;
     const prefix = this.#prefix;
-    return only === '' || (namespace === only && sharesPrefix(key, prefix, prefix.length));
+    return (
+      onlyNamespace === '' ||
+      (namespace === onlyNamespace && sharesPrefix(key, prefix, prefix.length))
+    );
   }
 
   /** Reads a page of a snapshot. The `reset` event gets a page of its own. */
-  async #keys(from: Cursor, limit: number): Promise<Page> {
+  async #readSnapshotPage(from: Cursor, limit: number): Promise<Page> {
     const { run, sent, next: place } = from.snapshot as NonNullable<Cursor['snapshot']>;
-    const { namespace: only, prefix } = this.#range;
+    const { namespace: onlyNamespace, prefix } = this.#range;
     const idOf = (n: number) => `${clusterOf(this.#parts.client)}:${from.revision}:${run}.${n}`;
     const page = (events: readonly FeedEvent[], next: string): Page => ({
       events,
@@ -189,14 +192,14 @@ export class Feed {
       hasMore: true,
     });
     if (sent === 0) {
-      const range = { namespace: only, key: prefix, mod_revision: from.revision };
+      const range = { namespace: onlyNamespace, key: prefix, mod_revision: from.revision };
       return page([{ id: idOf(0), type: 'reset', ...range }], '');
     }
     // Read without a log time, which includes expired keys: their `expire` events follow the
     // snapshot.
     const at = { revision: from.revision, logTime: undefined };
     let { namespace, key } = readPlace(place);
-    if (only !== '') namespace = only;
+    if (onlyNamespace !== '') namespace = onlyNamespace;
     else if (namespace === '' || key.length === AFTER_ALL_KEYS.length) {
       const resumeAt = namespace === '' ? undefined : { namespace, key };
       const found = await this.#ask({ kind: 'namespaces', at, resumeAt });
@@ -221,7 +224,7 @@ export class Feed {
     const events = entries.map(({ key, record }, n) =>
       this.#eventOf({ namespace, key, record: record as Change['record'] }, idOf(sent + n)),
     );
-    const isLast = resumeAt === undefined && only !== '';
+    const isLast = resumeAt === undefined && onlyNamespace !== '';
     return page(events, isLast ? END : placeOf(namespace, resumeAt ?? AFTER_ALL_KEYS));
   }
 

@@ -18,7 +18,7 @@ export {
   holdsByName,
   type NamedContact,
 } from './holds.ts';
-export { compacted, noSink, rangeOf, sinkName, SinkRequest } from './sink-request.ts';
+export { compacted, throwSinkNotFound, rangeOf, sinkName, SinkRequest } from './sink-request.ts';
 export { destinationsOf, SinkWorker } from './sink-worker.ts';
 export {
   decodeSink,

@@ -3,7 +3,7 @@ import { Definitions, LINEARIZABLE } from '@kvstore/cluster-client';
 import { failure, FailureException, isFailure, orThrow } from '@kvstore/contract';
 import {
   clusterOf,
-  knownNamespace,
+  validatedNamespace,
   type OperationContext,
   refuseField,
   TimeLeft,
@@ -59,23 +59,23 @@ export class SinkRequest {
     return orThrow(parseCursor(after, clusterOf(this.#context.gateway.client), present));
   }
 
-  async find(name: string, by = this.stored): Promise<FoundDefinition | undefined> {
-    return orThrow(await by.get(sinkId(sinkName(name)), this.leftMs));
+  async find(name: string, definitions = this.stored): Promise<FoundDefinition | undefined> {
+    return orThrow(await definitions.get(sinkId(sinkName(name)), this.leftMs));
   }
 
   /** Updates the sink by compare-and-set. Nothing is written if `change` returns its argument. */
   async update(
     name: string,
-    by: Definitions,
+    definitions: Definitions,
     change: (sink: Sink) => Sink | Promise<Sink>,
   ): Promise<FoundDefinition> {
     for (let conflicts = 0; conflicts < CONFLICTS_MAX; conflicts++) {
-      const found = (await this.find(name)) ?? noSink(name);
+      const found = (await this.find(name)) ?? throwSinkNotFound(name);
       const sink = decodeSink(found);
       const changed = await change(sink);
       if (changed === sink) return found;
       const body = encodeSink(changed);
-      const done = await by.set(found.id, body, found.version, this.leftMs);
+      const done = await definitions.set(found.id, body, found.version, this.leftMs);
       if (isFailure(done) && done.code === 'CONDITION_FAILED') continue;
       return { ...found, body, version: orThrow(done).version };
     }
@@ -91,7 +91,7 @@ export class SinkRequest {
 export function rangeOf(request: { only_namespace: string; prefix: string }): FeedRange {
   const { only_namespace: namespace, prefix } = request;
   watchBoundOf('prefix', prefix);
-  return { namespace: namespace || prefix ? knownNamespace({ namespace }) : '', prefix };
+  return { namespace: namespace || prefix ? validatedNamespace({ namespace }) : '', prefix };
 }
 
 export function sinkName(name: string): string {
@@ -100,7 +100,7 @@ export function sinkName(name: string): string {
     : refuseField('with the name of a sink must match [a-z0-9][a-z0-9-]{0,31}');
 }
 
-export function noSink(name: string): never {
+export function throwSinkNotFound(name: string): never {
   throw new FailureException(failure('KEY_NOT_FOUND', `There is no sink ${name}.`));
 }
 

@@ -23,7 +23,7 @@ export const sinkKind: DefinitionKind = {
   restore: {
     pause: { pausedBody: restoredSink, claimMs: SINK_CLAIM_MS, warnings: pauseWarnings },
     setting: undefined,
-    isEquivalent: deliversAlike,
+    isEquivalent: hasSameDeliverySettings,
     check: undefined,
     remedies: {},
   },
@@ -39,10 +39,10 @@ export const sinkKind: DefinitionKind = {
   status: undefined,
 };
 
-function deliversAlike(inBackup: Uint8Array, inCluster: Uint8Array): boolean {
-  const old = settingsOf(inBackup);
-  const own = settingsOf(inCluster);
-  return DELIVERY_SETTINGS.every((name) => old[name] === own[name]);
+function hasSameDeliverySettings(inBackup: Uint8Array, inCluster: Uint8Array): boolean {
+  const backupSettings = settingsOf(inBackup);
+  const clusterSettings = settingsOf(inCluster);
+  return DELIVERY_SETTINGS.every((name) => backupSettings[name] === clusterSettings[name]);
 }
 
 /** Gateways write this part of the body: see `encodeSink`. */

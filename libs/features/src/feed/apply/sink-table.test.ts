@@ -81,7 +81,10 @@ test.each<[string, (store: TestMachine) => unknown]>([
       }),
     ],
   ],
-  ['of a recovery that has lost writes', ({ machine }) => machine.passOverLost(revision(1e9), 0)],
+  [
+    'of a recovery that has lost writes',
+    ({ machine }) => machine.skipLostEntries(revision(1e9), 0),
+  ],
   [
     'of a restore',
     (store) => store.run([{ kind: 'advance-revision', ...write, to: revision(1e9) }]),

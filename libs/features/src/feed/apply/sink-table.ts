@@ -52,8 +52,8 @@ export class SinkTable {
     const { logTime, featureLevel } = this.#keyspace;
     return this.all.flatMap(({ name, cursor, revisions, since }) => {
       if (since === undefined || revisions > HOLD_MAX.revisions) return [];
-      const isOfStandby = featureLevel >= MIRRORS_LEVEL && isHoldName(name);
-      return isOfStandby || since >= logTime - HOLD_MAX.ageMs ? cursor : [];
+      const isStandbySink = featureLevel >= MIRRORS_LEVEL && isHoldName(name);
+      return isStandbySink || since >= logTime - HOLD_MAX.ageMs ? cursor : [];
     });
   }
 

@@ -6,7 +6,7 @@ import { failure, type Failure, isFailure } from '@kvstore/contract';
 import {
   bytesOf,
   type Handler,
-  knownNamespace,
+  validatedNamespace,
   type OperationContext,
   refuseField,
   decodeKey,
@@ -30,7 +30,7 @@ import {
   parseField,
 } from '../apply/index-definition.ts';
 import { decodeIndexState, type IndexState } from '../apply/index-state.ts';
-import { indexName, indexNotFound, refusalOfKeys } from './index-lookup.ts';
+import { indexName, indexNotFound, checkIndexKeyAccess } from './index-lookup.ts';
 
 const BUILD_POLL_MS = 50;
 
@@ -44,7 +44,7 @@ export const add: Handler<'IndexAdd'> = async (request, context) => {
 
   // Read access is required, because whether a unique index can be built reveals something about
   // the values.
-  const refusal = await refusalOfKeys(context, id.namespace, spec);
+  const refusal = await checkIndexKeyAccess(context, id.namespace, spec);
   if (refusal !== undefined) return refusal;
 
   const existing = await definitions.get(id, context.timeoutMs);
@@ -57,12 +57,12 @@ export const add: Handler<'IndexAdd'> = async (request, context) => {
   if (isFailure(stored) && stored.code !== 'CONDITION_FAILED') return stored;
 
   const found = await waitForBuild(id, body, timeLeft, context);
-  return isFailure(found) ? found : answer(found, context);
+  return isFailure(found) ? found : replyWithWarnings(found, context);
 };
 
 export const get: Handler<'IndexGet'> = async (request, context) => {
   const found = await readIndex(idOf(request), context);
-  return isFailure(found) ? found : answer(found, context);
+  return isFailure(found) ? found : replyWithWarnings(found, context);
 };
 
 export const list: Handler<'IndexList'> = async (_request, context) => {
@@ -101,7 +101,7 @@ async function readIndex(
   return found ?? indexNotFound(id);
 }
 
-async function answer(found: FoundDefinition, context: OperationContext) {
+async function replyWithWarnings(found: FoundDefinition, context: OperationContext) {
   const index = await describeIndex(found, context);
   const warnings = await warningsOfDefinition(context.gateway.client, found);
   if (index.warning) warnings.push(index.warning);
@@ -109,7 +109,7 @@ async function answer(found: FoundDefinition, context: OperationContext) {
 }
 
 function idOf(request: RequestOf<'IndexGet'>): DefinitionId {
-  return indexId(knownNamespace(request), indexName(request.name));
+  return indexId(validatedNamespace(request), indexName(request.name));
 }
 
 function specOf({ prefix, fields, unique }: RequestOf<'IndexAdd'>): IndexSpec {
@@ -158,7 +158,7 @@ async function describeIndex(
     const warning = leavesOutAllKeys ? emptyIndexWarning(index.fields) : undefined;
     return { ...index, ready_revision: readyAt, left_out_keys: leftOut, warning };
   }
-  const mayReadKeys = (await refusalOfKeys(context, namespace, spec)) === undefined;
+  const mayReadKeys = (await checkIndexKeyAccess(context, namespace, spec)) === undefined;
   return { ...index, detail: describeFailedBuild(state, mayReadKeys) };
 }
 

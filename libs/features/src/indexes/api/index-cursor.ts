@@ -7,7 +7,7 @@ import type { RequestOf } from '@kvstore/api';
 import {
   decodeCursor,
   encodeCursor,
-  knownNamespace,
+  validatedNamespace,
   type Listing,
   unpinCursor,
 } from '@kvstore/service';
@@ -34,12 +34,12 @@ export function positionOf(request: Request): Pick<IndexQuery, 'at' | 'resumeAt'
 }
 
 /** The cursor of the request, changed to read the current revision. Throws `FailureException`. */
-export function presentIndexCursor(request: Request): string {
+export function unpinIndexCursor(request: Request): string {
   return unpinCursor(request.cursor, listingOf(request));
 }
 
 /** A cursor is not bound to the prefix: its position is valid for any prefix, and older gateways ignore prefixes. */
 function listingOf(request: Request): Listing {
   const { name, from, to, reverse, revision, eq } = request;
-  return ['index', knownNamespace(request), name, from, to, reverse, revision, ...eq];
+  return ['index', validatedNamespace(request), name, from, to, reverse, revision, ...eq];
 }

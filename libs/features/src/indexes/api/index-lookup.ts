@@ -13,7 +13,7 @@ import {
   ENTRY_BYTES,
   type Handler,
   keysWithPrefix,
-  knownNamespace,
+  validatedNamespace,
   type OperationContext,
   PageRoom,
   QueryRun,
@@ -83,7 +83,7 @@ async function pageOf(
     needsMore = !room.isFull || last.resumesOutside;
   } while (needsMore && resumeAt !== undefined && !run.isLate);
   const wouldRevealKey =
-    last.resumesOutside && (await refusalOfKeys(context, namespace, last.spec)) !== undefined;
+    last.resumesOutside && (await checkIndexKeyAccess(context, namespace, last.spec)) !== undefined;
   if (wouldRevealKey) {
     const detail = `Timed out searching the index ${name} for this prefix. Narrow the query with eq, from or to, lower the limit, or raise the timeout.`;
     throw new FailureException(failure('DEADLINE_EXCEEDED', detail));
@@ -110,7 +110,7 @@ export async function askIndex(
 }
 
 /** Returns a refusal unless the caller may list and read all keys of the index. */
-export function refusalOfKeys(
+export function checkIndexKeyAccess(
   { client }: OperationContext,
   namespace: string,
   { prefix }: IndexSpec,
@@ -184,7 +184,7 @@ function queryOf(request: RequestOf<'IndexQuery'>): IndexQuery {
   const revision = revisionOf(request.revision, 'revision');
   return {
     kind: 'index',
-    namespace: knownNamespace(request),
+    namespace: validatedNamespace(request),
     name: indexName(request.name),
     equal,
     from: from || undefined,

@@ -1,3 +1,3 @@
 /** The exports of the indexes feature for the gateway's protocol layers. */
-export { presentIndexCursor } from './index-cursor.ts';
+export { unpinIndexCursor } from './index-cursor.ts';
 export type { IndexPage } from './index-page.ts';

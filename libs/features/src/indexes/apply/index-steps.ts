@@ -70,7 +70,7 @@ export function stepIndexes(keyspace: Keyspace): void {
  * may violate such an index temporarily, during a resync or while they are older than the
  * definition. Such a violation must not fail the build.
  */
-function isCopy(keyspace: Keyspace, { state }: Index): boolean {
+function isMirroredIndex(keyspace: Keyspace, { state }: Index): boolean {
   return keyspace.features.isStandby() || state.isInherited === true;
 }
 
@@ -83,7 +83,7 @@ function buildPage(keyspace: Keyspace, index: Index): void {
   const indexes = keyspace.table(IndexTable);
   const { rows, expired, leased, leftOut, unreadable, next } = readPage(keyspace, index);
   for (const key of expired) keyspace.touch(index.namespace, key);
-  const failed = isCopy(keyspace, index)
+  const failed = isMirroredIndex(keyspace, index)
     ? undefined
     : (unreadable ??
       firstDuplicate(keyspace, index, rows) ??

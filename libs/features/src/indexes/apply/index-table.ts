@@ -63,12 +63,12 @@ export class IndexTable {
   }
 
   find(namespace: string, name: string): Index | undefined {
-    return this.#of(namespace).find((index) => index.name === name);
+    return this.#indexesIn(namespace).find((index) => index.name === name);
   }
 
   /** The first unique index of the namespace, in the order of names. */
   firstUnique(namespace: string): Index | undefined {
-    return this.#of(namespace).find(({ spec }) => spec.isUnique);
+    return this.#indexesIn(namespace).find(({ spec }) => spec.isUnique);
   }
 
   /** All indexes, in no particular order. */
@@ -80,7 +80,7 @@ export class IndexTable {
 
   /** Whether another index may be added to the namespace. */
   hasRoom(namespace: string): boolean {
-    return this.#of(namespace).length < INDEXES_PER_NAMESPACE_MAX;
+    return this.#indexesIn(namespace).length < INDEXES_PER_NAMESPACE_MAX;
   }
 
   /** Whether an index is being built, or rows are being removed. */
@@ -112,8 +112,8 @@ export class IndexTable {
     version: number,
     featureLevel: number,
   ): Index | undefined {
-    const present = this.find(id.namespace, id.name);
-    if (present && present.state.phase !== 'failed' && equalBytes(present.body, body)) {
+    const existing = this.find(id.namespace, id.name);
+    if (existing && existing.state.phase !== 'failed' && equalBytes(existing.body, body)) {
       return undefined;
     }
     this.delete(id);
@@ -134,7 +134,7 @@ export class IndexTable {
   delete({ namespace, name }: DefinitionId): void {
     const index = this.find(namespace, name);
     if (index === undefined) return;
-    const others = this.#of(namespace).filter((each) => each !== index);
+    const others = this.#indexesIn(namespace).filter((each) => each !== index);
     if (others.length === 0) this.#byNamespace.delete(namespace);
     else this.#byNamespace.set(namespace, others);
     this.#building.delete(index);
@@ -229,7 +229,7 @@ export class IndexTable {
     this.#dirty.clear();
   }
 
-  #of(namespace: string): readonly Index[] {
+  #indexesIn(namespace: string): readonly Index[] {
     return this.#byNamespace.get(namespace) ?? NO_INDEXES;
   }
 
@@ -239,7 +239,9 @@ export class IndexTable {
     const rows = rowsNamespace(state.id);
     const terms = new TermReader(spec.fields);
     const index = { namespace, name, body, spec, state, rows, terms };
-    const all = [...this.#of(namespace), index].toSorted((a, b) => (a.name < b.name ? -1 : 1));
+    const all = [...this.#indexesIn(namespace), index].toSorted((a, b) =>
+      a.name < b.name ? -1 : 1,
+    );
     this.#byNamespace.set(namespace, all);
     if (state.phase === 'building') this.#building.add(index);
     return index;

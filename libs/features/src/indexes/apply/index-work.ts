@@ -1,5 +1,5 @@
 /** Predicts the extra work that indexes add to writing or removing a key. */
-import { type KeyAtHand, scanWork } from '@kvstore/state-machine';
+import { type LoadedKey, scanWork } from '@kvstore/state-machine';
 import { needsReverse, type Row, termsOnlyIn } from './index-rows.ts';
 import { indexedOf } from './indexed-key.ts';
 import { reverseWork, rowsWork, termsWork } from './row-prices.ts';
@@ -9,7 +9,7 @@ import type { Indexable } from './terms.ts';
 const LOOKUP_WORK = 64;
 
 /** The work of writing `content` to the key, or of removing the key if `content` is undefined. */
-export function updateWork(at: KeyAtHand, content: Indexable | undefined): number {
+export function updateWork(at: LoadedKey, content: Indexable | undefined): number {
   let work = 0;
   for (const each of indexedOf(at)) {
     const after = each.nextRow(content);
@@ -24,7 +24,7 @@ export function updateWork(at: KeyAtHand, content: Indexable | undefined): numbe
  * The work of removing the key later, when it holds `content` (or its current value if `content` is
  * undefined).
  */
-export function removalWork(at: KeyAtHand, content: Indexable | undefined): number {
+export function removalWork(at: LoadedKey, content: Indexable | undefined): number {
   let work = 0;
   for (const each of indexedOf(at)) {
     if (!each.isMaintained) continue;

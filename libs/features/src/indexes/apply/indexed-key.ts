@@ -3,7 +3,7 @@
  * lazily, because they can take thousands of times the memory of the key, and a command that only
  * reads the key does not need them.
  */
-import { decodeRecord, type KeyAtHand, scanWork, type WorkMeter } from '@kvstore/state-machine';
+import { decodeRecord, type LoadedKey, scanWork, type WorkMeter } from '@kvstore/state-machine';
 import { assert } from '@kvstore/std';
 import { type IndexRows, needsReverse, type Row } from './index-rows.ts';
 import type { Index } from './index-state.ts';
@@ -26,7 +26,7 @@ export class IndexedKey {
   readonly index: Index;
   /** False if the build has not reached the key yet. A later step indexes it. */
   readonly isMaintained: boolean;
-  readonly #of: LookedUpKey;
+  readonly #lookup: LookedUpKey;
   #row: Row | undefined | 'unread' = 'unread';
   /** The last new value that was scanned, so that its checks and its write share one scan. */
   #next: { readonly content: Indexable; readonly row: Row | string | undefined } | undefined;
@@ -34,7 +34,7 @@ export class IndexedKey {
   constructor(index: Index, isMaintained: boolean, of: LookedUpKey) {
     this.index = index;
     this.isMaintained = isMaintained;
-    this.#of = of;
+    this.#lookup = of;
   }
 
   /** The stored row. Must be read before the rows of the key are written. */
@@ -45,13 +45,13 @@ export class IndexedKey {
 
   /** The key is maintained and has a value, but no term. */
   get isLeftOut(): boolean {
-    return this.isMaintained && this.#of.record !== undefined && this.row === undefined;
+    return this.isMaintained && this.#lookup.record !== undefined && this.row === undefined;
   }
 
   /** Like `rowFor`, for a new value of the key. */
   nextRowOrProblem(content: Indexable): Row | string | undefined {
     if (this.#next?.content !== content) {
-      this.#next = { content, row: rowFor(this.index, content, this.#of.work) };
+      this.#next = { content, row: rowFor(this.index, content, this.#lookup.work) };
     }
     return this.#next.row;
   }
@@ -63,7 +63,7 @@ export class IndexedKey {
   }
 
   #readRow(): Row | undefined {
-    const { rows, work, key, record } = this.#of;
+    const { rows, work, key, record } = this.#lookup;
     if (!this.isMaintained || record === undefined) return undefined;
     if (record === 'large') {
       const terms = rows.reverse(this.index.rows, key);
@@ -78,7 +78,7 @@ export class IndexedKey {
 }
 
 /** The indexes that cover a key, as found by `IndexTable.lookUp`. */
-export function indexedOf({ derived }: KeyAtHand): readonly IndexedKey[] {
+export function indexedOf({ derived }: LoadedKey): readonly IndexedKey[] {
   return (derived as readonly IndexedKey[] | undefined) ?? [];
 }
 

@@ -48,10 +48,10 @@ async function conflictWith(
   for (let pass = 0; pass < passes; pass++) {
     const terms = new Set<string>();
     for await (const key of restore.writtenKeys(prefix)) {
-      const own = reader.termsOf(key.record);
-      if (typeof own === 'string') return own;
+      const keyTerms = reader.termsOf(key.record);
+      if (typeof keyTerms === 'string') return keyTerms;
       if (!isUnique) continue;
-      for (const term of own) {
+      for (const term of keyTerms) {
         if (xxh32(term, 0) % passes !== pass) continue;
         if (terms.has(termText(term))) return 'two keys have the same value';
         terms.add(termText(term));
@@ -59,8 +59,11 @@ async function conflictWith(
     }
     if (terms.size === 0) continue;
     for await (const present of restore.presentKeys(indexed)) {
-      const held = present.stays ? reader.termsOf(present.record) : [];
-      if (typeof held !== 'string' && held.some((term) => terms.has(termText(term)))) {
+      const existingTerms = present.stays ? reader.termsOf(present.record) : [];
+      if (
+        typeof existingTerms !== 'string' &&
+        existingTerms.some((term) => terms.has(termText(term)))
+      ) {
         return 'its value belongs to a key that stays, outside the restored range or with a lease';
       }
     }

@@ -5,7 +5,7 @@ import { failure, isFailure } from '@kvstore/contract';
 import {
   count,
   type Handlers,
-  knownNamespace,
+  validatedNamespace,
   type OperationContext,
   refuseField,
   TimeLeft,
@@ -30,7 +30,7 @@ export const quotaHandlers: Pick<Handlers, `Quota${'List' | 'Get' | 'Set' | 'Del
   },
 
   QuotaGet: async (request, context) => {
-    const namespace = knownNamespace(request);
+    const namespace = validatedNamespace(request);
     const found = await definitionsOf(context).get(quotaId(namespace), context.timeoutMs);
     if (found === undefined) {
       return failure('KEY_NOT_FOUND', `The namespace ${namespace} has no quota.`);
@@ -39,7 +39,7 @@ export const quotaHandlers: Pick<Handlers, `Quota${'List' | 'Get' | 'Set' | 'Del
   },
 
   QuotaSet: async (request, context) => {
-    const id = quotaId(knownNamespace(request));
+    const id = quotaId(validatedNamespace(request));
     const { keys, bytes } = request;
     if (keys === undefined && bytes === undefined) {
       refuseField('keys or bytes is required: to remove both limits, delete the quota');
@@ -53,7 +53,7 @@ export const quotaHandlers: Pick<Handlers, `Quota${'List' | 'Get' | 'Set' | 'Del
   },
 
   QuotaDelete: async (request, context) => {
-    const id = quotaId(knownNamespace(request));
+    const id = quotaId(validatedNamespace(request));
     const done = await definitionsOf(context).delete(id, undefined, context.timeoutMs);
     return isFailure(done) ? done : { existed: done.existed };
   },

@@ -37,12 +37,12 @@ function warningOf(quota: Quota): string | undefined {
     return `The keys of the namespace ${namespace} are still being counted. Its quota is enforced once that is done.`;
   }
   const { keys: keysMax = Infinity, bytes: bytesMax = Infinity } = limits;
-  const above = [
+  const exceeded = [
     ...(keys > keysMax ? [`${keys} of ${keysMax} keys`] : []),
     ...(bytes > bytesMax ? [`${sizeText(bytes)} of ${sizeText(bytesMax)}`] : []),
   ];
-  if (above.length > 0) {
-    return `The namespace ${namespace} is above its quota, with ${above.join(' and ')}. Its data is kept and deletes still work, but writes that add to it are refused.`;
+  if (exceeded.length > 0) {
+    return `The namespace ${namespace} is above its quota, with ${exceeded.join(' and ')}. Its data is kept and deletes still work, but writes that add to it are refused.`;
   }
   const percent = usedPercent(quota);
   if (percent < WARNING_PERCENT) return undefined;

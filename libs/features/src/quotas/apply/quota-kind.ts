@@ -4,7 +4,7 @@ import { equalBytes } from '@kvstore/std';
 import { setQuota } from './counting.ts';
 import { QuotaTable } from './quota-table.ts';
 import { decodeQuotaLimits, invalidQuota, QUOTA_KIND } from './quota.ts';
-import { checkRoom } from './restore-check.ts';
+import { checkFitsQuota } from './restore-check.ts';
 
 export const quotaKind: DefinitionKind = {
   name: QUOTA_KIND,
@@ -19,7 +19,7 @@ export const quotaKind: DefinitionKind = {
     pause: undefined,
     setting: 'quotas',
     isEquivalent: equalBytes,
-    check: checkRoom,
+    check: checkFitsQuota,
     remedies: {
       [RejectCode.quotaExceeded]:
         'Raise the quota with `kvstore quota set`, or delete it, and restore again with `replace`.',

@@ -15,7 +15,7 @@ interface Usage {
   bytes: number;
 }
 
-export async function checkRoom(
+export async function checkFitsQuota(
   definition: FoundDefinition,
   restore: RestorePreview,
 ): Promise<RestoreObstacle | undefined> {
@@ -23,9 +23,9 @@ export async function checkRoom(
   const needed = { keys: 0, bytes: quota.uploadBytes };
   for await (const key of restore.writtenKeys(restore.prefix)) add(needed, key);
   if (needed.keys === 0) return undefined;
-  const staying = await stayingUsage(quota, restore);
+  const retained = await retainedUsage(quota, restore);
   for (const resource of ['keys', 'bytes'] as const) {
-    const after = staying[resource] + needed[resource];
+    const after = retained[resource] + needed[resource];
     const limit = quota.limits[resource] ?? Infinity;
     if (after <= limit) continue;
     return {
@@ -36,15 +36,15 @@ export async function checkRoom(
   return undefined;
 }
 
-async function stayingUsage(quota: Quota, restore: RestorePreview): Promise<Usage> {
+async function retainedUsage(quota: Quota, restore: RestorePreview): Promise<Usage> {
   // Why: a new quota does not know its usage yet, and may start rejecting writes during the
   // restore.
   if (quota.isCounting) {
-    const staying = { keys: 0, bytes: 0 };
+    const retained = { keys: 0, bytes: 0 };
     for await (const key of restore.presentKeys(new Uint8Array(0))) {
-      if (key.stays) add(staying, key);
+      if (key.stays) add(retained, key);
     }
-    return staying;
+    return retained;
   }
   const removed = { keys: 0, bytes: 0 };
   for await (const key of restore.presentKeys(restore.prefix)) {

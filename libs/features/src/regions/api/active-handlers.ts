@@ -1,7 +1,7 @@
 /** Shows and changes the active-active namespaces, and serves the other region. */
 import { LINEARIZABLE } from '@kvstore/cluster-client';
 import { failure, orThrow } from '@kvstore/contract';
-import { type Handler, knownNamespace, refuseField } from '@kvstore/service';
+import { type Handler, validatedNamespace, refuseField } from '@kvstore/service';
 import { presentQuery, SinkRequest } from '../../feed/api/index.ts';
 import { holdName, isHoldName } from '../../feed/apply/index.ts';
 import { addActive, removeActive } from '../worker/active/admin.ts';
@@ -26,7 +26,7 @@ export const list: Handler<'ActiveList'> = async (_request, context) => {
 
 export const add: Handler<'ActiveAdd'> = async (request, context) => {
   const { client, gateway, timeoutMs } = context;
-  const namespace = knownNamespace(request);
+  const namespace = validatedNamespace(request);
   orThrow(await client.refusalOfClusterWrite(timeoutMs));
   if (regionOf(context).failover !== undefined) return HAS_WITNESS;
   const state = await addActive(gateway.client, linkOf(context).peer, namespace, timeoutMs);
@@ -34,13 +34,13 @@ export const add: Handler<'ActiveAdd'> = async (request, context) => {
 };
 
 export const remove: Handler<'ActiveRemove'> = async (request, { client, gateway, timeoutMs }) => {
-  const namespace = knownNamespace(request);
+  const namespace = validatedNamespace(request);
   orThrow(await client.refusalOfClusterWrite(timeoutMs));
   return { existed: await removeActive(gateway.client, namespace) };
 };
 
 export const read: Handler<'ActiveRead'> = async (request, context) => {
-  const range = { namespace: knownNamespace(request), prefix: '' };
+  const range = { namespace: validatedNamespace(request), prefix: '' };
   await new SinkRequest(context).present(range);
   if (!isHoldName(holdName(request.cluster))) refuseField('cluster is not the id of a cluster');
   const room = new PageRoom(context.memory, context.timeoutMs);

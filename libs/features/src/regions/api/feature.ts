@@ -3,7 +3,7 @@ import type { ApiFeature, ApiHooks } from '@kvstore/service';
 import { expiryLimitOfWatches } from './expiry-limit.ts';
 import { failoverStatus } from './failover-status.ts';
 import { gateFirstWrites } from './first-write-gate.ts';
-import { activeHandlers, checkingRetries, mirrorHandlers } from './handlers.ts';
+import { activeHandlers, withRetryCheck, mirrorHandlers } from './handlers.ts';
 import { regionStatus } from './region-status.ts';
 import { RegionWorker } from './region-worker.ts';
 
@@ -27,12 +27,12 @@ export const regionsApi = {
     const region = workers.find(RegionWorker);
     if (region === undefined) return {};
     const { mirror, failover } = region;
-    const vet = (timeoutMs: number) => mirror.follower.monitor.beforeFirstWrite(timeoutMs);
+    const checkPeer = (timeoutMs: number) => mirror.follower.monitor.beforeFirstWrite(timeoutMs);
     return {
-      callersClient: failover?.client ?? gateFirstWrites(client, vet),
+      callersClient: failover?.client ?? gateFirstWrites(client, checkPeer),
       relatives: mirror.follower,
       watchExpiryLimit: expiryLimitOfWatches(region),
-      wrapHandler: checkingRetries,
+      wrapHandler: withRetryCheck,
       wrapEndpoint: (endpoint) => (call) => {
         const { ageMs } = mirror.follower;
         if (ageMs !== undefined) call.setHeader?.('kv-mirror-age', Math.ceil(ageMs / 1_000));

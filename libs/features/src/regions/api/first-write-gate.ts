@@ -6,21 +6,21 @@ import type { KvClient } from '@kvstore/cluster-client';
 import type { Failure } from '@kvstore/contract';
 import { TimeLeft } from '@kvstore/service';
 
-/** Each write waits for `vet`, until one such check has succeeded. */
+/** Each write waits for `checkPeer`, until one such check has succeeded. */
 export function gateFirstWrites(
   client: KvClient,
-  vet: (timeoutMs: number) => Promise<Failure | undefined>,
+  checkPeer: (timeoutMs: number) => Promise<Failure | undefined>,
 ): KvClient {
-  let isVetted = false;
-  const vetAndWrite: KvClient['write'] = async (request, timeoutMs, allowedBy) => {
-    const left = new TimeLeft(timeoutMs);
-    const refusal = await vet(timeoutMs);
+  let hasPassedCheck = false;
+  const checkAndWrite: KvClient['write'] = async (request, timeoutMs, allowedBy) => {
+    const timeLeft = new TimeLeft(timeoutMs);
+    const refusal = await checkPeer(timeoutMs);
     if (refusal !== undefined) return refusal;
-    isVetted = true;
-    return client.write(request, Math.max(left.ms, 1), allowedBy);
+    hasPassedCheck = true;
+    return client.write(request, Math.max(timeLeft.ms, 1), allowedBy);
   };
   return {
-    write: (...call) => (isVetted ? client.write(...call) : vetAndWrite(...call)),
+    write: (...call) => (hasPassedCheck ? client.write(...call) : checkAndWrite(...call)),
     get: (...call) => client.get(...call),
     query: (...call) => client.query(...call),
     watch: (...call) => client.watch(...call),

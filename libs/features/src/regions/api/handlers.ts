@@ -24,7 +24,7 @@ export const activeHandlers = {
  * Wraps a handler to reject retries that the other region may already have applied. Administrative
  * operations are exempt, because they are idempotent.
  */
-export function checkingRetries<Name extends HandlerName>(
+export function withRetryCheck<Name extends HandlerName>(
   name: Name,
   handler: Handler<Name>,
 ): Handler<Name> {

@@ -24,7 +24,7 @@ import { knownPeer } from '../worker/mirror/known-peer.ts';
 import type { MirrorLink } from '../worker/mirror/link.ts';
 import { demote, follow, mirrorState, promote } from '../worker/mirror/roles.ts';
 import { sharedRevision } from '../worker/mirror/shared-revision.ts';
-import { caught } from '../worker/mirror/store.ts';
+import { catchFailure } from '../worker/mirror/store.ts';
 import { differingSettings, type Setting } from '../worker/mirror/uncopied.ts';
 import { PageRoom } from '../worker/source/page-room.ts';
 import { readPage } from '../worker/source/read-page.ts';
@@ -37,7 +37,7 @@ export const status: Handler<'MirrorStatus'> = async (_request, context) => {
   const read = () => mirrorState(context.client, context.timeoutMs);
   const state = orThrow(await read());
   const hasAsked = await regionOf(context).mirror?.follower.monitor.beforeStatus(state);
-  return answer(hasAsked === true ? await read() : state, context);
+  return mirrorReply(hasAsked === true ? await read() : state, context);
 };
 
 export const followPeer: Handler<'MirrorFollow'> = async (
@@ -48,9 +48,9 @@ export const followPeer: Handler<'MirrorFollow'> = async (
   orThrow(await client.refusalOfClusterWrite(timeoutMs));
   // Following a source replaces all users, so the caller needs permission for the access rules.
   orThrow(await client.refusalOfQuery({ kind: 'access' }));
-  if (isDryRun) return compare(context);
+  if (isDryRun) return dryRunFollow(context);
   const options = { discards, isProtected: restoreAccess.isProtected, timeoutMs };
-  return answer(await follow(gateway.client, linkOf(context), options), context);
+  return mirrorReply(await follow(gateway.client, linkOf(context), options), context);
 };
 
 export const promoteStore: Handler<'MirrorPromote'> = async (request, context) => {
@@ -71,42 +71,45 @@ export const promoteStore: Handler<'MirrorPromote'> = async (request, context) =
           destinations: destinationsOf(context),
         })
       : planSwitch(gateway.client, linkOf(context).peer, state, options, destinationsOf(context));
-    return answer(state, context, await plan);
+    return mirrorReply(state, context, await plan);
   }
   if (force) {
     const how = { kind: incomplete ? 'incomplete' : 'forced' } as const;
-    return answerPromotion(await promote(gateway.client, how, timeoutMs), context);
+    return promotionReply(await promote(gateway.client, how, timeoutMs), context);
   }
   const left = new TimeLeft(timeoutMs);
   const promoted = orThrow(await switchOver(gateway.client, linkOf(context).peer, options));
   // Why: if this region is lost next, a forced promotion of the other region has to know of this
   // promotion.
   await failover?.untilPeerYields(left.ms / 2);
-  return answerPromotion(promoted, context);
+  return promotionReply(promoted, context);
 };
 
-export const demoteStore: Handler<'MirrorDemote'> = async ({ if_cluster: meant }, context) => {
+export const demoteStore: Handler<'MirrorDemote'> = async (
+  { if_cluster: expectedCluster },
+  context,
+) => {
   const { client, gateway, timeoutMs } = context;
   orThrow(await client.refusalOfClusterWrite(timeoutMs));
   const cluster = clusterOf(gateway.client);
-  if (meant !== '' && meant !== cluster) {
+  if (expectedCluster !== '' && expectedCluster !== cluster) {
     throw new FailureException(
       failure('CONDITION_FAILED', `Nothing was changed: this is the cluster ${cluster}.`),
     );
   }
-  return answer(await demote(gateway.client, timeoutMs), context);
+  return mirrorReply(await demote(gateway.client, timeoutMs), context);
 };
 
 export const read: Handler<'MirrorRead'> = async (request, context) => {
   const { client, gateway, restoreAccess, timeoutMs } = context;
   const range = rangeOf(request);
   const refusal = async (): Promise<Failure | undefined> => {
-    const ofKeys = await client.refusalOfQuery(presentQuery(range));
+    const keysRefusal = await client.refusalOfQuery(presentQuery(range));
     const isEdge = range.namespace !== '';
-    if (ofKeys !== undefined || isEdge) return ofKeys;
+    if (keysRefusal !== undefined || isEdge) return keysRefusal;
     // A standby also gets users and definitions, and holds history.
-    const ofUsers = await client.refusalOfQuery({ kind: 'access' });
-    return ofUsers ?? client.refusalOfStatus ?? client.refusalOfClusterWrite(timeoutMs);
+    const usersRefusal = await client.refusalOfQuery({ kind: 'access' });
+    return usersRefusal ?? client.refusalOfStatus ?? client.refusalOfClusterWrite(timeoutMs);
   };
   await new SinkRequest(context).present(range);
   orThrow(await refusal());
@@ -129,7 +132,7 @@ export function linkOf(context: OperationContext): MirrorLink {
 }
 
 /** The dry run of `MirrorFollow`. */
-async function compare(context: OperationContext) {
+async function dryRunFollow(context: OperationContext) {
   const { client, gateway, timeoutMs } = context;
   const state = orThrow(await mirrorState(client, timeoutMs));
   if (state.role !== 'demoted') {
@@ -146,7 +149,7 @@ async function compare(context: OperationContext) {
     accessSettings,
     timeoutMs,
   );
-  const { mirror } = await answer(state, context);
+  const { mirror } = await mirrorReply(state, context);
   const from = mirror.lost_from;
   const writes = from ? [`Writes from revision ${from} on may exist only here.`] : [];
   return {
@@ -167,16 +170,20 @@ function accessSettings(document: Uint8Array): Setting[] {
   ];
 }
 
-async function answerPromotion(promoted: MirrorState | Failure, context: OperationContext) {
-  const { mirror } = await answer(promoted, context);
-  const warnings = await caught(() =>
+async function promotionReply(promoted: MirrorState | Failure, context: OperationContext) {
+  const { mirror } = await mirrorReply(promoted, context);
+  const warnings = await catchFailure(() =>
     undeliverableSinks(context.gateway.client, destinationsOf(context)),
   );
   // The store is promoted, so a failure of this check must not fail the request.
   return { mirror: isFailure(warnings) ? mirror : withWarnings(mirror, warnings) };
 }
 
-async function answer(found: MirrorState | Failure, context: OperationContext, plan?: MirrorPlan) {
+async function mirrorReply(
+  found: MirrorState | Failure,
+  context: OperationContext,
+  plan?: MirrorPlan,
+) {
   const { gateway } = context;
   const state = orThrow(found);
   const shared = await sharedRevision(gateway.client, state);

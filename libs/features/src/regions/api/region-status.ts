@@ -27,8 +27,8 @@ async function documentsOf(context: OperationContext): Promise<ReplyOf<'Status'>
   const mayRead = client.refusalOfStatus === undefined && gateway.client.notReady === undefined;
   if (mayRead) {
     const timeout = delay(Math.min(timeoutMs, QUORUM_WAIT_MS), undefined, { ref: false });
-    const present = await Promise.race([follower.readDocuments(), timeout]);
-    if (present !== undefined && !isFailure(present)) return present;
+    const fresh = await Promise.race([follower.readDocuments(), timeout]);
+    if (fresh !== undefined && !isFailure(fresh)) return fresh;
   }
   return { mirror: follower.document, active: follower.active.documents };
 }

@@ -6,7 +6,7 @@ import { ActiveTable, PAIRS_PER_WRITE } from './active/active-table.ts';
 import { refusedAsActive } from './active/refusals.ts';
 import { FAILOVER_KIND, REGION_PEER } from './local-kinds.ts';
 import { applyMirrorStep, continueBacklog } from './mirror/mirror-apply.ts';
-import { applyMirrorControl, become } from './mirror/mirror-control.ts';
+import { applyMirrorControl, changeRole } from './mirror/mirror-control.ts';
 import { MirrorTable } from './mirror/mirror-table.ts';
 import { refusedByRole } from './mirror/read-only.ts';
 
@@ -44,8 +44,8 @@ export const regions: ApplyFeature = {
       pairsPerWrite: (namespace) => (active.isRunning(namespace) ? PAIRS_PER_WRITE : undefined),
       keyWritten: (namespace, key) => active.written(namespace, key),
       startedOver(cause) {
-        if (cause !== 'restore-from-files') mirror.startsOver();
-        else if (mirror.state.turn > 0) become(keyspace, { role: 'primary' });
+        if (cause !== 'restore-from-files') mirror.startNewLineage();
+        else if (mirror.state.turn > 0) changeRole(keyspace, { role: 'primary' });
         // A restore is a command, so `endEntry` follows and notices the new lineage.
         if (cause !== 'restore') active.stopAll();
       },

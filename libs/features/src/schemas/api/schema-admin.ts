@@ -4,7 +4,7 @@ import { Definitions } from '@kvstore/cluster-client';
 import { failure, FailureException, isFailure, orThrow, refuse } from '@kvstore/contract';
 import {
   type Handler,
-  knownNamespace,
+  validatedNamespace,
   type OperationContext,
   refuseField,
   TimeLeft,
@@ -29,7 +29,7 @@ const PREFIX_BYTES_MAX = 255;
 const SOURCE_LENGTH_MAX = 4 * SCHEMA_BYTES_MAX;
 const ATTEMPTS_MAX = 5;
 const TOO_LARGE = `The schema is too large: the limit is ${SCHEMA_BYTES_MAX / 1024} KiB without white space.`;
-const NONE_STAYS =
+const NONE_PERSISTS_WARNING =
   'The compatibility rule none also applies to later changes. To skip the comparison for one change only, keep the rule and use force.';
 const STOPS_OLD_STANDBYS =
   'Version 0.2.0 cannot enforce this schema. A standby of that version stops following until it is upgraded, or the schema is replaced.';
@@ -40,8 +40,8 @@ export const set: Handler<'SchemaSet'> = async (request, context) => {
   const denied = await context.client.refusalOfNeeds(needs, context.timeoutMs);
   if (denied !== undefined) return denied;
   const id = idOf(request);
-  const named = COMPATIBILITIES.find((each) => each === request.compatibility);
-  if (named === undefined && request.compatibility !== '') {
+  const requestedRule = COMPATIBILITIES.find((each) => each === request.compatibility);
+  if (requestedRule === undefined && request.compatibility !== '') {
     refuseField(`compatibility must be one of ${COMPATIBILITIES.join(', ')}`);
   }
   for (let attempt = 1; ; attempt++) {
@@ -60,7 +60,7 @@ export const set: Handler<'SchemaSet'> = async (request, context) => {
       const detail = `A condition does not hold: the schema has version ${version}, not ${request.if_version}.`;
       return failure('CONDITION_FAILED', detail, { extra: { version } });
     }
-    const compatibility = named ?? newest?.compatibility ?? 'backward';
+    const compatibility = requestedRule ?? newest?.compatibility ?? 'backward';
     const rule = request.force ? 'none' : compatibility;
     const previous = newest && { ...newest, compatibility: rule };
     const accepted = await vetted({ schema: request.schema, previous }, context, time);
@@ -110,7 +110,7 @@ export const get: Handler<'SchemaGet'> = async (request, context) => {
 };
 
 export const list: Handler<'SchemaList'> = async (request, context) => {
-  const namespace = knownNamespace(request);
+  const namespace = validatedNamespace(request);
   const all = await definitionsOf(context).listIn(SCHEMA_KIND, namespace, context.timeoutMs);
   return isFailure(all) ? all : { schemas: all.map(summaryOf) };
 };
@@ -128,7 +128,7 @@ export function idOf(request: {
   if (Buffer.byteLength(request.prefix) > PREFIX_BYTES_MAX) {
     refuseField(`prefix has more than ${PREFIX_BYTES_MAX} bytes, the limit for a schema`);
   }
-  return schemaId(knownNamespace(request), request.prefix);
+  return schemaId(validatedNamespace(request), request.prefix);
 }
 
 /** Returns at least one version. Throws `FailureException`. */
@@ -171,7 +171,7 @@ async function warningsOfChange(
 ): Promise<readonly string[]> {
   const warnings: string[] = [];
   const hadRule = before !== undefined && before.compatibility !== 'none';
-  if (hadRule && next.compatibility === 'none') warnings.push(NONE_STAYS);
+  if (hadRule && next.compatibility === 'none') warnings.push(NONE_PERSISTS_WARNING);
   const raisesDialect = next.dialect > 1 && (before?.dialect ?? 1) === 1;
   if (raisesDialect && (await heldCursor(gateway.client)) !== undefined) {
     warnings.push(STOPS_OLD_STANDBYS);

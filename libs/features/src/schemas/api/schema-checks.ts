@@ -9,7 +9,7 @@ import {
   DEFAULT_CONTENT_TYPE,
   encodeCursor,
   type Handler,
-  knownNamespace,
+  validatedNamespace,
   needsOfQuery,
   needsOfStatus,
   needsOfWrite,
@@ -103,7 +103,7 @@ export const validate: Handler<'SchemaValidate'> = async (request, context) => {
   const { value } = request;
   const put = {
     kind: 'put',
-    namespace: knownNamespace(request),
+    namespace: validatedNamespace(request),
     key: bytesOf(request.key),
     value,
     principal,

@@ -21,7 +21,7 @@ import {
   firstFailed,
   type FoundDefinition,
   mergePatch,
-  namesSchemas,
+  needsSchemaDigest,
   NO_SCHEMAS,
   partsOf,
   type Uploaded,
@@ -32,7 +32,7 @@ import { SCHEMA_KIND, schemaDigest } from '../apply/schema-digests.ts';
 import { PatchTurns } from './patch-turns.ts';
 import { hasStaleSchemas, type StaleSchemas } from './stale-schemas.ts';
 import { covers, type CurrentSchema, currentSchema } from './stored-schema.ts';
-import { LATE, until, Validator, type Verdict } from './validator.ts';
+import { VALIDATION_TIMED_OUT, until, Validator, type Verdict } from './validator.ts';
 import {
   ADDITION,
   COMPRESSED,
@@ -44,13 +44,13 @@ import {
 import { type Stage, WriteOrder } from './write-order.ts';
 
 /** The schemas of one namespace. */
-interface Known {
+interface NamespaceSchemas {
   readonly digest: number;
   readonly schemas: readonly CurrentSchema[];
 }
 
 /** A write, or an operation of a transaction, that stores a value. */
-type Storing = { readonly key: Uint8Array } & (
+type ValueWrite = { readonly key: Uint8Array } & (
   | ({ readonly kind: 'put' } & Pick<Content, 'value' | 'contentEncoding'>)
   | { readonly kind: 'add' | 'upload-begin' | 'put-upload' }
 );
@@ -58,11 +58,11 @@ type Storing = { readonly key: Uint8Array } & (
 type PatchRequest = Extract<WriteRequest, { readonly kind: 'patch' }>;
 type Finding = Violation | Failure | undefined;
 
-interface Judged {
+interface ValidationResult {
   readonly digest: number;
   readonly finding: Finding;
   /** The schemas for a patch whose validation is deferred until its turn. */
-  readonly deferred?: Known;
+  readonly deferred?: NamespaceSchemas;
 }
 
 /** Limits the retries after a change of schemas. Such changes are rare. */
@@ -73,7 +73,10 @@ export class ValidatedWrites {
   readonly validator = new Validator();
   readonly #client: KvClient;
   /** Has an entry for each namespace with schemas. The entry is a promise while they are being loaded. */
-  readonly #known = new Map<string, Known | Promise<Known | Failure>>();
+  readonly #cachedSchemas = new Map<
+    string,
+    NamespaceSchemas | Promise<NamespaceSchemas | Failure>
+  >();
   /** Keyed by `flowOf`. An entry exists only while a write is waiting. */
   readonly #orders = new Map<string, WriteOrder>();
   readonly #patchTurns = new PatchTurns();
@@ -84,14 +87,14 @@ export class ValidatedWrites {
 
   /** Makes one attempt, with the cached schemas. */
   write(request: WriteRequest, timeoutMs: number, allowedBy: number): Promise<WriteResult> {
-    const known = this.#known.get(request.namespace);
+    const known = this.#cachedSchemas.get(request.namespace);
     const isWaiting = this.#orders.size > 0 && this.#orders.has(flowOf(request));
     const needsOrdering = known !== undefined || isWaiting;
-    if (!namesSchemas(request.kind) || !needsOrdering) {
+    if (!needsSchemaDigest(request.kind) || !needsOrdering) {
       return this.#client.write(request, timeoutMs, allowedBy);
     }
     if (known !== undefined && 'digest' in known && !isWaiting && request.kind !== 'patch') {
-      if (coveredBy(known, storingOf(request)).length === 0) {
+      if (coveredBy(known, valueWritesOf(request)).length === 0) {
         return this.#client.write({ ...request, schemas: known.digest }, timeoutMs, allowedBy);
       }
     }
@@ -106,7 +109,7 @@ export class ValidatedWrites {
   ): Promise<WriteResult> {
     let result: WriteResult = refusal;
     for (let changes = 0; changes < CHANGES_MAX && hasStaleSchemas(result); changes++) {
-      const known = this.#known.get(request.namespace) ?? NONE;
+      const known = this.#cachedSchemas.get(request.namespace) ?? NONE;
       if ('digest' in known && known.digest !== result.outcome.actualVersion) {
         this.#reload(request.namespace);
       }
@@ -129,7 +132,7 @@ export class ValidatedWrites {
     const known = await this.#read(put.namespace, timeoutMs);
     if (isFailure(known)) return known;
     if (coveredBy(known, [put]).length === 0) return undefined;
-    const stage = await this.#judge(put, [put], known, endMs);
+    const stage = await this.#validateValues(put, [put], known, endMs);
     const { finding } = 'now' in stage ? stage.now : await stage.later;
     return isFailure(finding) ? finding : { violation: finding };
   }
@@ -138,13 +141,13 @@ export class ValidatedWrites {
     const flow = flowOf(request);
     const order = this.#orders.get(flow) ?? new WriteOrder();
     this.#orders.set(flow, order);
-    const known = this.#known.get(request.namespace) ?? NONE;
+    const known = this.#cachedSchemas.get(request.namespace) ?? NONE;
     const validation =
       request.kind === 'patch'
         ? deferPatch(request, known, endMs)
-        : this.#judge(request, storingOf(request), known, endMs);
+        : this.#validateValues(request, valueWritesOf(request), known, endMs);
     return new Promise((resolve, reject) => {
-      const send = (judged: Judged): Promise<void> | void => {
+      const send = (judged: ValidationResult): Promise<void> | void => {
         if (request.kind === 'patch' && judged.deferred !== undefined) {
           return this.#patch(request, judged.deferred, endMs, allowedBy).then(resolve, reject);
         }
@@ -161,7 +164,7 @@ export class ValidatedWrites {
 
   #patch(
     request: PatchRequest,
-    known: Known,
+    known: NamespaceSchemas,
     endMs: number,
     allowedBy: number,
   ): Promise<WriteResult> {
@@ -181,7 +184,7 @@ export class ValidatedWrites {
   /** Validates the patched value, and sends the patch on the condition that the key has not changed. */
   async #tryPatch(
     request: PatchRequest,
-    known: Known,
+    known: NamespaceSchemas,
     endMs: number,
     allowedBy: number,
   ): Promise<WriteResult> {
@@ -194,24 +197,24 @@ export class ValidatedWrites {
     const merged = applies ? mergePatch(entry, patch) : undefined;
     // If the patch cannot be merged, there is nothing to validate: the state machine refuses it for
     // the same reason.
-    const results: Storing[] =
+    const results: ValueWrite[] =
       merged?.kind === 'merged' ? [{ kind: 'put', key, value: merged.value }] : [];
-    const stage = await this.#judge(request, results, known, endMs);
+    const stage = await this.#validateValues(request, results, known, endMs);
     const judged = 'now' in stage ? stage.now : await stage.later;
     const validatedFor = entry?.modRevision ?? 0;
     return this.#send({ ...request, validatedFor }, judged, endMs, allowedBy);
   }
 
-  async #judge(
+  async #validateValues(
     request: WriteRequest,
-    values: readonly Storing[],
-    reading: Known | Promise<Known | Failure>,
+    values: readonly ValueWrite[],
+    reading: NamespaceSchemas | Promise<NamespaceSchemas | Failure>,
     endMs: number,
-  ): Promise<Stage<Judged>> {
+  ): Promise<Stage<ValidationResult>> {
     const known = 'digest' in reading ? reading : await until(endMs, reading);
     if (isFailure(known)) return { now: { digest: NO_SCHEMAS, finding: known } };
     const covered = coveredBy(known, values);
-    const judged = (verdicts: readonly Verdict[]): Judged => {
+    const judged = (verdicts: readonly Verdict[]): ValidationResult => {
       const at = verdicts.findIndex((verdict) => verdict !== undefined);
       const [verdict, first] = [verdicts[at], covered[at]];
       if (verdict === undefined || first === undefined) return { ...known, finding: undefined };
@@ -238,13 +241,13 @@ export class ValidatedWrites {
 
   async #send(
     request: WriteRequest,
-    { digest, finding }: Judged,
+    { digest, finding }: ValidationResult,
     endMs: number,
     allowedBy: number,
   ): Promise<WriteResult> {
     const leftMs = Math.floor(endMs - performance.now());
     if (isFailure(finding)) return finding;
-    if (leftMs < 1) return LATE;
+    if (leftMs < 1) return VALIDATION_TIMED_OUT;
     if (finding === undefined) {
       const named = digest === NO_SCHEMAS ? request : { ...request, schemas: digest };
       return this.#client.write(named, leftMs, allowedBy);
@@ -254,23 +257,23 @@ export class ValidatedWrites {
       return result.outcome.actualVersion === digest ? violationFailure(finding) : result;
     }
     // The last schema of the namespace may have been deleted.
-    const known = this.#known.get(request.namespace);
+    const known = this.#cachedSchemas.get(request.namespace);
     if (result.kind === 'decided' && known && 'digest' in known) this.#reload(request.namespace);
     return result;
   }
 
   #reload(namespace: string): void {
     const reading = this.#read(namespace, READ_MS).then((known) => {
-      if (isFailure(known) || known.digest === NO_SCHEMAS) this.#known.delete(namespace);
-      else this.#known.set(namespace, known);
+      if (isFailure(known) || known.digest === NO_SCHEMAS) this.#cachedSchemas.delete(namespace);
+      else this.#cachedSchemas.set(namespace, known);
       return known;
     });
     // An exception is reported by the writes that await this read.
-    reading.catch(() => this.#known.delete(namespace));
-    this.#known.set(namespace, reading);
+    reading.catch(() => this.#cachedSchemas.delete(namespace));
+    this.#cachedSchemas.set(namespace, reading);
   }
 
-  async #read(namespace: string, timeoutMs: number): Promise<Known | Failure> {
+  async #read(namespace: string, timeoutMs: number): Promise<NamespaceSchemas | Failure> {
     const found = await this.stored(namespace, timeoutMs);
     return isFailure(found)
       ? found
@@ -278,7 +281,7 @@ export class ValidatedWrites {
   }
 }
 
-const NONE: Known = { digest: NO_SCHEMAS, schemas: [] };
+const NONE: NamespaceSchemas = { digest: NO_SCHEMAS, schemas: [] };
 
 /**
  * The result of a patch depends on the writes before it. So under a schema its validation is
@@ -286,9 +289,9 @@ const NONE: Known = { digest: NO_SCHEMAS, schemas: [] };
  */
 async function deferPatch(
   { key }: PatchRequest,
-  reading: Known | Promise<Known | Failure>,
+  reading: NamespaceSchemas | Promise<NamespaceSchemas | Failure>,
   endMs: number,
-): Promise<Stage<Judged>> {
+): Promise<Stage<ValidationResult>> {
   const known = 'digest' in reading ? reading : await until(endMs, reading);
   if (isFailure(known)) return { now: { digest: NO_SCHEMAS, finding: known } };
   const judged = { digest: known.digest, finding: undefined };
@@ -301,7 +304,7 @@ function flowOf({ namespace, principal }: WriteRequest): string {
 }
 
 /** Includes both branches of a transaction, because only the state machine knows which one runs. */
-function storingOf(request: WriteRequest): readonly Storing[] {
+function valueWritesOf(request: WriteRequest): readonly ValueWrite[] {
   if (request.kind === 'transaction') {
     const operations = [...request.success, ...request.failure];
     return operations.flatMap((each) => {
@@ -320,7 +323,9 @@ function storingOf(request: WriteRequest): readonly Storing[] {
   return kind === 'put' || kind === 'put-upload' || kind === 'upload-begin' ? [request] : [];
 }
 
-function putOf(put: Extract<Storing, { kind: 'put' }> & { readonly uploaded?: Uploaded }): Storing {
+function putOf(
+  put: Extract<ValueWrite, { kind: 'put' }> & { readonly uploaded?: Uploaded },
+): ValueWrite {
   if (put.uploaded === undefined) return put;
   const { whole: value } = put.uploaded;
   return value && isSmall(value.length) ? { ...put, value } : { kind: 'put-upload', key: put.key };
@@ -331,10 +336,10 @@ function isSmall(bytes: number): boolean {
 }
 
 function coveredBy(
-  { schemas }: Known,
-  storing: readonly Storing[],
-): readonly (readonly [Storing, CurrentSchema])[] {
-  const covered: [Storing, CurrentSchema][] = [];
+  { schemas }: NamespaceSchemas,
+  storing: readonly ValueWrite[],
+): readonly (readonly [ValueWrite, CurrentSchema])[] {
+  const covered: [ValueWrite, CurrentSchema][] = [];
   for (const each of storing) {
     for (const schema of schemas) if (covers(schema, each.key)) covered.push([each, schema]);
   }

@@ -1,4 +1,4 @@
-import { LATE, Validator } from './validator.ts';
+import { VALIDATION_TIMED_OUT, Validator } from './validator.ts';
 
 const schema = { schema: JSON.stringify({ pattern: '^(a+)+$' }), dialect: 1 } as const;
 const ENDLESS = `${'a'.repeat(60)}!`;
@@ -27,5 +27,7 @@ test('a flood of slow values moves only its sender to the slow thread', async ()
 });
 
 test('a value whose request has timed out is dropped', async () => {
-  expect(await validate('three', ENDLESS, performance.now())).toEqual({ now: LATE });
+  expect(await validate('three', ENDLESS, performance.now())).toEqual({
+    now: VALIDATION_TIMED_OUT,
+  });
 });

@@ -28,7 +28,7 @@ export interface Job {
 /** Undefined if the value matches. A `Failure` means that the value was not validated. */
 export type Verdict = Mismatch | Failure | undefined;
 
-export const LATE = failure(
+export const VALIDATION_TIMED_OUT = failure(
   'DEADLINE_EXCEEDED',
   'The request timed out during validation. Nothing was changed.',
 );
@@ -40,7 +40,7 @@ const QUEUED_MAX = 100_000;
 const BATCH = { values: 512, bytes: 512 * 1024 } as const;
 const HEAP_MB = 128;
 
-const FULL = failure('OVERLOADED', 'Too many values are waiting for validation.', {
+const QUEUE_FULL = failure('OVERLOADED', 'Too many values are waiting for validation.', {
   retryAfterMs: 1_000,
 });
 const TOO_SLOW: Mismatch = {
@@ -51,19 +51,19 @@ const TOO_SLOW: Mismatch = {
 export class Validator {
   /** The number of unfinished values per flow that exceeded the first thread's time limit. */
   readonly #overruns = new Map<string, number>();
-  readonly #quick = new Lane(
+  readonly #quick = new ValidationThread(
     QUICK_MS,
     ({ flow }) => (this.#overruns.get(flow) ?? 0) < SLOW_VALUES_PER_FLOW,
-    ({ flow }) => this.#count(flow, 1),
+    ({ flow }) => this.#addOverruns(flow, 1),
   );
-  readonly #slow = new Lane(SLOW_MS);
+  readonly #slow = new ValidationThread(SLOW_MS);
 
   async validate(job: Job): Promise<Stage<Verdict>> {
     const verdict = await this.#quick.validate(job);
     if (typeof verdict !== 'string') return { now: verdict };
     const later = this.validateSlowly(job);
     return {
-      later: verdict === 'declined' ? later : later.finally(() => this.#count(job.flow, -1)),
+      later: verdict === 'declined' ? later : later.finally(() => this.#addOverruns(job.flow, -1)),
     };
   }
 
@@ -83,21 +83,21 @@ export class Validator {
     await Promise.all([this.#quick.close(), this.#slow.close()]);
   }
 
-  #count(flow: string, more: number): void {
+  #addOverruns(flow: string, more: number): void {
     const count = (this.#overruns.get(flow) ?? 0) + more;
     if (count === 0) this.#overruns.delete(flow);
     else this.#overruns.set(flow, count);
   }
 }
 
-/** The result of `work`, or `LATE` at `endMs`. */
+/** The result of `work`, or `VALIDATION_TIMED_OUT` at `endMs`. */
 export async function until<Result>(
   endMs: number,
   work: Promise<Result>,
 ): Promise<Result | Failure> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<Failure>((resolve) => {
-    timer = setTimeout(resolve, endMs - performance.now(), LATE);
+    timer = setTimeout(resolve, endMs - performance.now(), VALIDATION_TIMED_OUT);
   });
   try {
     return await Promise.race([work, late]);
@@ -106,15 +106,15 @@ export async function until<Result>(
   }
 }
 
-type LaneVerdict = Verdict | 'overrun' | 'declined';
+type ThreadVerdict = Verdict | 'overrun' | 'declined';
 
 interface Queued extends Job {
-  readonly settle: (verdict: LaneVerdict) => void;
+  readonly settle: (verdict: ThreadVerdict) => void;
   readonly fail: (error: unknown) => void;
 }
 
 /** A validation thread and its queue of values. The thread starts with the first task. */
-class Lane {
+class ValidationThread {
   readonly #limitMs: number;
   readonly #admits: (job: Job) => boolean;
   readonly #onOverrun: (job: Job) => void;
@@ -134,8 +134,8 @@ class Lane {
     this.#onOverrun = onOverrun;
   }
 
-  validate(job: Job): Promise<LaneVerdict> {
-    if (this.#queue.length >= QUEUED_MAX) return Promise.resolve(FULL);
+  validate(job: Job): Promise<ThreadVerdict> {
+    if (this.#queue.length >= QUEUED_MAX) return Promise.resolve(QUEUE_FULL);
     if (!this.#isDraining) setImmediate(() => void this.#drain().catch(crash));
     this.#isDraining = true;
     return new Promise((settle, fail) => this.#queue.push({ ...job, settle, fail }));
@@ -147,7 +147,7 @@ class Lane {
    */
   run<Reply>(task: Task, endMs = Infinity): Promise<Reply | Failure | undefined> {
     const done = this.#lastTask.then(async () => {
-      if (performance.now() >= endMs) return LATE;
+      if (performance.now() >= endMs) return VALIDATION_TIMED_OUT;
       const worker = (this.#worker ??= this.#start());
       worker.postMessage(task, task.kind === 'validate' ? [task.values.buffer] : []);
       try {
@@ -198,7 +198,7 @@ class Lane {
     for (const job of this.#queue) {
       if (batch.length === valuesMax || bytes >= BATCH.bytes) break;
       taken += 1;
-      if (job.endMs <= nowMs || this.#isClosed) job.settle(LATE);
+      if (job.endMs <= nowMs || this.#isClosed) job.settle(VALIDATION_TIMED_OUT);
       else if (!this.#admits(job)) job.settle('declined');
       else {
         batch.push(job);

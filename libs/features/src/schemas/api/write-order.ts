@@ -22,7 +22,7 @@ export class WriteOrder {
   /** Resolves when the last write has been sent or set aside. */
   #last: Promise<void> | undefined;
   /** One promise per key, which resolves when the key's last set-aside write has been sent. */
-  readonly #aside = new Map<string, Promise<void>>();
+  readonly #setAsideByKey = new Map<string, Promise<void>>();
 
   get isEmpty(): boolean {
     return this.#waiting === 0;
@@ -38,26 +38,28 @@ export class WriteOrder {
     send: (result: Result) => Promise<void> | void,
   ): Promise<void> {
     const before = this.#last;
-    const turn = signal();
+    const turn = createLatch();
     this.#last = turn.passed;
     this.#waiting += 1;
     try {
       const stage = await validation;
       await before;
-      if ('now' in stage && this.#aside.size === 0) return void send(stage.now)?.catch(crash);
+      if ('now' in stage && this.#setAsideByKey.size === 0)
+        return void send(stage.now)?.catch(crash);
       const keys = keysOf(request);
       const earlier = keys.includes(ANY_KEY)
-        ? [...this.#aside.values()]
-        : [...keys, ANY_KEY].flatMap((key) => this.#aside.get(key) ?? []);
+        ? [...this.#setAsideByKey.values()]
+        : [...keys, ANY_KEY].flatMap((key) => this.#setAsideByKey.get(key) ?? []);
       if ('now' in stage && earlier.length === 0) return void send(stage.now)?.catch(crash);
-      const sent = signal();
-      for (const key of keys) this.#aside.set(key, sent.passed);
+      const sent = createLatch();
+      for (const key of keys) this.#setAsideByKey.set(key, sent.passed);
       turn.pass();
       try {
         const [result] = await Promise.all(['now' in stage ? stage.now : stage.later, ...earlier]);
         await send(result);
       } finally {
-        for (const key of keys) if (this.#aside.get(key) === sent.passed) this.#aside.delete(key);
+        for (const key of keys)
+          if (this.#setAsideByKey.get(key) === sent.passed) this.#setAsideByKey.delete(key);
         sent.pass();
       }
     } finally {
@@ -67,7 +69,7 @@ export class WriteOrder {
   }
 }
 
-function signal(): { readonly passed: Promise<void>; readonly pass: () => void } {
+function createLatch(): { readonly passed: Promise<void>; readonly pass: () => void } {
   let pass = (): void => undefined;
   const passed = new Promise<void>((resolve) => (pass = resolve));
   return { passed, pass };

@@ -14,7 +14,7 @@ import {
   type Definition,
   type DefinitionTable,
   EXEMPT,
-  namesSchemas,
+  needsSchemaDigest,
   NO_SCHEMAS,
   RejectCode,
   type Rejected,
@@ -69,7 +69,7 @@ export class SchemaDigests {
   refusal(command: Write & { readonly kind: string }, revision: Revision): Rejected | undefined {
     const { kind, namespace, schemas = NO_SCHEMAS } = command;
     const version = this.#digests.get(namespace) ?? NO_SCHEMAS;
-    if (schemas === version || schemas === EXEMPT || !namesSchemas(kind)) return undefined;
+    if (schemas === version || schemas === EXEMPT || !needsSchemaDigest(kind)) return undefined;
     const detail = `the schemas of the namespace ${namespace} have changed`;
     const actual = { modRevision: 0 as Revision, version };
     return rejected(RejectCode.schemasChanged, revision, detail, actual);

@@ -30,7 +30,7 @@ export function readJson(bytes: Uint8Array, what: string): { readonly json: Json
     const [, place] = /\((line \d+ column \d+)\)$/.exec(error.message) ?? [];
     return refusal(place === undefined ? 'is not JSON' : `is not JSON: see ${place}`);
   }
-  const excess = excessOf(json, DEPTH_MAX);
+  const excess = exceededLimit(json, DEPTH_MAX);
   if (excess !== undefined) return refusal(excess);
   const repeated = repeatedName(text);
   if (repeated === undefined) return { json: withLargeIntegers(json, text) };
@@ -72,12 +72,12 @@ export function hasMember(json: Json | undefined, test: (name: string) => boolea
   return Object.entries(json).some(([name, each]) => test(name) || hasMember(each, test));
 }
 
-function excessOf(json: Json | undefined, levels: number): string | undefined {
+function exceededLimit(json: Json | undefined, levels: number): string | undefined {
   if (json === Infinity || json === -Infinity) return 'has a number beyond the range of a double';
   if (typeof json !== 'object' || json === null) return undefined;
   if (levels === 0) return `has more than ${DEPTH_MAX} levels`;
   for (const each of Object.values(json)) {
-    const excess = excessOf(each, levels - 1);
+    const excess = exceededLimit(each, levels - 1);
     if (excess !== undefined) return excess;
   }
   return undefined;

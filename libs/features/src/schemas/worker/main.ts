@@ -31,7 +31,7 @@ const compiled = new Map<string, Compiled>();
 let compiledCharacters = 0;
 
 parentPort?.on('message', (task: Task) => {
-  parentPort?.postMessage(task.kind === 'vet' ? vetInTime(task) : validate(task), []);
+  parentPort?.postMessage(task.kind === 'vet' ? vetWithTimeout(task) : validate(task), []);
 });
 
 function validate({ limitMs, schemas, values, items }: ValidateTask): Validated {
@@ -41,7 +41,7 @@ function validate({ limitMs, schemas, values, items }: ValidateTask): Validated 
   let stopped = { at: -1, attempts: 0, cpuMs: 0 };
   while (verdicts.length < items.length) {
     const before = process.threadCpuUsage();
-    const isDone = within(limitMs + SLICE_MS, () => {
+    const isDone = runWithTimeout(limitMs + SLICE_MS, () => {
       const endMs = performance.now() + SLICE_MS;
       do {
         const { schema, start, end } = items[verdicts.length] as ValidateTask['items'][number];
@@ -60,12 +60,12 @@ function validate({ limitMs, schemas, values, items }: ValidateTask): Validated 
   return verdicts;
 }
 
-function vetInTime(task: VetTask): Vetted {
+function vetWithTimeout(task: VetTask): Vetted {
   let vetted: Vetted = {
     kind: 'invalid',
     why: `it takes more than ${VET_MS} ms to compile and to compare`,
   };
-  within(VET_MS, () => {
+  runWithTimeout(VET_MS, () => {
     vetted = vet(task);
   });
   return vetted;
@@ -85,7 +85,7 @@ function compiledFor(source: SchemaSource): Validate {
 }
 
 /** Runs `work`. Returns false if it times out or overflows the stack. */
-function within(timeout: number, work: () => void): boolean {
+function runWithTimeout(timeout: number, work: () => void): boolean {
   try {
     sandbox['work'] = work;
     callWork.runInContext(sandbox, { timeout });

@@ -18,7 +18,7 @@ import type { Sample } from './block.ts';
 export const HOUR_MS = 3_600_000;
 export const TIME_END_MS = Limits.seriesTimeEndMs;
 
-const MARK = '/@samples/';
+const SAMPLES_SEPARATOR = '/@samples/';
 const NAME_BYTES_MAX = 256;
 const DIGEST_LENGTH = 16;
 /** `length` is the number of characters of an ISO 8601 time that identify the period. */
@@ -41,8 +41,9 @@ export function prefixOf(name: string): string {
   if (bytes === 0 || bytes > NAME_BYTES_MAX) {
     refuseField(`name has ${bytes} bytes: a series name must have 1 to ${NAME_BYTES_MAX}`);
   }
-  if (`${name}/`.includes(MARK)) refuseField(`name has ${MARK.slice(0, -1)}, which is reserved`);
-  return name + MARK;
+  if (`${name}/`.includes(SAMPLES_SEPARATOR))
+    refuseField(`name has ${SAMPLES_SEPARATOR.slice(0, -1)}, which is reserved`);
+  return name + SAMPLES_SEPARATOR;
 }
 
 export function blockKey(prefix: string, span: Span, block: Uint8Array): string {

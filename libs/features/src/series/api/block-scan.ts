@@ -10,7 +10,7 @@ import {
 import { assert, DecodeError } from '@kvstore/std';
 import { blockKey, HOUR_MS, keyRanges, periodStart, TIME_END_MS } from './block-key.ts';
 import { BlockReader } from './block.ts';
-import { type Block, BLOCK_BYTES, foreignKey } from './merge.ts';
+import { type Block, BLOCK_BYTES, invalidBlockError } from './merge.ts';
 import type { TimeRange } from './time-range.ts';
 
 export interface StoredBlock extends Block {
@@ -116,5 +116,5 @@ function blockOf(prefix: string, item: RangeItems): StoredBlock {
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
   }
-  throw foreignKey(key);
+  throw invalidBlockError(key);
 }

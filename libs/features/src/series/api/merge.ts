@@ -69,17 +69,17 @@ export class Merge {
     for (let block = heap[0]; block?.samples.time === time; block = heap[0]) {
       if (!isReplaced) this.#ties.push(block.samples.value);
       isReplaced ||= !block.samples.keepsOthers;
-      if (this.#advance(block)) this.#sink(block);
+      if (this.#advance(block)) this.#siftDown(block);
       else {
         this.#heldBytes -= block.bytes + BLOCK_BYTES;
         const last = heap.pop() as Block;
-        if (last !== block) this.#sink(last);
+        if (last !== block) this.#siftDown(last);
       }
     }
   }
 
   /** Replaces the root of the heap with the block, and sifts it down. */
-  #sink(block: Block): void {
+  #siftDown(block: Block): void {
     const heap = this.#heap;
     let at = 0;
     for (let child = 1; child < heap.length; at = child, child = 2 * at + 1) {
@@ -102,7 +102,7 @@ export function nextSample({ key, samples }: Block): boolean {
   try {
     return samples.next();
   } catch (error) {
-    throw error instanceof DecodeError ? foreignKey(key) : error;
+    throw error instanceof DecodeError ? invalidBlockError(key) : error;
   }
 }
 
@@ -115,7 +115,7 @@ function isBefore(a: Block, b: Block): boolean {
   return order === 0 ? a.key > b.key : order < 0;
 }
 
-export function foreignKey(key: string): FailureException {
+export function invalidBlockError(key: string): FailureException {
   const what = `The key ${JSON.stringify(key)} belongs to the series, but its value was not written by an append`;
   const detail = `${what}. Restore its previous value, or delete it.`;
   return new FailureException(failure('CONDITION_FAILED', detail, { extra: { key } }));

@@ -32,7 +32,7 @@ import {
   hasGap,
   isAhead,
   isInSnapshot,
-  noSink,
+  throwSinkNotFound,
   type Page,
   presentQuery,
   PULL,
@@ -55,19 +55,19 @@ const MOVED =
 export const changes: Handler<'Changes'> = async (request, context) => {
   checkLimits(request);
   const { after, sink: name } = request;
-  const steps = new SinkRequest(context);
+  const sinkRequest = new SinkRequest(context);
   const wait = new TimeLeft(request.wait_seconds * 1_000);
-  const sink = name === '' ? undefined : await pullSink(request, steps, context);
+  const sink = name === '' ? undefined : await pullSink(request, sinkRequest, context);
   const range = sink?.settings ?? rangeOf(request);
-  const present = await steps.present(range);
+  const present = await sinkRequest.present(range);
   const refusal = accessCheck(range, sink, context);
   orThrow(await refusal());
 
-  const given = after === '' ? undefined : steps.cursor(after, present);
+  const requestedCursor = after === '' ? undefined : sinkRequest.cursor(after, present);
   const start =
     sink === undefined
-      ? { from: given ?? cursorAfter(present), run: undefined }
-      : await acknowledge(name, given, steps);
+      ? { from: requestedCursor ?? cursorAfter(present), run: undefined }
+      : await acknowledge(name, requestedCursor, sinkRequest);
   const region = regionOf(context);
   const { client } = context.gateway;
   const parts = {
@@ -80,9 +80,9 @@ export const changes: Handler<'Changes'> = async (request, context) => {
   const limit = request.limit || LIMIT_MAX;
   const read = () => {
     const feed = new Feed(parts, range, refusal, start.run);
-    return readPage(feed, { from: start.from, present, limit, wait }, steps, context);
+    return readPage(feed, { from: start.from, present, limit, wait }, sinkRequest, context);
   };
-  const timeoutMs = steps.leftMs + Math.max(wait.ms, 0);
+  const timeoutMs = sinkRequest.leftMs + Math.max(wait.ms, 0);
   const page = orThrow(
     await context.memory.read(read, ({ events }) => footprint(events), timeoutMs),
   );
@@ -127,7 +127,7 @@ interface PageRequest {
 async function readPage(
   feed: Feed,
   { from, present, limit, wait }: PageRequest,
-  steps: SinkRequest,
+  sinkRequest: SinkRequest,
   { call, gateway, timeoutMs }: OperationContext,
 ): Promise<Page> {
   let page: Page = { events: [], next: from };
@@ -140,7 +140,7 @@ async function readPage(
     // cursor.
     if (wasInSnapshot && !isInSnapshot(page.next)) break;
     if (call.hasLeft() || gateway.stopping.aborted) break;
-    isCatchingUp = hasMore(page, present) && steps.leftMs >= timeoutMs / 2;
+    isCatchingUp = hasMore(page, present) && sinkRequest.leftMs >= timeoutMs / 2;
   }
   return page;
 }
@@ -171,18 +171,18 @@ async function withValue(event: FeedEvent, context: OperationContext): Promise<F
 
 async function pullSink(
   { sink: name, only_namespace: namespace, prefix }: RequestOf<'Changes'>,
-  steps: SinkRequest,
+  sinkRequest: SinkRequest,
   { client }: OperationContext,
 ): Promise<Sink> {
   if (namespace || prefix)
     refuseField('sink has its own namespace and prefix: omit them from the request');
-  const found = await steps.find(name);
+  const found = await sinkRequest.find(name);
   const sink = found && decodeSink(found);
-  const denied = await client.refusalOfClusterWrite(steps.leftMs);
+  const denied = await client.refusalOfClusterWrite(sinkRequest.leftMs);
   const isReader =
     denied?.code === 'PERMISSION_DENIED' && sink?.settings.reader === client.principal;
   if (!isReader) orThrow(denied);
-  if (sink === undefined) return noSink(name);
+  if (sink === undefined) return throwSinkNotFound(name);
   const { destination } = sink.settings;
   if (destination !== PULL) {
     throw new FailureException(
@@ -196,9 +196,9 @@ async function pullSink(
 }
 
 /** Moves the cursor of the sink forward, never back. Returns where the page begins. */
-async function acknowledge(name: string, after: Cursor | undefined, steps: SinkRequest) {
-  const { oldest, revision } = await steps.history();
-  const found = await steps.update(name, steps.stored, (before) => {
+async function acknowledge(name: string, after: Cursor | undefined, sinkRequest: SinkRequest) {
+  const { oldest, revision } = await sinkRequest.history();
+  const found = await sinkRequest.update(name, sinkRequest.stored, (before) => {
     if (before.mode !== 'active') {
       throw new FailureException(
         failure('CONDITION_FAILED', `The sink ${name} is paused: see \`kvstore sink list\`.`),
@@ -210,7 +210,7 @@ async function acknowledge(name: string, after: Cursor | undefined, steps: SinkR
     if (sink.settings.onGap === 'resync') return resynced(sink, revision, Date.now());
     return compacted(`The sink ${name} is lost. ${gapText(name, sink, oldest)}`, oldest);
   });
-  await recordRead(found, steps);
+  await recordRead(found, sinkRequest);
   const { cursor, run } = decodeSink(found);
   const isNewSnapshot = isInSnapshot(cursor) && cursor.snapshot?.run !== after?.snapshot?.run;
   return { from: isNewSnapshot ? cursor : (after ?? cursor), run };

@@ -15,19 +15,19 @@ const UNREAD_AFTER_MS = 180_000;
  * Stores the time of a read. If that write is rejected, for example on a full disk, the read still
  * succeeds and the next read retries.
  */
-export async function recordRead(found: FoundDefinition, steps: SinkRequest): Promise<void> {
+export async function recordRead(found: FoundDefinition, sinkRequest: SinkRequest): Promise<void> {
   const sink = decodeSink(found);
-  const nowMs = steps.logTimeMs;
+  const nowMs = sinkRequest.logTimeMs;
   if (Math.abs(nowMs - (sink.readAt ?? 0)) < RECORD_EVERY_MS) return;
   const body = encodeSink({ ...sink, readAt: nowMs });
-  await steps.stored.set(found.id, body, found.version, Math.ceil(steps.leftMs / 4));
+  await sinkRequest.stored.set(found.id, body, found.version, Math.ceil(sinkRequest.leftMs / 4));
 }
 
 /**
  * Returns a warning for a pull sink that nobody reads. Returns undefined if the sink has a reader
  * or needs none, such as a sink that retains history for a standby.
  */
-export function unreadText(
+export function noReaderWarning(
   name: string,
   { settings, readAt = 0 }: Sink,
   logTimeMs: number,

@@ -18,7 +18,7 @@ import {
   hasGap,
   isPausedByRollback,
   movedTo,
-  noSink,
+  throwSinkNotFound,
   ownerOf,
   PULL,
   rangeOf,
@@ -36,11 +36,11 @@ const SINKS_MAX = 100;
 const READER_LENGTH_MAX = 255;
 
 export const add: Handler<'SinkAdd'> = async (request, context) => {
-  const steps = await allowedToChange(context);
+  const sinkRequest = await authorizeChange(context);
   const id = sinkId(sinkName(request.name));
   const settings = settingsOf(request, destinationsOf(context));
-  const present = await steps.present(settings);
-  const all = orThrow(await steps.stored.list(SINK_KIND, steps.leftMs));
+  const present = await sinkRequest.present(settings);
+  const all = orThrow(await sinkRequest.stored.list(SINK_KIND, sinkRequest.leftMs));
   let found = all.find((each) => each.id.name === id.name);
   if (found === undefined) {
     if (all.length >= SINKS_MAX) {
@@ -49,48 +49,56 @@ export const add: Handler<'SinkAdd'> = async (request, context) => {
       );
     }
     const { after, snapshot } = settings;
-    const cursor = after === '' ? cursorAfter(present) : await readableCursor(steps, after);
+    const cursor = after === '' ? cursorAfter(present) : await readableCursor(sinkRequest, after);
     const sink: Sink = { mode: 'active', cursor, settings, owner: ownerOf(context.client) };
     const body = encodeSink(snapshot ? fromSnapshot(sink, present) : sink);
-    const done = await steps.guarded.set(id, body, 0, steps.leftMs);
+    const done = await sinkRequest.guarded.set(id, body, 0, sinkRequest.leftMs);
     if (isFailure(done) && done.code !== 'CONDITION_FAILED') return done;
-    found = (await steps.find(id.name)) ?? noSink(id.name);
+    found = (await sinkRequest.find(id.name)) ?? throwSinkNotFound(id.name);
   }
   if (!isDeepStrictEqual(decodeSink(found).settings, settings)) {
     const detail = `There is a sink ${id.name} with other settings. Remove it first, or choose another name.`;
     throw new FailureException(failure('CONDITION_FAILED', detail));
   }
-  return answerToStart(found, steps, context);
+  return startedSinkReply(found, sinkRequest, context);
 };
 
 export const get: Handler<'SinkGet'> = async ({ name }, context) => {
-  const steps = new SinkRequest(context);
-  return answer((await steps.find(name, steps.guarded)) ?? noSink(name), steps, context);
+  const sinkRequest = new SinkRequest(context);
+  return sinkReply(
+    (await sinkRequest.find(name, sinkRequest.guarded)) ?? throwSinkNotFound(name),
+    sinkRequest,
+    context,
+  );
 };
 
 export const list: Handler<'SinkList'> = async (_request, context) => {
   const { stores } = context.gateway;
-  const steps = new SinkRequest(context);
-  const all = orThrow(await steps.guarded.list(SINK_KIND, steps.leftMs));
-  const history = await steps.history();
+  const sinkRequest = new SinkRequest(context);
+  const all = orThrow(await sinkRequest.guarded.list(SINK_KIND, sinkRequest.leftMs));
+  const history = await sinkRequest.history();
   const sinks = await Promise.all(
-    all.map((found) => sinkDocument(found, history, stores, steps.logTimeMs)),
+    all.map((found) => sinkDocument(found, history, stores, sinkRequest.logTimeMs)),
   );
   return { sinks, destinations: destinationsOf(context) };
 };
 
 export const pause: Handler<'SinkPause'> = async ({ name }, context) => {
-  const steps = await allowedToChange(context);
+  const sinkRequest = await authorizeChange(context);
   const paused = (sink: Sink): Sink =>
     sink.mode === 'active' ? { ...sink, mode: 'paused' } : sink;
-  return answer(await steps.update(name, steps.guarded, paused), steps, context);
+  return sinkReply(
+    await sinkRequest.update(name, sinkRequest.guarded, paused),
+    sinkRequest,
+    context,
+  );
 };
 
 export const resume: Handler<'SinkResume'> = async ({ name, resync, after }, context) => {
-  const steps = await allowedToChange(context);
+  const sinkRequest = await authorizeChange(context);
   if (resync && after !== '') refuseField('after cannot be given together with resync');
-  const found = await steps.update(name, steps.guarded, async (before) => {
-    const present = await steps.present(before.settings);
+  const found = await sinkRequest.update(name, sinkRequest.guarded, async (before) => {
+    const present = await sinkRequest.present(before.settings);
     const owner = ownerOf(context.client);
     const sink: Sink = {
       ...before,
@@ -99,15 +107,15 @@ export const resume: Handler<'SinkResume'> = async ({ name, resync, after }, con
       problem: undefined,
       isRolledBack: undefined,
     };
-    if (after !== '') return movedTo(sink, await readableCursor(steps, after));
+    if (after !== '') return movedTo(sink, await readableCursor(sinkRequest, after));
     if (!resync && isPausedByRollback(before))
       throw new FailureException(failure('CONDITION_FAILED', rollbackText(name)));
-    const { oldest } = await steps.history();
+    const { oldest } = await sinkRequest.history();
     if (!resync && !hasGap(sink, oldest)) return sink;
     if (resync || sink.settings.onGap === 'resync') return resynced(sink, present, Date.now());
     return compacted(gapText(name, sink, oldest), oldest);
   });
-  return answerToStart(found, steps, context);
+  return startedSinkReply(found, sinkRequest, context);
 };
 
 export const remove: Handler<'SinkRemove'> = async ({ name }, context) => {
@@ -117,16 +125,19 @@ export const remove: Handler<'SinkRemove'> = async ({ name }, context) => {
 };
 
 /** Call this before anything is read, so that a refusal reveals nothing about sinks or destinations. */
-async function allowedToChange(context: OperationContext): Promise<SinkRequest> {
+async function authorizeChange(context: OperationContext): Promise<SinkRequest> {
   orThrow(await context.client.refusalOfClusterWrite(context.timeoutMs));
   return new SinkRequest(context);
 }
 
-function settingsOf(request: RequestOf<'SinkAdd'>, known: readonly string[]): Sink['settings'] {
+function settingsOf(
+  request: RequestOf<'SinkAdd'>,
+  destinationNames: readonly string[],
+): Sink['settings'] {
   const { destination, snapshot, after, reader } = request;
   const onGap = request.on_gap || 'stop';
-  if (destination !== PULL && !known.includes(destination)) {
-    const choices = [PULL, ...known].join(', ');
+  if (destination !== PULL && !destinationNames.includes(destination)) {
+    const choices = [PULL, ...destinationNames].join(', ');
     refuseField(`destination must be one of ${choices}: add others to sinks.destinations`);
   }
   if (onGap !== 'stop' && onGap !== 'resync') refuseField('on_gap must be stop or resync');
@@ -137,9 +148,9 @@ function settingsOf(request: RequestOf<'SinkAdd'>, known: readonly string[]): Si
   return { ...rangeOf(request), destination, onGap, reader, snapshot, after };
 }
 
-async function readableCursor(steps: SinkRequest, after: string): Promise<Cursor> {
-  const { revision, oldest } = await steps.history();
-  const cursor = steps.cursor(after, revision);
+async function readableCursor(sinkRequest: SinkRequest, after: string): Promise<Cursor> {
+  const { revision, oldest } = await sinkRequest.history();
+  const cursor = sinkRequest.cursor(after, revision);
   if (cursor.snapshot !== undefined) refuseField('after is within a snapshot: use resync');
   if (!hasGap({ cursor }, oldest)) return cursor;
   return compacted(
@@ -148,9 +159,18 @@ async function readableCursor(steps: SinkRequest, after: string): Promise<Cursor
   );
 }
 
-async function answer(found: FoundDefinition, steps: SinkRequest, { gateway }: OperationContext) {
+async function sinkReply(
+  found: FoundDefinition,
+  sinkRequest: SinkRequest,
+  { gateway }: OperationContext,
+) {
   return {
-    sink: await sinkDocument(found, await steps.history(), gateway.stores, steps.logTimeMs),
+    sink: await sinkDocument(
+      found,
+      await sinkRequest.history(),
+      gateway.stores,
+      sinkRequest.logTimeMs,
+    ),
   };
 }
 
@@ -158,12 +178,12 @@ async function answer(found: FoundDefinition, steps: SinkRequest, { gateway }: O
  * A newly started sink is not claimed by any gateway yet. The reply omits the warning about this if
  * this gateway has the sink's destination.
  */
-async function answerToStart(
+async function startedSinkReply(
   found: FoundDefinition,
-  steps: SinkRequest,
+  sinkRequest: SinkRequest,
   context: OperationContext,
 ) {
-  const { sink } = await answer(found, steps, context);
+  const { sink } = await sinkReply(found, sinkRequest, context);
   const isStarting =
     sink.state === 'waiting' && destinationsOf(context).includes(sink.destination ?? '');
   return { sink: isStarting ? { ...sink, detail: undefined } : sink };

@@ -16,7 +16,7 @@ import {
   type Sink,
 } from '../../feed/api/index.ts';
 import { isHoldName } from '../../feed/apply/index.ts';
-import { unreadText } from './last-read.ts';
+import { noReaderWarning } from './last-read.ts';
 
 type State = Pick<Draft<Shown>, 'state' | 'detail'>;
 
@@ -98,5 +98,5 @@ function activeState(
     return { state: 'waiting', detail };
   }
   const state = isInSnapshot(cursor) ? 'snapshot' : 'running';
-  return problem ?? { state, detail: unreadText(name, sink, logTimeMs) };
+  return problem ?? { state, detail: noReaderWarning(name, sink, logTimeMs) };
 }

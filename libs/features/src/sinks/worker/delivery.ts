@@ -49,7 +49,7 @@ const STORE_MS = 1_000;
  * The pause between two reads of a sink that has caught up: a millisecond for each revision of the
  * last read, within these bounds. Each read and each batch has a fixed overhead.
  */
-const GATHER_MS = { min: 10, max: 50 } as const;
+const BATCH_DELAY_MS = { min: 10, max: 50 } as const;
 /** The minimum pause after pages were dropped. Needed because a new turn resets the backoff. */
 const DROPPED_PAUSE_MS_MIN = 5_000;
 const AHEAD_MAX = { events: 4_000, pages: 8 } as const;
@@ -60,7 +60,7 @@ export class Delivery {
   /** Aborted when the delivery stops, or earlier if the pages are dropped. */
   readonly #dropped = new AbortController();
   readonly #memory: PageMemory;
-  readonly #ahead: Page[] = [];
+  readonly #queuedPages: Page[] = [];
   #changed = Promise.withResolvers<void>();
   #stored: Sink;
   /** The version of the stored sink, or undefined once the claim is lost. */
@@ -85,10 +85,12 @@ export class Delivery {
 
   /** Resolves after `stop`, or when the claim is lost. Rejects only on a bug. */
   async run(): Promise<void> {
-    const loops = [this.#send(), this.#keep()].map((loop) => loop.finally(() => this.stop()));
+    const loops = [this.#sendLoop(), this.#checkpointLoop()].map((loop) =>
+      loop.finally(() => this.stop()),
+    );
     // This loop is not awaited, because a read may wait for half a second, and has no effect after
     // the stop.
-    const reading = this.#read().finally(() => this.stop());
+    const reading = this.#readLoop().finally(() => this.stop());
     await Promise.race([Promise.all(loops), reading.then(() => Promise.all(loops))]);
     await this.#store();
     // Shorten the claim, so that another gateway need not wait for it to expire.
@@ -102,12 +104,12 @@ export class Delivery {
 
   #dropPages(): void {
     this.#dropped.abort();
-    this.#ahead.length = 0;
+    this.#queuedPages.length = 0;
     this.#memory.close();
     this.#notify();
   }
 
-  async #read(): Promise<void> {
+  async #readLoop(): Promise<void> {
     const { signal } = this.#stop;
     for (let cursor = this.#cursor; !signal.aborted;) {
       if (!this.#mayReadAhead) {
@@ -124,8 +126,8 @@ export class Delivery {
 
   get #mayReadAhead(): boolean {
     if (this.#dropped.signal.aborted || (this.isFailing && !this.#memory.isEmpty)) return false;
-    const waiting = this.#ahead.reduce((sum, { events }) => sum + events.length, 0);
-    return waiting < AHEAD_MAX.events && this.#ahead.length < AHEAD_MAX.pages;
+    const waiting = this.#queuedPages.reduce((sum, { events }) => sum + events.length, 0);
+    return waiting < AHEAD_MAX.events && this.#queuedPages.length < AHEAD_MAX.pages;
   }
 
   /** Returns undefined if the page is no longer in history. */
@@ -143,14 +145,14 @@ export class Delivery {
     }
     const page = this.#memory.keep(found, this.isFailing);
     if (page === undefined) return { next: cursor, pauseMs: 0 };
-    this.#ahead.push(page);
+    this.#queuedPages.push(page);
     this.#notify();
     const revisions = page.next.revision - cursor.revision;
-    const gatherMs = Math.min(Math.max(revisions, GATHER_MS.min), GATHER_MS.max);
-    return { next: page.next, pauseMs: page.hasMore === true ? 0 : gatherMs };
+    const batchDelayMs = Math.min(Math.max(revisions, BATCH_DELAY_MS.min), BATCH_DELAY_MS.max);
+    return { next: page.next, pauseMs: page.hasMore === true ? 0 : batchDelayMs };
   }
 
-  async #send(): Promise<void> {
+  async #sendLoop(): Promise<void> {
     const { name, feed, counts, timers } = this.#parts;
     const { signal } = this.#dropped;
     let lastPauseMs = 0;
@@ -176,8 +178,8 @@ export class Delivery {
   }
 
   async #sendPages(sender: Sender): Promise<void> {
-    const isReset = this.#ahead[0]?.events[0]?.type === 'reset';
-    const pages = this.#ahead.splice(0, isReset ? 1 : Infinity);
+    const isReset = this.#queuedPages[0]?.events[0]?.type === 'reset';
+    const pages = this.#queuedPages.splice(0, isReset ? 1 : Infinity);
     const last = pages.at(-1);
     if (last === undefined) return this.#changed.promise;
     this.#notify();
@@ -189,7 +191,7 @@ export class Delivery {
     if (isReset) await this.#store();
   }
 
-  async #keep(): Promise<void> {
+  async #checkpointLoop(): Promise<void> {
     const { signal } = this.#stop;
     for (let round = 1; ; round++) {
       await sleep(this.#parts.timers, STORE_MS, signal);

@@ -39,7 +39,7 @@ export interface DispatcherParts extends FeedParts {
 }
 
 /** The local state of a sink whose destination is configured on this gateway. */
-interface Known {
+interface TrackedSink {
   readonly counts: DeliveryParts['counts'];
   version: number;
   /** When `version` was first seen. */
@@ -53,14 +53,14 @@ const POLL_MS = 1_000;
  * The claim's holder writes every two seconds. A claim that may still be valid is contested only
  * after this long without a write.
  */
-const SILENT_MS = 3_000;
+const CLAIM_IDLE_MS = 3_000;
 const EVENTUAL: QueryOptions = { consistency: { kind: 'eventual' }, minRevision: undefined };
 
 export class Dispatcher {
   readonly #parts: DispatcherParts;
   readonly #definitions: Definitions;
   readonly #pools: SinkPools;
-  readonly #known = new Map<string, Known>();
+  readonly #trackedSinks = new Map<string, TrackedSink>();
   readonly #stop = new AbortController();
   readonly #polling: Promise<void>;
 
@@ -69,10 +69,13 @@ export class Dispatcher {
     this.#parts = parts;
     this.#pools = sinkPoolsOf(parts.answers);
     this.#definitions = new Definitions(parts.client, 'sinks');
-    const observe = (name: string, help: string, read: (known: Known) => number): void => {
+    const observe = (name: string, help: string, read: (tracked: TrackedSink) => number): void => {
       const kind = name.endsWith('_total') ? 'counter' : 'gauge';
       parts.metrics.observe(kind, `kvstore_gateway_sink_${name}`, help, () =>
-        Array.from(this.#known, ([sink, known]) => ({ value: read(known), labels: { sink } })),
+        Array.from(this.#trackedSinks, ([sink, tracked]) => ({
+          value: read(tracked),
+          labels: { sink },
+        })),
       );
     };
     observe('events_total', 'Events that a receiver has acknowledged.', (k) => k.counts.events);
@@ -86,7 +89,7 @@ export class Dispatcher {
   /** Stores the cursors, and releases the claims. */
   async stop(): Promise<void> {
     this.#stop.abort();
-    const turns = [...this.#known.values()].flatMap(({ turn }) => turn ?? []);
+    const turns = [...this.#trackedSinks.values()].flatMap(({ turn }) => turn ?? []);
     for (const { delivery } of turns) delivery.stop();
     await Promise.all([this.#polling, ...turns.map(({ ended }) => ended)]);
   }
@@ -103,9 +106,9 @@ export class Dispatcher {
     const { client } = this.#parts;
     const found = await this.#definitions.list(SINK_KIND, POLL_MS, EVENTUAL);
     if (isFailure(found)) return;
-    for (const [name, { turn }] of this.#known) {
+    for (const [name, { turn }] of this.#trackedSinks) {
       if (found.some(({ id }) => id.name === name)) continue;
-      if (turn === undefined) this.#known.delete(name);
+      if (turn === undefined) this.#trackedSinks.delete(name);
       else turn.delivery.stop();
     }
     if (found.length === 0) return;
@@ -120,9 +123,9 @@ export class Dispatcher {
     const sink = decodeSink(found);
     const destination = destinations.get(sink.settings.destination);
     if (destination === undefined) return;
-    const known = this.#see(found);
+    const tracked = this.#track(found);
     const isLost = sink.mode !== 'restored' && hasGap(sink, history.oldest);
-    if (isLost && known.isLost !== true) {
+    if (isLost && tracked.isLost !== true) {
       const remedy =
         sink.settings.onGap === 'stop'
           ? `run kvstore sink resume ${id.name} --resync`
@@ -130,9 +133,9 @@ export class Dispatcher {
       const message = `the sink ${id.name} is lost: the changes after revision ${sink.cursor.revision} are compacted`;
       log.event('error', message, { remedy });
     }
-    known.isLost = isLost;
+    tracked.isLost = isLost;
     if (isLost || sink.mode !== 'active') {
-      known.turn?.delivery.stop();
+      tracked.turn?.delivery.stop();
       if (sink.mode !== 'active' || sink.settings.onGap === 'stop') return;
       const body = encodeSink(resynced(sink, history.revision, clock.wallMs()));
       await this.#definitions.set(id, body, version, WRITE_MS);
@@ -140,8 +143,8 @@ export class Dispatcher {
     }
     const isHeld = claim !== undefined && claim.holder !== gateway;
     const isLive = isHeld && claim.expiresAt > clock.wallMs();
-    const isSilent = clock.monotonicMs() - known.sinceMs >= SILENT_MS;
-    if (known.turn !== undefined || (isLive && !isSilent) || this.#stop.signal.aborted) return;
+    const isSilent = clock.monotonicMs() - tracked.sinceMs >= CLAIM_IDLE_MS;
+    if (tracked.turn !== undefined || (isLive && !isSilent) || this.#stop.signal.aborted) return;
     const claimed = await this.#definitions.claim(id, gateway, SINK_CLAIM_MS, WRITE_MS, version);
     if (isFailure(claimed) || this.#stop.signal.aborted) return;
     const feed = new Feed(this.#parts, sink.settings, this.#parts.refusalOf(sink), sink.run);
@@ -153,7 +156,7 @@ export class Dispatcher {
         destination,
         feed,
         pools: this.#pools,
-        counts: known.counts,
+        counts: tracked.counts,
       },
       sink,
       claimed.version,
@@ -161,20 +164,20 @@ export class Dispatcher {
     const ended = delivery
       .run()
       .catch((error: unknown) => this.#logBug(error))
-      .finally(() => (known.turn = undefined));
-    known.turn = { delivery, ended };
+      .finally(() => (tracked.turn = undefined));
+    tracked.turn = { delivery, ended };
   }
 
-  #see({ id, version }: FoundDefinition): Known {
+  #track({ id, version }: FoundDefinition): TrackedSink {
     const sinceMs = this.#parts.clock.monotonicMs();
-    const known = this.#known.get(id.name) ?? {
+    const tracked = this.#trackedSinks.get(id.name) ?? {
       counts: { events: 0, failures: 0 },
       version,
       sinceMs,
     };
-    if (known.version !== version) Object.assign(known, { version, sinceMs });
-    this.#known.set(id.name, known);
-    return known;
+    if (tracked.version !== version) Object.assign(tracked, { version, sinceMs });
+    this.#trackedSinks.set(id.name, tracked);
+    return tracked;
   }
 
   /**

@@ -29,7 +29,7 @@ export class PageMemory {
   readonly #pools: SinkPools;
   readonly #held = new Map<Page, { readonly hold: Hold; readonly bytes: number }>();
   /** The reservation for the page that `keep` has refused. */
-  #next: Hold | undefined;
+  #pendingHold: Hold | undefined;
 
   constructor(pools: SinkPools) {
     this.#pools = pools;
@@ -45,18 +45,18 @@ export class PageMemory {
    */
   keep(page: Page, isFailing: boolean): Page | undefined {
     const bytes = bytesOf(page);
-    if (bytes <= FREE_BYTES && this.#next === undefined) return detached(page);
-    const hold = (this.#next ??= this.#pools[isFailing ? 'failing' : 'working'].hold(bytes));
+    if (bytes <= FREE_BYTES && this.#pendingHold === undefined) return withCopiedValues(page);
+    const hold = (this.#pendingHold ??= this.#pools[isFailing ? 'failing' : 'working'].hold(bytes));
     if (!hold.isGranted) return undefined;
-    this.#next = undefined;
+    this.#pendingHold = undefined;
     hold.resize(bytes);
-    const kept = detached(page);
+    const kept = withCopiedValues(page);
     this.#held.set(kept, { hold, bytes });
     return kept;
   }
 
   async waitForRoom(): Promise<void> {
-    await this.#next?.granted;
+    await this.#pendingHold?.granted;
   }
 
   release(page: Page): void {
@@ -78,8 +78,8 @@ export class PageMemory {
 
   /** Gives up the reservation for a refused page. */
   cancelWait(): void {
-    this.#next?.release();
-    this.#next = undefined;
+    this.#pendingHold?.release();
+    this.#pendingHold = undefined;
   }
 
   close(): void {
@@ -102,7 +102,7 @@ function bytesOf({ events }: Page): number {
 }
 
 /** Copies the values. They are views of a reply, which also has the changes of all other keys. */
-function detached(page: Page): Page {
+function withCopiedValues(page: Page): Page {
   const events = page.events.map((event) =>
     event.value ? { ...event, value: new Uint8Array(event.value) } : event,
   );

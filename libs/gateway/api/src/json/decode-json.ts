@@ -18,17 +18,22 @@ type Names = ReadonlySet<string>;
 const NONE: Names = new Set();
 
 /**
- * `value` is the result of `parseJson`. `elsewhere` names the fields that the request has outside
+ * `value` is the result of `parseJson`. `nonBodyFields` names the fields that the request has outside
  * of its body. Missing fields get their defaults.
  */
-export function decodeJson<M>(schema: MessageSchema<M>, value: unknown, elsewhere = NONE): M {
-  return message(schema, value, '', elsewhere) as M;
+export function decodeJson<M>(schema: MessageSchema<M>, value: unknown, nonBodyFields = NONE): M {
+  return message(schema, value, '', nonBodyFields) as M;
 }
 
 /** `path` is the path of the object, with a trailing dot. */
-function message(schema: MessageSchema, value: unknown, path: string, elsewhere = NONE): Fields {
+function message(
+  schema: MessageSchema,
+  value: unknown,
+  path: string,
+  nonBodyFields = NONE,
+): Fields {
   if (!isObject(value)) {
-    const names = knownFields(schema, elsewhere)
+    const names = knownFields(schema, nonBodyFields)
       .map(({ name }) => name)
       .join(', ');
     return refuse(
@@ -36,24 +41,25 @@ function message(schema: MessageSchema, value: unknown, path: string, elsewhere 
     );
   }
   if (value[JSON_MEMBER] !== undefined && takesJsonValue(schema)) {
-    return message(schema, withJsonAsText(schema, value, path), path, elsewhere);
+    return message(schema, withJsonAsText(schema, value, path), path, nonBodyFields);
   }
   const encoding = schema.hasBytes ? encodingIn(value, path) : 'utf8';
-  const read = newMessage(schema) as Fields;
+  const decoded = newMessage(schema) as Fields;
   for (const name of Object.keys(value)) {
-    if (elsewhere.has(name)) refuse(`has ${name} again: it is already set in the URL or a header`);
+    if (nonBodyFields.has(name))
+      refuse(`has ${name} again: it is already set in the URL or a header`);
     const field = schema.byName.get(name);
     if (field !== undefined) {
-      read[name] = fieldValue(field, value[name], path + name, encoding);
+      decoded[name] = fieldValue(field, value[name], path + name, encoding);
     } else if (name !== ENCODING || !schema.hasBytes) {
-      refuse(unknown(name, knownFields(schema, elsewhere), path));
+      refuse(unknown(name, knownFields(schema, nonBodyFields), path));
     }
   }
   for (const { name, rule, type } of schema.fields) {
-    if (rule === 'required' && !Object.hasOwn(value, name) && !elsewhere.has(name))
+    if (rule === 'required' && !Object.hasOwn(value, name) && !nonBodyFields.has(name))
       refuse(`needs ${path}${name}, ${expected(type)}`);
   }
-  return read;
+  return decoded;
 }
 
 function withJsonAsText(schema: MessageSchema, { json, ...fields }: Fields, path: string): Fields {
@@ -67,8 +73,8 @@ function withJsonAsText(schema: MessageSchema, { json, ...fields }: Fields, path
   return fields;
 }
 
-function knownFields({ fields }: MessageSchema, elsewhere: Names): readonly FieldSchema[] {
-  return fields.filter(({ name }) => !elsewhere.has(name));
+function knownFields({ fields }: MessageSchema, nonBodyFields: Names): readonly FieldSchema[] {
+  return fields.filter(({ name }) => !nonBodyFields.has(name));
 }
 
 function encodingIn(value: Fields, path: string): Encoding {
@@ -91,9 +97,9 @@ function unknown(name: string, known: readonly FieldSchema[], path: string): str
 function fieldValue(field: FieldSchema, value: unknown, path: string, encoding: Encoding): unknown {
   if (value === null && field.rule === 'optional') return undefined;
   if (field.rule === 'map') return mapOf(value, path);
-  if (field.rule !== 'list') return single(field.type, value, path, encoding);
+  if (field.rule !== 'list') return decodeItem(field.type, value, path, encoding);
   if (!Array.isArray(value)) return refuse(`needs ${path}, a list`);
-  return value.map((item, i) => single(field.type, item, `${path}[${i}]`, encoding));
+  return value.map((item, i) => decodeItem(field.type, item, `${path}[${i}]`, encoding));
 }
 
 function mapOf(value: unknown, path: string): Fields {
@@ -106,7 +112,7 @@ function mapOf(value: unknown, path: string): Fields {
   return map;
 }
 
-function single(
+function decodeItem(
   type: FieldSchema['type'],
   value: unknown,
   path: string,
@@ -114,7 +120,7 @@ function single(
 ): unknown {
   if (typeof type === 'object') {
     if (type.is === 'message') return message(type, value, `${path}.`);
-    return (typeof value === 'string' && enumValue(type, value)) || wrong(type, path);
+    return (typeof value === 'string' && enumValue(type, value)) || refuseType(type, path);
   }
   switch (type) {
     case 'text':
@@ -122,22 +128,22 @@ function single(
     case 'bytes':
       return bytesOfText(requireString(value, path), encoding) ?? refuse(`needs ${path}, base64`);
     case 'bool':
-      return typeof value === 'boolean' ? value : wrong(type, path);
+      return typeof value === 'boolean' ? value : refuseType(type, path);
     case 'time':
-      return timeOf(value) ?? wrong(type, path);
+      return timeOf(value) ?? refuseType(type, path);
     default:
       return numberOf(value, type, path);
   }
 }
 
 function requireString(value: unknown, path: string): string {
-  if (typeof value !== 'string') return wrong('text', path);
+  if (typeof value !== 'string') return refuseType('text', path);
   return value.isWellFormed() ? value : refuse(`has half a surrogate pair in ${path}`);
 }
 
 function numberOf(value: unknown, type: ScalarKind, path: string): number {
   if (typeof value !== 'number' || !(type === 'double' || Number.isInteger(value)))
-    return wrong(type, path);
+    return refuseType(type, path);
   const { min, max, shown } = numberRange(type);
   return value >= min && value <= max ? value : refuse(`needs ${path}, ${shown}`);
 }
@@ -149,7 +155,7 @@ function timeOf(value: unknown): number | undefined {
   return Number.isNaN(time) ? undefined : time;
 }
 
-function wrong(type: FieldSchema['type'], path: string): never {
+function refuseType(type: FieldSchema['type'], path: string): never {
   return refuse(`needs ${path}, ${expected(type)}`);
 }
 

@@ -57,20 +57,20 @@ export function* jsonParts<M>(
   const message = inForm(given, form);
   const encoding = encodingOfAll(namesOfBytesIn(schema), message);
   let hasEncoding = false;
-  let before = '{';
+  let separator = '{';
   for (const [name, value] of Object.entries(message)) {
     if (value === undefined) continue;
     if (name === JSON_MEMBER) {
-      yield before + INLINED.head;
-      before = ',';
+      yield separator + INLINED.head;
+      separator = ',';
       for (const text of textSlices(value as Uint8Array, 'utf8')) yield onOneLine(text);
       continue;
     }
     const field = schema.byName.get(name);
     assert(field !== undefined, `${schema.name} has no field ${name}`);
     const { head, isBytes, write, writeItem } = memberOf(field);
-    yield before + head;
-    before = ',';
+    yield separator + head;
+    separator = ',';
     if (value === null) yield 'null';
     else if (writeItem !== undefined)
       yield* listParts(field, value as Fields[], writeItem, encoding, form);
@@ -80,7 +80,7 @@ export function* jsonParts<M>(
     yield `,"${ENCODING}":"${encoding}"`;
     hasEncoding = true;
   }
-  yield before === '{' ? '{}' : '}';
+  yield separator === '{' ? '{}' : '}';
 }
 
 function* listParts(
@@ -92,15 +92,15 @@ function* listParts(
 ): Generator<string> {
   const schema = typeof type === 'object' && type.is === 'message' ? type : undefined;
   const namesOfBytes = schema === undefined ? [] : namesOfBytesIn(schema);
-  let before = '[';
+  let separator = '[';
   for (const item of items) {
     if (schema !== undefined && namesOfBytes.some((name) => isLong(item[name]))) {
-      yield before;
+      yield separator;
       yield* jsonParts(schema, item, form);
-    } else yield before + write(item, encoding, form);
-    before = ',';
+    } else yield separator + write(item, encoding, form);
+    separator = ',';
   }
-  yield before === '[' ? '[]' : ']';
+  yield separator === '[' ? '[]' : ']';
 }
 
 function inForm(message: unknown, form: ValueForm): Fields {

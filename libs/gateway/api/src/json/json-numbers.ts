@@ -62,18 +62,18 @@ function putAscii(view: DataView, at: number, text: string): number {
 }
 
 /** The size of the date cache, which is indexed by the low bits of the day number. */
-const KNOWN_DAYS = 1_024;
-const knownDays = new Int32Array(KNOWN_DAYS).fill(-1);
-const knownDates = new Int32Array(KNOWN_DAYS);
+const DATE_CACHE_SIZE = 1_024;
+const cachedDays = new Int32Array(DATE_CACHE_SIZE).fill(-1);
+const cachedDates = new Int32Array(DATE_CACHE_SIZE);
 
 /** Converts a day since 1970 to century, year of the century, month and day, packed as one byte each. */
 function dateOf(day: number): number {
-  const place = day & (KNOWN_DAYS - 1);
-  if (knownDays[place] !== day) {
-    knownDays[place] = day;
-    knownDates[place] = computeDate(day);
+  const slot = day & (DATE_CACHE_SIZE - 1);
+  if (cachedDays[slot] !== day) {
+    cachedDays[slot] = day;
+    cachedDates[slot] = computeDate(day);
   }
-  return knownDates[place] as number;
+  return cachedDates[slot] as number;
 }
 
 function computeDate(day: number): number {

@@ -45,21 +45,21 @@ class SyntaxCheck {
   }
 
   #value(): void {
-    if (this.#takes('{')) this.#items('}');
-    else if (this.#takes('[')) this.#items(']');
+    if (this.#consume('{')) this.#items('}');
+    else if (this.#consume('[')) this.#items(']');
     else if (this.#peek() === '"') this.#string();
     else if (!this.#matches(LITERAL)) this.#fail();
   }
 
   #items(close: string): void {
-    if (this.#takes(close)) return;
+    if (this.#consume(close)) return;
     do {
       if (close === '}') {
         this.#string();
         this.#expect(':');
       }
       this.#value();
-    } while (this.#takes(','));
+    } while (this.#consume(','));
     this.#expect(close);
   }
 
@@ -76,14 +76,14 @@ class SyntaxCheck {
     return this.#text[this.#at];
   }
 
-  #takes(char: string): boolean {
+  #consume(char: string): boolean {
     if (this.#peek() !== char) return false;
     this.#at++;
     return true;
   }
 
   #expect(char: string): void {
-    if (!this.#takes(char)) this.#fail();
+    if (!this.#consume(char)) this.#fail();
   }
 
   #matches(pattern: RegExp): boolean {

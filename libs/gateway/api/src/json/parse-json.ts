@@ -23,7 +23,7 @@ export function parseJson(bytes: Uint8Array, exactMember = JSON_MEMBER): unknown
     value = isDense(text) ? parseDense(text, exactMember) : parseExactJson(text, exactMember);
   } catch (error) {
     if (error instanceof FieldError) throw error;
-    const why = FILE_NAME.test(text) ? fileHint(text) : placeIn(String(error));
+    const why = FILE_NAME.test(text) ? fileHint(text) : positionHint(String(error));
     throw new FieldError(`The body is not JSON${why}.`);
   }
   const repeated = repeatedName(text);
@@ -61,7 +61,7 @@ function fileHint(name: string): string {
   return `, but the ${name.length} bytes ${JSON.stringify(name)}. curl sends a file with --data-binary @${name}`;
 }
 
-function placeIn(message: string): string {
+function positionHint(message: string): string {
   const [, line, column] = /\(line (\d+) column (\d+)\)/.exec(message) ?? [];
   return line === undefined ? '' : `: see line ${line}, column ${column}`;
 }
@@ -107,14 +107,14 @@ export const NESTING_MAX = 64;
 /** The deepest nesting of objects and arrays. The text need not be JSON. */
 export function levelsIn(text: string): number {
   let open = 0;
-  let most = 0;
+  let deepest = 0;
   let isString = false;
   for (let at = 0; at < text.length; at++) {
     const code = text.charCodeAt(at);
     if (code === QUOTE) isString = !isString;
     else if (isString) at += code === BACKSLASH ? 1 : 0;
-    else if (code === OPEN_ARRAY || code === OPEN_OBJECT) most = Math.max(most, ++open);
+    else if (code === OPEN_ARRAY || code === OPEN_OBJECT) deepest = Math.max(deepest, ++open);
     else if (code === CLOSE_ARRAY || code === CLOSE_OBJECT) open--;
   }
-  return most;
+  return deepest;
 }

@@ -64,25 +64,25 @@ class MessageReader {
     for (let number = reader.next(); number !== 0; number = reader.next()) {
       const field = schema.byNumber.get(number);
       if (field === undefined) reader.skip();
-      else this.#take(reader, field, into);
+      else this.#readField(reader, field, into);
     }
   }
 
-  #take(reader: ProtoReader, field: FieldSchema, into: Fields): void {
+  #readField(reader: ProtoReader, field: FieldSchema, into: Fields): void {
     const { name, type, rule } = field;
     if (rule === 'map') {
       if (!reader.is(WireType.bytes)) return;
       if (into[name] === NO_TEXTS) into[name] = Object.create(null);
-      this.#takeEntry(reader.message(), into[name] as Fields);
+      this.#readMapEntry(reader.message(), into[name] as Fields);
     } else if (rule === 'list') {
-      this.#takeItem(reader, field, into[name] as unknown[]);
+      this.#readListItem(reader, field, into[name] as unknown[]);
     } else if (reader.is(wireTypeOf(type))) {
       const isMerged = type === 'time' || (typeof type === 'object' && type.is === 'message');
       into[name] = this.#value(reader, field, isMerged ? into[name] : undefined);
     }
   }
 
-  #takeEntry(reader: ProtoReader, into: Fields): void {
+  #readMapEntry(reader: ProtoReader, into: Fields): void {
     let name = '';
     let value = '';
     for (let field = reader.next(); field !== 0; field = reader.next()) {
@@ -95,7 +95,7 @@ class MessageReader {
   }
 
   /** Reads one item, or a packed list of numbers. */
-  #takeItem(reader: ProtoReader, field: FieldSchema, into: unknown[]): void {
+  #readListItem(reader: ProtoReader, field: FieldSchema, into: unknown[]): void {
     const wireType = wireTypeOf(field.type);
     if (reader.wireType === WireType.bytes && wireType !== WireType.bytes) {
       const packed = reader.message();
@@ -155,7 +155,7 @@ function scalar(
     case 'uint64':
       return atMost(reader.uint64(), Number.MAX_SAFE_INTEGER, name, '2^53-1');
     case 'int64':
-      return whole(reader.int64(), name);
+      return requireSafeInteger(reader.int64(), name);
     case 'double':
       return finite(reader.double(), name);
   }
@@ -171,7 +171,7 @@ function atMost(value: number, max: number, name: string, shown: string): number
   return value;
 }
 
-function whole(value: number, name: string): number {
+function requireSafeInteger(value: number, name: string): number {
   if (!Number.isSafeInteger(value)) throw new FieldError(`The field ${name} is beyond 2^53-1.`);
   return value;
 }
@@ -196,5 +196,5 @@ function milliseconds(reader: ProtoReader, name: string, earlier = 0): number {
   if (nanos < 0 || nanos > NANOS_MAX) {
     throw new FieldError(`The field ${name} has nanos outside of 0 to ${NANOS_MAX}.`);
   }
-  return whole(seconds * 1_000 + Math.floor(nanos / 1_000_000), name);
+  return requireSafeInteger(seconds * 1_000 + Math.floor(nanos / 1_000_000), name);
 }

@@ -124,29 +124,29 @@ export class ProtoReader {
 
   /** Returns a view of the input, not a copy. */
   bytes(): Buffer {
-    return this.#bytes.subarray(this.#pass(), this.#at);
+    return this.#bytes.subarray(this.#skipDelimited(), this.#at);
   }
 
   text(): string {
-    const start = this.#pass();
+    const start = this.#skipDelimited();
     const encoding = this.#checkText(start) ? 'latin1' : 'utf8';
     return start === this.#at ? '' : this.#bytes.toString(encoding, start, this.#at);
   }
 
   /** Returns the validated UTF-8 bytes of a string, as a view of the input. */
   utf8(): Buffer {
-    const start = this.#pass();
+    const start = this.#skipDelimited();
     this.#checkText(start);
     return this.#bytes.subarray(start, this.#at);
   }
 
   /** A nested message. */
   message(): ProtoReader {
-    return new ProtoReader(this.#bytes, this.#pass(), this.#at);
+    return new ProtoReader(this.#bytes, this.#skipDelimited(), this.#at);
   }
 
   /** Advances past a length-delimited value, and returns its start offset. */
-  #pass(): number {
+  #skipDelimited(): number {
     const length = this.uint64();
     const start = this.#at;
     if (length > this.#end - start) throw new DecodeError('a length exceeds the message');
@@ -169,7 +169,7 @@ export class ProtoReader {
       case WireType.fixed64:
         return this.#skipBytes(8);
       case WireType.bytes:
-        this.#pass();
+        this.#skipDelimited();
         return;
       case WireType.startGroup:
         return this.#skipGroup(this.#field, depth + 1);

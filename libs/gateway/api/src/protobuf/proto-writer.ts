@@ -26,7 +26,7 @@ export class ProtoWriter {
   #view = viewOf(this.#bytes);
   #at = 0;
   /** Size of the last message's length prefix in bytes, used as an estimate for the next message. */
-  #room = 1;
+  #prefixBytes = 1;
 
   get length(): number {
     return this.#at;
@@ -119,18 +119,18 @@ export class ProtoWriter {
   }
 
   /**
-   * Begins a nested message, reserving `room` bytes for its length prefix. Pass the result and the
-   * same `room` to `close`.
+   * Begins a nested message, reserving `prefixBytes` bytes for its length prefix. Pass the result and the
+   * same `prefixBytes` to `close`.
    */
-  open(field: number, room = 1): number {
+  open(field: number, prefixBytes = 1): number {
     this.#reserve(VARINT_BYTES_MAX * 2);
     this.#varint((field << 3) | BYTES);
-    this.#at += room;
-    return this.#at - room;
+    this.#at += prefixBytes;
+    return this.#at - prefixBytes;
   }
 
-  close(start: number, room = 1): this {
-    return this.#close(start, room);
+  close(start: number, prefixBytes = 1): this {
+    return this.#close(start, prefixBytes);
   }
 
   /** The message, owned by the caller; the writer starts again empty. */
@@ -205,13 +205,13 @@ export class ProtoWriter {
 
   /** Writes a nested message by calling `write`. */
   entryMessage<M>(field: number, write: (writer: this, message: M) => void, message: M): this {
-    const room = this.#room;
+    const prefixBytes = this.#prefixBytes;
     this.#reserve(VARINT_BYTES_MAX * 2);
     this.#varint((field << 3) | BYTES);
     const start = this.#at;
-    this.#at += room;
+    this.#at += prefixBytes;
     write(this, message);
-    this.#close(start, room);
+    this.#close(start, prefixBytes);
     return this;
   }
 
@@ -244,14 +244,14 @@ export class ProtoWriter {
     return this;
   }
 
-  /** Writes the length of a message at `start`, where `room` bytes were left for it. */
-  #close(start: number, room: number): this {
-    const length = this.#at - start - room;
+  /** Writes the length of a message at `start`, where `prefixBytes` bytes were left for it. */
+  #close(start: number, prefixBytes: number): this {
+    const length = this.#at - start - prefixBytes;
     const needed = length < 0x80 ? 1 : length < 0x4000 ? 2 : varintBytes(length);
-    if (needed !== room) {
+    if (needed !== prefixBytes) {
       this.#reserve(VARINT_BYTES_MAX);
-      this.#bytes.copyWithin(start + needed, start + room, this.#at);
-      this.#room = needed;
+      this.#bytes.copyWithin(start + needed, start + prefixBytes, this.#at);
+      this.#prefixBytes = needed;
     }
     // Why not `putVarint`: it would overwrite the first bytes of the message.
     const bytes = this.#bytes;

@@ -54,7 +54,7 @@ const SEVERITIES = 'emerg alert crit err warning notice info debug'.split(' ');
 /** Throws `StartError`, whose message never includes headers or URLs, as they may hold secrets. */
 export function configuredDestinations(
   list: readonly Mapping[],
-  surroundings: Surroundings,
+  context: Surroundings,
 ): readonly Configured[] {
   if (list.length === 0 || list.length > DESTINATIONS_MAX) {
     throw new StartError(
@@ -65,14 +65,14 @@ export function configuredDestinations(
   }
   return list.map((mapping, index) => {
     const origin = `entry ${index + 1} of audit.destinations`;
-    const fields = new Fields(mapping, origin, manualPage('operate/audit'), surroundings);
+    const fields = new Fields(mapping, origin, manualPage('operate/audit'), context);
     const type = fields.choice('type', ['file', 'syslog', 'webhook']);
     fields.allowOnly(['type', 'format', 'queue_size', ...TYPES[type].fields]);
     fields.choice('format', ['json'], 'json');
     const before = list.slice(0, index).filter((other) => other['type'] === type).length;
     return {
       name: before === 0 ? type : `${type}-${before + 1}`,
-      destination: TYPES[type].make(fields, surroundings),
+      destination: TYPES[type].make(fields, context),
       queueBytesMax: fields.size('queue_size', '8MB'),
     };
   });
@@ -82,8 +82,8 @@ function file(fields: Fields, { gateway, isAlone }: Surroundings): Destination {
   const given = fields.path('path');
   if (given.endsWith('/')) fields.refuse('path is a folder: add the name of a file');
   const { dir, name, ext } = parse(given);
-  const isOwn = isAlone || given.includes('{gateway}');
-  const path = isOwn ? given : format({ dir, name: `${name}.{gateway}`, ext });
+  const isExclusive = isAlone || given.includes('{gateway}');
+  const path = isExclusive ? given : format({ dir, name: `${name}.{gateway}`, ext });
   const files = fields.text('max_files', '10');
   if (!/^[1-9]\d{0,3}$/.test(files)) fields.refuse('max_files must be an integer from 1 to 9999');
   return new FileDestination({
@@ -103,8 +103,8 @@ function syslog(fields: Fields, { log }: Surroundings): Destination {
   }
   const refusal = isIP(target.host) === 0 ? undefined : refusedResolved(target.host);
   if (refusal !== undefined) fields.refuse(`address ${refusal}`);
-  const numberOf = (field: string, names: readonly string[], unset: string): number => {
-    const given = fields.text(field, unset);
+  const numberOf = (field: string, names: readonly string[], fallback: string): number => {
+    const given = fields.text(field, fallback);
     const number = names.indexOf(given.toLowerCase().replace(/^log_/, ''));
     const known = names.map((name) => `LOG_${name.toUpperCase()}`).join(', ');
     return number === -1 ? fields.refuse(`${field} is not one of ${known}`) : number;

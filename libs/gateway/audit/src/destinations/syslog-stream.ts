@@ -36,7 +36,7 @@ export class SyslogStream {
   readonly #time: Time;
   #connection: SyslogConnection | undefined;
   #stage: 'probation' | 'unproven' | 'proven' = 'probation';
-  #kept = '';
+  #unconfirmed = '';
   #resending = Promise.resolve();
   #wasRefused = false;
   /** A late refusal is reported until a connection reaches the age `untilAgeMs`. */
@@ -64,8 +64,8 @@ export class SyslogStream {
     else await connection.within(signal, connection.write(frames));
     if (!connection.isOpen) throw new Error('it has closed the connection');
     if (this.#stage === 'proven') return;
-    this.#kept += frames;
-    this.#stage = this.#kept.length > PROOF_BYTES ? 'proven' : 'unproven';
+    this.#unconfirmed += frames;
+    this.#stage = this.#unconfirmed.length > PROOF_BYTES ? 'proven' : 'unproven';
     if (this.#stage === 'proven') this.#release();
   }
 
@@ -79,7 +79,7 @@ export class SyslogStream {
     this.#stage = 'probation';
     connection.closed.then(() => this.#onClosed(connection)).catch(crash);
     await connection.within(signal, connection.established());
-    if (this.#kept !== '') this.#resending = connection.write(this.#kept);
+    if (this.#unconfirmed !== '') this.#resending = connection.write(this.#unconfirmed);
     return connection;
   }
 
@@ -109,7 +109,7 @@ export class SyslogStream {
   }
 
   #release(): void {
-    this.#kept = '';
+    this.#unconfirmed = '';
     this.#lateRefusal = undefined;
   }
 }

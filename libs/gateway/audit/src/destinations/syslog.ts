@@ -12,7 +12,7 @@ import { connect, isIP, type Socket } from 'node:net';
 import { hostname } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { systemClock, systemTimers } from '@kvstore/lifecycle';
-import { connectTls, judgedAddresses, judgedDialOptions, type ReadTls } from '@kvstore/outbound';
+import { connectTls, checkedAddresses, checkedDialOptions, type ReadTls } from '@kvstore/outbound';
 import { isLoopback } from '@kvstore/std';
 import { RECORD_START } from '../record.ts';
 import type { Destination } from './destination.ts';
@@ -78,7 +78,7 @@ export class SyslogDestination implements Destination {
   /** Uses a new connected socket for each batch, to detect a closed port and to pick up DNS changes. */
   async #sendDatagrams(messages: readonly string[]): Promise<void> {
     const { host, port } = this.#options;
-    const addresses = await judgedAddresses(host, { isLocal: false });
+    const addresses = await checkedAddresses(host, { isLocal: false });
     const { address, family } = addresses.find((each) => each.family === 4) ?? addresses[0];
     const socket = createSocket(family === 6 ? 'udp6' : 'udp4');
     let refusal: Error | undefined;
@@ -101,7 +101,7 @@ export class SyslogDestination implements Destination {
 
   #connect(): Socket {
     const { transport, host, port, tls } = this.#options;
-    const to = { host, port, ...judgedDialOptions({ isLocal: false }) };
+    const to = { host, port, ...checkedDialOptions({ isLocal: false }) };
     return transport === 'tcp' ? connect(to) : connectTls(to, tls());
   }
 }

@@ -7,7 +7,7 @@ import { type CallDetails, type CallLimits, CARDINALITY } from './call.ts';
 import { MessageReader, type MessageSink } from './message-reader.ts';
 import type { Status } from './status.ts';
 import { StreamCall } from './stream-call.ts';
-import { decompressNow } from './decompress.ts';
+import { decompressSync } from './decompress.ts';
 
 /**
  * Smaller than for other calls, because a caller could send part of a message and leave it buffered
@@ -50,7 +50,7 @@ export class BidiCall extends StreamCall implements MessageSink {
 
   message(received: Buffer): void {
     const bytes = this.#reader.compressed
-      ? decompressNow(received, this.metadata.get('grpc-encoding'), this.#bytesMax)
+      ? decompressSync(received, this.metadata.get('grpc-encoding'), this.#bytesMax)
       : received;
     if (!Buffer.isBuffer(bytes)) return this.refused(bytes);
     this.run(() => this.#receiver?.message(bytes));

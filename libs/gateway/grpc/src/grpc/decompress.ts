@@ -28,9 +28,9 @@ export interface CompressedCall {
 
 export const ACCEPTED_CODINGS = { 'grpc-accept-encoding': 'identity,deflate,gzip' };
 
-const AT_ONCE_BYTES_MAX = 64 * 1024;
+const SYNC_BYTES_MAX = 64 * 1024;
 const CHUNK_BYTES = 128 * 1024;
-const WAYS = new Map([
+const DECODERS = new Map([
   ['gzip', { now: gunzipSync, later: gunzip }],
   ['deflate', { now: inflateSync, later: inflate }],
 ]);
@@ -42,7 +42,7 @@ export class Decompressor {
   /** Counted separately, so that small messages do not wait for large ones. */
   readonly #heldBytes = { small: 0, large: 0 };
   readonly #waiting = new Set<CompressedCall>();
-  #runs = false;
+  #isRunning = false;
 
   constructor(bytesMax: number, heldBytesMax: number) {
     this.#bytesMax = bytesMax;
@@ -51,8 +51,8 @@ export class Decompressor {
 
   add(call: CompressedCall): void {
     const { compressed = EMPTY, coding } = call;
-    const bytesMax = Math.min(AT_ONCE_BYTES_MAX, this.#bytesMax);
-    const result = decompressNow(compressed, coding, bytesMax);
+    const bytesMax = Math.min(SYNC_BYTES_MAX, this.#bytesMax);
+    const result = decompressSync(compressed, coding, bytesMax);
     const isLarger = !Buffer.isBuffer(result) && result.code === StatusCode.resourceExhausted;
     const mustWait = Buffer.isBuffer(result)
       ? result.length > 0 && this.#heldBytes.small >= this.#heldBytesMax
@@ -65,56 +65,56 @@ export class Decompressor {
   /** Releases a call's memory. `bytes` is the size of its decompressed message, or 0 if it received none. */
   release(call: CompressedCall, bytes: number): void {
     this.#waiting.delete(call);
-    this.#heldBytes[classOf(bytes)] -= bytes;
+    this.#heldBytes[sizeClassOf(bytes)] -= bytes;
     this.#next();
   }
 
   #deliver(call: CompressedCall, result: Buffer | Status): void {
-    if (Buffer.isBuffer(result)) this.#heldBytes[classOf(result.length)] += result.length;
+    if (Buffer.isBuffer(result)) this.#heldBytes[sizeClassOf(result.length)] += result.length;
     call.decompressed(result);
   }
 
   #next(): void {
     const { small, large } = this.#heldBytes;
-    if (this.#runs || Math.max(small, large) >= this.#heldBytesMax) return;
+    if (this.#isRunning || Math.max(small, large) >= this.#heldBytesMax) return;
     const [call] = this.#waiting;
     if (call === undefined) return;
     this.#waiting.delete(call);
-    this.#runs = true;
+    this.#isRunning = true;
     this.#decompress(call);
   }
 
   #decompress(call: CompressedCall): void {
     const { compressed = EMPTY, coding = '' } = call;
-    const way = WAYS.get(coding);
-    assert(way !== undefined, 'a call waits for a coding that is unknown');
+    const decoder = DECODERS.get(coding);
+    assert(decoder !== undefined, 'a call waits for a coding that is unknown');
     const bounds = { maxOutputLength: this.#bytesMax, chunkSize: CHUNK_BYTES };
-    way.later(compressed, bounds, (error, bytes) => {
+    decoder.later(compressed, bounds, (error, bytes) => {
       if (call.compressed !== undefined) {
         this.#deliver(call, error === null ? bytes : refusalOf(error, this.#bytesMax));
       }
-      this.#runs = false;
+      this.#isRunning = false;
       this.#next();
     });
   }
 }
 
-function classOf(bytes: number): 'small' | 'large' {
-  return bytes <= AT_ONCE_BYTES_MAX ? 'small' : 'large';
+function sizeClassOf(bytes: number): 'small' | 'large' {
+  return bytes <= SYNC_BYTES_MAX ? 'small' : 'large';
 }
 
 /** Decompresses synchronously. For messages with a small limit. */
-export function decompressNow(
+export function decompressSync(
   compressed: Buffer,
   coding: string | undefined,
   bytesMax: number,
 ): Buffer | Status {
   if (coding === undefined || coding === 'identity') return NO_CODING;
-  const way = WAYS.get(coding);
-  if (way === undefined) return UNKNOWN_CODING;
+  const decoder = DECODERS.get(coding);
+  if (decoder === undefined) return UNKNOWN_CODING;
   if (compressed.length === 0) return compressed;
   try {
-    return way.now(compressed, { maxOutputLength: bytesMax });
+    return decoder.now(compressed, { maxOutputLength: bytesMax });
   } catch (error) {
     return refusalOf(error as NodeJS.ErrnoException, bytesMax);
   }
@@ -129,13 +129,13 @@ const UNKNOWN_CODING: Status = {
   message: 'Only gzip and deflate compression are supported.',
   metadata: ACCEPTED_CODINGS,
 };
-const GARBAGE: Status = {
+const CORRUPT_MESSAGE: Status = {
   code: StatusCode.internal,
   message: 'The message cannot be decompressed: it does not match grpc-encoding, or is truncated.',
 };
 
 function refusalOf({ code }: NodeJS.ErrnoException, bytesMax: number): Status {
-  if (code !== 'ERR_BUFFER_TOO_LARGE') return GARBAGE;
+  if (code !== 'ERR_BUFFER_TOO_LARGE') return CORRUPT_MESSAGE;
   return {
     code: StatusCode.resourceExhausted,
     message: `The message has more than ${bytesMax} bytes once it is decompressed.`,

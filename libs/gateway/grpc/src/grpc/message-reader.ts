@@ -58,9 +58,9 @@ export class MessageReader {
   /** Length of the message that is being collected. */
   #length = 0;
   #collected: Buffer | undefined;
-  #have = 0;
+  #receivedBytes = 0;
   /** Bytes that were taken from the budget. */
-  #paid = 0;
+  #reservedBytes = 0;
   #stopped = false;
 
   constructor(sink: MessageSink, bytesMax: number, budget: BufferBudget) {
@@ -101,8 +101,8 @@ export class MessageReader {
    * being collected.
    */
   release(): void {
-    this.#budget.giveBack(this.#paid);
-    this.#paid = 0;
+    this.#budget.giveBack(this.#reservedBytes);
+    this.#reservedBytes = 0;
   }
 
   /** Reads the prefix, and the message too if it is complete. */
@@ -124,22 +124,22 @@ export class MessageReader {
       this.#sink.message(bytes.subarray(at, at + this.#length));
       return at + this.#length;
     }
-    this.#have = 0;
+    this.#receivedBytes = 0;
     this.#collected = EMPTY;
     this.#sink.announced?.(this.#length);
     return at;
   }
 
   #add(bytes: Buffer, at: number, end: number): number {
-    const count = Math.min(this.#length - this.#have, end - at);
-    if (!this.#makeRoom(this.#have + count)) {
+    const count = Math.min(this.#length - this.#receivedBytes, end - at);
+    if (!this.#ensureCapacity(this.#receivedBytes + count)) {
       this.#refuse(NO_ROOM);
       return end;
     }
     const collected = this.#collected as Buffer;
-    bytes.copy(collected, this.#have, at, at + count);
-    this.#have += count;
-    if (this.#have === this.#length) {
+    bytes.copy(collected, this.#receivedBytes, at, at + count);
+    this.#receivedBytes += count;
+    if (this.#receivedBytes === this.#length) {
       const message = collected.subarray(0, this.#length);
       this.#collected = undefined;
       this.#sink.message(message);
@@ -147,7 +147,7 @@ export class MessageReader {
     return at + count;
   }
 
-  #makeRoom(needed: number): boolean {
+  #ensureCapacity(needed: number): boolean {
     const old = this.#collected as Buffer;
     if (needed <= old.length) return true;
     // Round up to a power of two, so that the data of a stream's initial window never needs a
@@ -158,9 +158,9 @@ export class MessageReader {
     );
     const more = size - old.length;
     if (!this.#budget.take(more)) return false;
-    this.#paid += more;
+    this.#reservedBytes += more;
     const grown = Buffer.allocUnsafe(size);
-    old.copy(grown, 0, 0, this.#have);
+    old.copy(grown, 0, 0, this.#receivedBytes);
     this.#collected = grown;
     return true;
   }

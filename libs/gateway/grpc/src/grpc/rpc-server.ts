@@ -57,7 +57,7 @@ export class RpcServer implements RequestHandler<CallHead<Method>> {
   readonly #limits: CallLimits;
   readonly #refusalOf: RpcServerOptions['refusalOf'];
   readonly #http2: Http2Server;
-  #serves = false;
+  #isServing = false;
   #closing = false;
 
   constructor(options: RpcServerOptions) {
@@ -94,8 +94,8 @@ export class RpcServer implements RequestHandler<CallHead<Method>> {
   serverStream(path: string, handler: StreamHandler): void {
     this.unary(path, (message, call) => {
       if (this.#closing) return call.fail(CLOSING);
-      const answers = call.stream();
-      answers.run(() => handler(message, answers));
+      const streamCall = call.stream();
+      streamCall.run(() => handler(message, streamCall));
     });
   }
 
@@ -118,13 +118,13 @@ export class RpcServer implements RequestHandler<CallHead<Method>> {
     port: number,
     onConnection?: (socket: Socket) => void,
   ): Promise<number> {
-    this.#serves = true;
+    this.#isServing = true;
     return this.#http2.listen(host, port, onConnection);
   }
 
   /** Serves an existing connection, for example a TLS socket. */
   accept(socket: Duplex): void {
-    this.#serves = true;
+    this.#isServing = true;
     this.#http2.accept(socket);
   }
 
@@ -157,7 +157,7 @@ export class RpcServer implements RequestHandler<CallHead<Method>> {
 
   #register(path: string, method: Method): void {
     // Why: connections cache the method of a header block.
-    assert(!this.#serves, 'methods are registered before the server listens');
+    assert(!this.#isServing, 'methods are registered before the server listens');
     assert(!this.#methods.has(path), `${path} is registered twice`);
     this.#methods.set(path, method);
   }

@@ -5,7 +5,7 @@
  *
  * Invariants
  *   1. A writer that waits after `false` is never cut off because of unsent bytes. At most
- *      `FULL_BYTES` plus one message are queued here.
+ *      `HIGH_WATER_BYTES` plus one message are queued here.
  *   2. A writer that does not wait is cut off when `WAITING_BYTES_MAX` plus one message would be
  *      exceeded.
  *   3. `onEnd` is called once, unless `end` was called before. Afterwards nothing is called or
@@ -28,14 +28,17 @@ import {
 import { StatusCode, type Status } from './status.ts';
 
 /** The per-stream share of a connection's 64 MiB (`queuedBytesMax`), with 1,024 streams. */
-const FULL_BYTES = 64 * 1024;
-const ROOM_BYTES = 16 * 1024;
+const HIGH_WATER_BYTES = 64 * 1024;
+const LOW_WATER_BYTES = 16 * 1024;
 const WAITING_BYTES_MAX = 1024 * 1024;
 const TIMER_MS_MAX = 0x7fff_ffff;
 
 const NO_PREFIX = Buffer.alloc(0);
 const OK: Status = { code: StatusCode.ok, message: '' };
-const LATE: Status = { code: StatusCode.deadlineExceeded, message: 'The deadline has passed.' };
+const DEADLINE_PASSED: Status = {
+  code: StatusCode.deadlineExceeded,
+  message: 'The deadline has passed.',
+};
 const TOO_SLOW: Status = {
   code: StatusCode.resourceExhausted,
   message: 'The caller is not reading its responses.',
@@ -82,7 +85,10 @@ export class StreamCall implements StreamReceiver {
     // last for weeks.
     if (timeoutMs !== undefined && timeoutMs <= TIMER_MS_MAX) {
       const leftMs = Math.max(timeoutMs - (performance.now() - stream.arrivedMs), 1);
-      this.#deadline = setTimeout(() => this.cut(LATE, ErrorCode.cancel), leftMs).unref();
+      this.#deadline = setTimeout(
+        () => this.cut(DEADLINE_PASSED, ErrorCode.cancel),
+        leftMs,
+      ).unref();
     }
   }
 
@@ -134,7 +140,7 @@ export class StreamCall implements StreamReceiver {
       this.cut(tooLarge('response', message.length, responseBytesMax));
       return false;
     }
-    if (stream.queuedBytes > FULL_BYTES && this.#isTooSlow()) {
+    if (stream.queuedBytes > HIGH_WATER_BYTES && this.#isTooSlow()) {
       this.cut(TOO_SLOW);
       return false;
     }
@@ -149,16 +155,16 @@ export class StreamCall implements StreamReceiver {
    */
   async writeInParts(length: number, parts: AsyncIterable<Uint8Array>): Promise<void> {
     assert(length <= this.#limits.responseBytesMax, 'the message is too large');
-    let goOn = (): void => undefined;
-    this.onDrain = () => goOn();
-    this.onEnd = () => goOn();
+    let resumeWriting = (): void => undefined;
+    this.onDrain = () => resumeWriting();
+    this.onEnd = () => resumeWriting();
     this.#isWriting = true;
     let prefix = Buffer.from(messagePrefix(length));
     for await (const part of parts) {
       if (this.#isEnded) return;
       const hasRoom = this.#send(prefix, part);
       prefix = NO_PREFIX;
-      if (!hasRoom) await new Promise<void>((resolve) => (goOn = resolve));
+      if (!hasRoom) await new Promise<void>((resolve) => (resumeWriting = resolve));
       if (this.#isEnded) return;
     }
     this.end();
@@ -170,16 +176,16 @@ export class StreamCall implements StreamReceiver {
     if (!this.#headersSent) stream.sendHeaders(this.#headers, false);
     this.#headersSent = true;
     stream.sendMessage(prefix, bytes);
-    if (stream.queuedBytes <= FULL_BYTES) return true;
+    if (stream.queuedBytes <= HIGH_WATER_BYTES) return true;
     this.#isFull = true;
-    stream.roomBelow = ROOM_BYTES;
+    stream.roomBelow = LOW_WATER_BYTES;
     return false;
   }
 
   /** Ends the call after the queued messages are sent. The default status is OK. */
   end(status: Status = OK): void {
     if (this.#isEnded) return;
-    this.#over();
+    this.#markEnded();
     const isOk = status.code === StatusCode.ok && status.metadata === undefined;
     if (!this.#headersSent) this.#stream.sendHeaders(onlyTrailers(status), true);
     else this.#stream.sendTrailers(isOk ? OK_TRAILERS : trailers(status));
@@ -210,7 +216,7 @@ export class StreamCall implements StreamReceiver {
 
   reset(): boolean {
     if (this.#isEnded) return false;
-    this.#over();
+    this.#markEnded();
     this.run(this.onEnd);
     return false;
   }
@@ -224,8 +230,8 @@ export class StreamCall implements StreamReceiver {
 
   room(): void {
     if (!this.#isFull || this.#isEnded) return;
-    if (this.#stream.queuedBytes > ROOM_BYTES) {
-      this.#stream.roomBelow = ROOM_BYTES;
+    if (this.#stream.queuedBytes > LOW_WATER_BYTES) {
+      this.#stream.roomBelow = LOW_WATER_BYTES;
       return;
     }
     this.#isFull = false;
@@ -252,7 +258,7 @@ export class StreamCall implements StreamReceiver {
     return this.#stream.overfull || this.#stream.queuedBytes > WAITING_BYTES_MAX;
   }
 
-  #over(): void {
+  #markEnded(): void {
     this.#isEnded = true;
     clearTimeout(this.#deadline);
     this.released();

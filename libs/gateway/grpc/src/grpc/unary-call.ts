@@ -106,7 +106,7 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
     if (message.length > responseBytesMax) {
       return this.fail(tooLarge('response', message.length, responseBytesMax));
     }
-    this.#answer();
+    this.#markAnswered();
     const prefix = messagePrefix(message.length);
     const { trailing: metadata } = this;
     const last = metadata ? trailers({ code: StatusCode.ok, message: '', metadata }) : OK_TRAILERS;
@@ -114,7 +114,7 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
   }
 
   fail(status: Status): void {
-    this.#answer();
+    this.#markAnswered();
     const metadata = { ...status.metadata, ...this.trailing };
     this.#stream.sendHeaders(onlyTrailers({ ...status, metadata }), true);
   }
@@ -124,10 +124,10 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
    * over the rest of the call.
    */
   stream(): StreamCall {
-    this.#answer();
-    const answers = new StreamCall(this.#stream, this.#details, this.#limits, this.#headers);
-    this.#stream.receiver = answers;
-    return answers;
+    this.#markAnswered();
+    const streamCall = new StreamCall(this.#stream, this.#details, this.#limits, this.#headers);
+    this.#stream.receiver = streamCall;
+    return streamCall;
   }
 
   /** A message must wait for the end of the stream. */
@@ -161,7 +161,7 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
     const message = this.#message;
     if (message === undefined || this.#reader?.partial === true) return this.refused(CARDINALITY);
     if (this.#reader?.compressed === true) this.#limits.decompressor.add(this);
-    else this.#call(message);
+    else this.#invokeHandler(message);
   }
 
   get coding(): string | undefined {
@@ -175,10 +175,10 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
   decompressed(result: Buffer | Status): void {
     if (!Buffer.isBuffer(result)) return this.refused(result);
     this.#decompressedBytes = result.length;
-    this.#call(result);
+    this.#invokeHandler(result);
   }
 
-  #call(message: Buffer): void {
+  #invokeHandler(message: Buffer): void {
     this.#message = undefined;
     this.#called = true;
     try {
@@ -230,7 +230,7 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
     );
   }
 
-  #answer(): void {
+  #markAnswered(): void {
     assert(!this.#answered, 'a call was answered twice');
     this.#answered = true;
     this.#free();

@@ -17,9 +17,9 @@ const NOTHING = Buffer.alloc(0);
 export class SplitBlock {
   readonly #decoder: HeaderDecoder;
   /** The beginning of an incomplete field. */
-  #held = NOTHING;
+  #partialField = NOTHING;
   /** Number of octets of a skipped literal that have not arrived yet. */
-  #passing = 0;
+  #bytesToSkip = 0;
 
   constructor(decoder: HeaderDecoder) {
     this.#decoder = decoder;
@@ -31,23 +31,24 @@ export class SplitBlock {
 
   /** Throws `HpackError`. */
   add(part: Buffer): void {
-    const passed = Math.min(this.#passing, part.length);
-    this.#passing -= passed;
-    const rest = part.subarray(passed);
-    const bytes = this.#held.length === 0 ? rest : Buffer.concat([this.#held, rest]);
+    const skipped = Math.min(this.#bytesToSkip, part.length);
+    this.#bytesToSkip -= skipped;
+    const rest = part.subarray(skipped);
+    const bytes =
+      this.#partialField.length === 0 ? rest : Buffer.concat([this.#partialField, rest]);
     const field = bytes.subarray(this.#decoder.add(bytes));
     if (field.length <= HELD_BYTES_MAX) {
-      this.#held = Buffer.from(field);
+      this.#partialField = Buffer.from(field);
       return;
     }
-    this.#passing = literalEnd(field) - field.length;
-    this.#held = NOTHING;
+    this.#bytesToSkip = literalEnd(field) - field.length;
+    this.#partialField = NOTHING;
     this.#decoder.pass(isIndexed(field));
   }
 
   /** Returns the whole list. Throws `HpackError` if a field is incomplete. */
   finish(): HeaderList {
-    if (this.#held.length > 0 || this.#passing > 0) {
+    if (this.#partialField.length > 0 || this.#bytesToSkip > 0) {
       throw new BlockEndsError('a header block ends within a field');
     }
     return this.#decoder.finish();

@@ -105,7 +105,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
   }
 
   /** Refuses all later streams. */
-  takeNoMore(): void {
+  refuseNewStreams(): void {
     this.#idMax = this.#lastId;
   }
 
@@ -140,14 +140,14 @@ export class Http2Connection<Request = unknown> implements SenderHost {
       case FrameType.goaway:
         if (id !== 0) throw protocolError('GOAWAY on a stream');
         if (end - start < 8) throw frameSizeError('GOAWAY');
-        return this.#payIdle();
+        return this.#chargeIdleFrame();
       case FrameType.pushPromise:
         throw protocolError('PUSH_PROMISE from a client');
       case FrameType.priority:
         if (id === 0) throw protocolError('PRIORITY on stream 0');
         return this.#priority(id, end - start);
       default:
-        return this.#payIdle();
+        return this.#chargeIdleFrame();
     }
   };
 
@@ -218,9 +218,9 @@ export class Http2Connection<Request = unknown> implements SenderHost {
     // data.
     if (last) stream.remoteOpen = false;
     if (from < to) stream.receiver?.data(bytes, from, to);
-    else if (!last) this.#payIdle();
+    else if (!last) this.#chargeIdleFrame();
     if (last) this.#remoteEnded(stream);
-    else if (stream.alive) this.#widen(stream);
+    else if (stream.alive) this.#replenishWindow(stream);
   }
 
   #remoteEnded(stream: Http2Stream): void {
@@ -256,11 +256,11 @@ export class Http2Connection<Request = unknown> implements SenderHost {
     this.#block.add(id, bytes.subarray(start, end));
     if ((flags & Flag.endHeaders) === 0) return;
     const list = this.#block.finish();
-    if (id > this.#lastId) this.#request(id, endStream, this.#heads.ofList(list));
+    if (id > this.#lastId) this.#request(id, endStream, this.#heads.fromHeaderList(list));
     else this.#trailers(id, endStream, this.#heads.areTrailers(list));
   }
 
-  #trailers(id: number, last: boolean, good: boolean): void {
+  #trailers(id: number, last: boolean, isValid: boolean): void {
     const stream = this.#streams.get(id);
     if (stream === undefined || !stream.remoteOpen) {
       if (stream === undefined && !this.#closed.has(id)) {
@@ -268,7 +268,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
       }
       return this.#afterEnd(id, stream, false);
     }
-    if (good && last) this.#remoteEnded(stream);
+    if (isValid && last) this.#remoteEnded(stream);
     else this.#streamError(stream, ErrorCode.protocolError);
   }
 
@@ -285,7 +285,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
       { id, arrivedMs: this.nowMs, contentLength },
       { receive: this.#firstWindow, send: initialWindow },
       this.#sender,
-      this.#widen,
+      this.#replenishWindow,
     );
     stream.remoteOpen = !last;
     this.#streams.set(id, stream);
@@ -308,13 +308,13 @@ export class Http2Connection<Request = unknown> implements SenderHost {
         : [`The metadata has more than ${bytesMax} bytes.`, ErrorCode.noError];
     const answer = this.#handler.refusal(head.kind, why);
     this.#output.frame(FrameType.headers, Flag.endHeaders | Flag.endStream, id, answer);
-    if (last) this.#payReset();
+    if (last) this.#chargeReset();
     else this.#refuse(id, last, code);
   }
 
   /** Resets a stream that was not opened. */
   #refuse(id: number, last: boolean, code: ErrorCode): void {
-    this.#payReset();
+    this.#chargeReset();
     if (!last) this.#closed.add(id);
     this.#writeReset(id, code);
   }
@@ -322,7 +322,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
   /** PRIORITY is ignored. Only a wrong size is an error of its stream (RFC 9113, section 6.3). */
   #priority(id: number, length: number): void {
     const stream = length === 5 ? undefined : this.#streams.get(id);
-    if (stream === undefined) this.#payIdle();
+    if (stream === undefined) this.#chargeIdleFrame();
     else this.#streamError(stream, ErrorCode.frameSizeError);
   }
 
@@ -346,10 +346,10 @@ export class Http2Connection<Request = unknown> implements SenderHost {
     // RFC 9113, section 5.1 requires a connection error here, but clients on gRPC's C core (Python,
     // Ruby, PHP) reset a call whose deadline passes before its HEADERS are sent. The stream stays
     // idle, because calls with lower ids may still be waiting in the client.
-    if (id > this.#lastId && (id & 1) === 1) return this.#payReset();
+    if (id > this.#lastId && (id & 1) === 1) return this.#chargeReset();
     const stream = this.#existing(id, 'RST_STREAM');
-    if (stream === undefined) return this.#payIdle();
-    this.#payReset();
+    if (stream === undefined) return this.#chargeIdleFrame();
+    this.#chargeReset();
     this.#drop(stream);
   }
 
@@ -359,10 +359,10 @@ export class Http2Connection<Request = unknown> implements SenderHost {
     if (ack) {
       if (end !== start) throw frameSizeError('an acknowledgement of SETTINGS');
       if (!this.#settingsSeen) throw protocolError('no SETTINGS');
-      return this.#payIdle();
+      return this.#chargeIdleFrame();
     }
     this.#settingsSeen = true;
-    this.#payIdle();
+    this.#chargeIdleFrame();
     const before = this.#peer.initialWindow;
     this.#peer.apply(bytes, start, end);
     const change = this.#peer.initialWindow - before;
@@ -379,7 +379,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
   #ping(flags: number, id: number, bytes: Buffer, start: number, end: number): void {
     if (id !== 0) throw protocolError('PING on a stream');
     if (end - start !== 8) throw frameSizeError('PING');
-    this.#payIdle();
+    this.#chargeIdleFrame();
     const payload = bytes.subarray(start, end);
     if ((flags & Flag.ack) !== 0) this.#onPingAck(payload);
     else this.#output.frame(FrameType.ping, Flag.ack, 0, payload);
@@ -402,7 +402,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
   #afterEnd(id: number, stream: Http2Stream | undefined, hasBytes: boolean): void {
     if (stream !== undefined) return this.#streamError(stream, ErrorCode.streamClosed);
     const endedHere = this.#closed.has(id);
-    if (!endedHere || !hasBytes) this.#payIdle();
+    if (!endedHere || !hasBytes) this.#chargeIdleFrame();
     if (!endedHere) this.#writeReset(id, ErrorCode.streamClosed);
   }
 
@@ -420,7 +420,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
     this.#receiveWindow = size;
   }
 
-  readonly #widen = (stream: Http2Stream): void => {
+  readonly #replenishWindow = (stream: Http2Stream): void => {
     // Most requests fit the initial window, and need no WINDOW_UPDATE.
     const isSmall =
       stream.receivedBytes < this.#firstWindow && stream.receiveWindow >= this.#firstWindow >>> 1;
@@ -433,7 +433,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
 
   /** Resets a stream because of an error of the peer. */
   #streamError(stream: Http2Stream, code: ErrorCode): void {
-    this.#payReset();
+    this.#chargeReset();
     this.resetStream(stream, code);
   }
 
@@ -450,17 +450,17 @@ export class Http2Connection<Request = unknown> implements SenderHost {
     this.idleSinceMs = this.nowMs;
   }
 
-  #payReset(): void {
+  #chargeReset(): void {
     this.#resets.giveBack(this.#answered);
     this.#answered = 0;
-    this.#pay(this.#resets, 'stream resets');
+    this.#charge(this.#resets, 'stream resets');
   }
 
-  #payIdle(): void {
-    this.#pay(this.#idleFrames, 'useless frames');
+  #chargeIdleFrame(): void {
+    this.#charge(this.#idleFrames, 'useless frames');
   }
 
-  #pay(budget: TokenBucket, what: string): void {
+  #charge(budget: TokenBucket, what: string): void {
     if (budget.take(this.nowMs)) return;
     throw new ConnectionError(ErrorCode.enhanceYourCalm, `too many ${what}`);
   }

@@ -86,12 +86,12 @@ export class Http2Server implements SessionOwner {
     this.#closing = true;
     if (this.#server.listening) this.#server.close();
     if (this.#sessions.size > 0) {
-      const cut = setTimeout(() => this.#cut(), graceMs);
+      const graceTimer = setTimeout(() => this.#destroySessions(), graceMs);
       await new Promise<void>((resolve) => {
         this.#onEmpty.push(resolve);
         for (const session of this.#sessions) session.drain();
       });
-      clearTimeout(cut);
+      clearTimeout(graceTimer);
     }
   }
 
@@ -119,7 +119,7 @@ export class Http2Server implements SessionOwner {
     this.#onTick();
   }
 
-  #cut(): void {
+  #destroySessions(): void {
     for (const session of this.#sessions) session.destroy();
   }
 }

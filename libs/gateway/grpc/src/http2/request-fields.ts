@@ -14,7 +14,7 @@ const PSEUDO = new Set([':method', ':scheme', ':path', ':authority']);
 const REQUIRED = [':method', ':scheme', ':path'];
 /** Longest part of a name that is repeated in an error message. */
 const NAME_LENGTH_MAX = 100;
-const OF_CONNECTION = new Set([
+const CONNECTION_SPECIFIC = new Set([
   'connection',
   'keep-alive',
   'proxy-connection',
@@ -89,6 +89,6 @@ export function checkTrailers(fields: readonly HeaderField[]): boolean {
 }
 
 function isRegular(name: string, value: string): boolean {
-  if (!TOKEN.test(name) || OF_CONNECTION.has(name)) return false;
+  if (!TOKEN.test(name) || CONNECTION_SPECIFIC.has(name)) return false;
   return name !== 'te' || value === 'trailers';
 }

@@ -33,7 +33,7 @@ const MEMO_BLOCK_BYTES_MAX = 512;
 const HASH_PRIME = 0x0100_0193;
 
 export class RequestHeads<Request> {
-  /** Decodes blocks that arrive in parts. The resulting lists are passed to `ofList` or `areTrailers`. */
+  /** Decodes blocks that arrive in parts. The resulting lists are passed to `fromHeaderList` or `areTrailers`. */
   readonly split: SplitBlock;
   readonly #decoder: HeaderDecoder;
   readonly #interpret: (fields: readonly HeaderField[]) => Request;
@@ -48,16 +48,16 @@ export class RequestHeads<Request> {
   /** Throws `HpackError`. */
   decode(bytes: Buffer, start: number, end: number): Head<Request> {
     if (end - start > MEMO_BLOCK_BYTES_MAX) {
-      return this.ofList(this.#decoder.decode(bytes, start, end));
+      return this.fromHeaderList(this.#decoder.decode(bytes, start, end));
     }
     const version = this.#decoder.tableVersion;
-    const place = placeOf(bytes, start, end);
-    const memo = this.#memos[place];
+    const slot = cacheSlotOf(bytes, start, end);
+    const memo = this.#memos[slot];
     if (memo?.tableVersion === version && isSame(memo.block, bytes, start, end)) return memo.head;
-    const head = this.ofList(this.#decoder.decode(bytes, start, end));
+    const head = this.fromHeaderList(this.#decoder.decode(bytes, start, end));
     if (this.#decoder.tableVersion === version) {
       const block = Buffer.from(bytes.subarray(start, end));
-      this.#memos[place] = { block, tableVersion: version, head };
+      this.#memos[slot] = { block, tableVersion: version, head };
     }
     return head;
   }
@@ -69,7 +69,7 @@ export class RequestHeads<Request> {
     return this.areTrailers(this.#decoder.decode(bytes, start, end));
   }
 
-  ofList({ fields, tooLarge }: HeaderList): Head<Request> {
+  fromHeaderList({ fields, tooLarge }: HeaderList): Head<Request> {
     if (tooLarge) return { kind: 'too-large' };
     const trimmed = trimValues(fields);
     const check = checkRequestFields(trimmed);
@@ -83,7 +83,7 @@ export class RequestHeads<Request> {
   }
 }
 
-function placeOf(bytes: Buffer, start: number, end: number): number {
+function cacheSlotOf(bytes: Buffer, start: number, end: number): number {
   let hash = end - start;
   for (let at = start; at < end; at++) hash = Math.imul(hash ^ (bytes[at] as number), HASH_PRIME);
   return (hash ^ (hash >>> 15)) & (MEMOS - 1);

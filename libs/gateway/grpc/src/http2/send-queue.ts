@@ -7,7 +7,7 @@ const COPIED_BYTES_MAX = 1_024;
 const BLOCK_BYTES_MIN = 128;
 const BLOCK_BYTES_MAX = 16 * 1024;
 /** The chunk array is compacted once at least this many chunks, and at least half of it, have been sent. */
-const LEFT_MAX = 64;
+const COMPACT_AFTER_CHUNKS = 64;
 const EMPTY = Buffer.alloc(0);
 
 export class SendQueue {
@@ -52,7 +52,7 @@ export class SendQueue {
   #next(): void {
     this.#at = 0;
     this.#chunks[this.#first++] = EMPTY;
-    if (this.#first < LEFT_MAX || this.#first * 2 < this.#chunks.length) return;
+    if (this.#first < COMPACT_AFTER_CHUNKS || this.#first * 2 < this.#chunks.length) return;
     this.#chunks = this.#chunks.slice(this.#first);
     this.#first = 0;
   }

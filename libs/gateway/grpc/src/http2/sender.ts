@@ -52,7 +52,7 @@ export class Sender implements StreamSender {
   readonly #queuedBytesMax: number;
   readonly #waiting = new Set<Http2Stream>();
   /** Streams whose receivers must be notified that they have room. */
-  #roomy: Http2Stream[] = [];
+  #drainedStreams: Http2Stream[] = [];
   #window = WINDOW_DEFAULT;
   #queuedBytes = 0;
 
@@ -84,8 +84,8 @@ export class Sender implements StreamSender {
   ): void {
     if (!this.#maySend(stream)) return;
     const length = prefix.length + message.length;
-    const fits = Math.min(this.#window, stream.sendWindow, FRAME_BYTES_MAX);
-    if (length > fits || (length > UNQUEUED_BYTES_MAX && this.isBackedUp)) {
+    const sendableBytes = Math.min(this.#window, stream.sendWindow, FRAME_BYTES_MAX);
+    if (length > sendableBytes || (length > UNQUEUED_BYTES_MAX && this.isBackedUp)) {
       this.sendHeaders(stream, headers, false);
       this.#enqueue(stream, prefix, message);
       this.sendTrailers(stream, trailers);
@@ -121,8 +121,8 @@ export class Sender implements StreamSender {
     if (!stream.alive || !stream.localOpen) return;
     const out = this.#output;
     const length = prefix.length + message.length;
-    const fits = Math.min(this.#window, stream.sendWindow, FRAME_BYTES_MAX);
-    if (stream.queue !== undefined || length > fits || out.blocked) {
+    const sendableBytes = Math.min(this.#window, stream.sendWindow, FRAME_BYTES_MAX);
+    if (stream.queue !== undefined || length > sendableBytes || out.blocked) {
       this.#enqueue(stream, prefix, message);
       return this.#advance(stream);
     }
@@ -190,10 +190,10 @@ export class Sender implements StreamSender {
       this.#waiting.delete(stream);
       this.#waiting.add(stream);
     }
-    if (this.#roomy.length === 0) return;
-    const roomy = this.#roomy;
-    this.#roomy = [];
-    for (const stream of roomy) stream.receiver?.room();
+    if (this.#drainedStreams.length === 0) return;
+    const drainedStreams = this.#drainedStreams;
+    this.#drainedStreams = [];
+    for (const stream of drainedStreams) stream.receiver?.room();
   }
 
   /** Sends as much as possible of one stream. */
@@ -233,7 +233,7 @@ export class Sender implements StreamSender {
     stream.movedMs = this.#host.nowMs;
     if (queue.length <= stream.roomBelow) {
       stream.roomBelow = -1;
-      this.#roomy.push(stream);
+      this.#drainedStreams.push(stream);
     }
     if (queue.length === 0) this.#emptied(stream);
     return true;

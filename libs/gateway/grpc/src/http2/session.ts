@@ -50,10 +50,10 @@ export class Http2Session {
   readonly #connection: Http2Connection;
   readonly #openedMs: number;
   #state: State = 'open';
-  #heardMs: number;
+  #lastActivityMs: number;
   #pingedMs: number | undefined;
-  #drainedMs = 0;
-  #refuses = false;
+  #drainStartedMs = 0;
+  #hasSentFinalGoaway = false;
   #endedMs = 0;
   #paused = false;
 
@@ -68,15 +68,15 @@ export class Http2Session {
     this.#owner = owner;
     this.#limits = limits;
     this.#openedMs = nowMs;
-    this.#heardMs = nowMs;
+    this.#lastActivityMs = nowMs;
     this.#output = new Output(socket, () => owner.scheduleFlush(this));
     const onPingAck = (payload: Buffer): void => this.#pingAnswered(payload);
     const output = this.#output;
     this.#connection = new Http2Connection({ limits, handler, output, nowMs, onPingAck });
     this.#parser = new FrameParser(this.#connection.frame);
-    this.#greet();
+    this.#sendPreface();
     socket.on('data', (chunk: Buffer) => this.#read(chunk));
-    socket.on('drain', () => this.#drained());
+    socket.on('drain', () => this.#onSocketDrain());
     socket.on('end', () => socket.end());
     socket.on('error', () => socket.destroy());
     socket.on('close', () => this.#closed());
@@ -96,9 +96,9 @@ export class Http2Session {
   drain(): void {
     if (this.#state !== 'open') return;
     this.#state = 'draining';
-    this.#drainedMs = performance.now();
+    this.#drainStartedMs = performance.now();
     if (!this.#connection.settingsSeen) {
-      this.#refuse();
+      this.#sendFinalGoaway();
       return this.#end();
     }
     this.#goaway(WINDOW_MAX, ErrorCode.noError, '');
@@ -125,14 +125,14 @@ export class Http2Session {
     this.#connection.dropStalled();
     this.#keepAlive(nowMs);
     if (this.#state === 'draining') {
-      if (nowMs - this.#drainedMs > DRAIN_PING_MS_MAX) this.#refuse();
+      if (nowMs - this.#drainStartedMs > DRAIN_PING_MS_MAX) this.#sendFinalGoaway();
       this.#maybeEnd();
     } else if (this.#connection.streamCount === 0) {
       if (nowMs - this.#connection.idleSinceMs > idleMsMax) this.drain();
     }
   }
 
-  #greet(): void {
+  #sendPreface(): void {
     const { streamsMax, headerListBytesMax, connectionWindowBytes } = this.#limits;
     const settings = encodeSettings([
       [SettingId.maxConcurrentStreams, streamsMax],
@@ -148,7 +148,7 @@ export class Http2Session {
   #read(chunk: Buffer): void {
     if (this.#state === 'ended') return;
     const nowMs = performance.now();
-    this.#heardMs = nowMs;
+    this.#lastActivityMs = nowMs;
     this.#pingedMs = undefined;
     this.#connection.nowMs = nowMs;
     try {
@@ -172,9 +172,9 @@ export class Http2Session {
   /**
    * The socket has sent its data. This also counts as a sign of life: a slow reader still reads.
    */
-  #drained(): void {
+  #onSocketDrain(): void {
     const nowMs = performance.now();
-    this.#heardMs = nowMs;
+    this.#lastActivityMs = nowMs;
     this.#connection.nowMs = nowMs;
     this.#output.drained();
     this.#connection.pump();
@@ -188,21 +188,21 @@ export class Http2Session {
     const { keepaliveMs, keepaliveTimeoutMs } = this.#limits;
     if (this.#pingedMs !== undefined) {
       if (nowMs - this.#pingedMs > keepaliveTimeoutMs) this.destroy();
-    } else if (nowMs - this.#heardMs > keepaliveMs) {
+    } else if (nowMs - this.#lastActivityMs > keepaliveMs) {
       this.#pingedMs = nowMs;
       this.#output.frame(FrameType.ping, 0, 0, KEEPALIVE);
     }
   }
 
   #pingAnswered(payload: Buffer): void {
-    if (this.#state === 'draining' && payload.equals(DRAIN)) this.#refuse();
+    if (this.#state === 'draining' && payload.equals(DRAIN)) this.#sendFinalGoaway();
   }
 
   /** Refuses all later streams, and tells the peer the last accepted one. */
-  #refuse(): void {
-    if (this.#refuses) return;
-    this.#refuses = true;
-    this.#connection.takeNoMore();
+  #sendFinalGoaway(): void {
+    if (this.#hasSentFinalGoaway) return;
+    this.#hasSentFinalGoaway = true;
+    this.#connection.refuseNewStreams();
     this.#goaway(this.#connection.lastId, ErrorCode.noError, '');
   }
 
@@ -211,7 +211,7 @@ export class Http2Session {
    * cut soon afterwards.
    */
   #maybeEnd(): void {
-    if (!this.#refuses || this.#connection.streamCount > 0) return;
+    if (!this.#hasSentFinalGoaway || this.#connection.streamCount > 0) return;
     if (this.#output.waitingBytes === 0) this.#end();
   }
 

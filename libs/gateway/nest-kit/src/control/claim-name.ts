@@ -16,7 +16,7 @@ import {
 import { StartError } from '@kvstore/lifecycle';
 import type { Self } from './self.ts';
 
-const ANSWER_MS = 300;
+const REPLY_TIMEOUT_MS = 300;
 
 /** Throws `StartError` NAME_IN_USE. This process must already be serving `hello`. */
 export async function claimName(
@@ -26,7 +26,7 @@ export async function claimName(
   self: Self,
 ): Promise<void> {
   const subject = subjects.control(self.role, self.name, ControlOperation.hello);
-  const other = await requestHello(bus, frames, subject, self.process, ANSWER_MS);
+  const other = await requestHello(bus, frames, subject, self.process, REPLY_TIMEOUT_MS);
   if (other !== undefined && (other.running || other.process < self.process)) {
     throw new StartError(
       'NAME_IN_USE',

@@ -23,7 +23,7 @@ export interface NameMonitorOptions {
   readonly log: EventLog;
 }
 
-const ANSWER_MS = 1_000;
+const REPLY_TIMEOUT_MS = 1_000;
 /** The pause between checks starts at `pauseMsMin` and doubles up to `pauseMsMax`. */
 const CHECKS = { pauseMsMin: 500, pauseMsMax: 60_000 };
 
@@ -33,14 +33,14 @@ export function monitorGatewayName(options: NameMonitorOptions): () => void {
   const subject = subjects.control(self.role, self.name, ControlOperation.hello);
   let timer: Timer | undefined;
   const backoff = new Backoff(CHECKS);
-  const askLater = (): void => {
+  const scheduleCheck = (): void => {
     timer = timers.after(backoff.nextMs(), () => {
-      askLater();
-      ask().catch(crash);
+      scheduleCheck();
+      checkName().catch(crash);
     });
   };
-  const ask = async (): Promise<void> => {
-    const other = await requestHello(bus, frames, subject, self.process, ANSWER_MS);
+  const checkName = async (): Promise<void> => {
+    const other = await requestHello(bus, frames, subject, self.process, REPLY_TIMEOUT_MS);
     if (other?.running !== true) return;
     log.event('error', `another gateway runs as ${self.name} in this cluster`, {
       code: 'NAME_IN_USE',
@@ -49,6 +49,6 @@ export function monitorGatewayName(options: NameMonitorOptions): () => void {
       remedy: 'restart one of them with a unique gateway_name',
     });
   };
-  askLater();
+  scheduleCheck();
   return () => timer?.cancel();
 }

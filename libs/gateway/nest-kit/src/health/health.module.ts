@@ -28,8 +28,8 @@ export class HealthController {
 
   @Get('readyz')
   async ready(@Req() request: HttpRequest): Promise<Healthy> {
-    const inquires = has(request, 'verbose');
-    const awaitsCatchUp = has(request, 'caught-up');
+    const inquires = hasQueryParameter(request, 'verbose');
+    const awaitsCatchUp = hasQueryParameter(request, 'caught-up');
     return answer(await this.#health.answer({ kind: 'ready', inquires, awaitsCatchUp }), request);
   }
 }
@@ -47,8 +47,10 @@ export class HealthModule {
 }
 
 function answer(results: readonly CheckResult[], request: HttpRequest): Healthy {
-  const verbose = has(request, 'verbose');
-  const checks = Object.fromEntries(results.map(({ name, failing: why }) => [name, why ?? 'ok']));
+  const verbose = hasQueryParameter(request, 'verbose');
+  const checks = Object.fromEntries(
+    results.map(({ name, failing: reason }) => [name, reason ?? 'ok']),
+  );
   const detail = reasonIn(results);
   if (detail !== undefined) {
     throw new FailureException(failure('UNAVAILABLE', detail, verbose ? { extra: checks } : {}));
@@ -56,7 +58,7 @@ function answer(results: readonly CheckResult[], request: HttpRequest): Healthy 
   return verbose ? { status: 'ok', checks } : { status: 'ok' };
 }
 
-function has({ raw: { url = '' } }: HttpRequest, parameter: string): boolean {
+function hasQueryParameter({ raw: { url = '' } }: HttpRequest, parameter: string): boolean {
   const query = url.indexOf('?');
   return query !== -1 && new URLSearchParams(url.slice(query + 1)).has(parameter);
 }

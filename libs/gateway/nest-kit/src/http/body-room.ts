@@ -10,7 +10,7 @@ import type { Socket } from 'node:net';
 import { ByteSemaphore } from '@kvstore/std';
 import { onClosed } from './on-closed.ts';
 
-export interface BodyRoomOptions {
+export interface BodyMemoryLimiterOptions {
   readonly bytesMax: number;
   /** The size limit of one body. This much is reserved for a body without a Content-Length. */
   readonly largest: (request: IncomingMessage) => number;
@@ -24,7 +24,7 @@ const READ_AHEAD_BYTES = 128 * 1024;
 const WAITING_MIN = 64;
 
 export class BodyRoom {
-  readonly #options: BodyRoomOptions;
+  readonly #options: BodyMemoryLimiterOptions;
   readonly #small: ByteSemaphore;
   readonly #large: ByteSemaphore;
   /** The last waiting request of each connection. Requests that are pipelined behind it join its queue. */
@@ -33,7 +33,7 @@ export class BodyRoom {
     { readonly request: IncomingMessage; readonly queue: ByteSemaphore }
   >();
 
-  constructor(options: BodyRoomOptions) {
+  constructor(options: BodyMemoryLimiterOptions) {
     const { bytesMax } = options;
     const waitingMax = Math.max(WAITING_MIN, bytesMax / READ_AHEAD_BYTES);
     this.#options = options;
@@ -42,41 +42,45 @@ export class BodyRoom {
   }
 
   /**
-   * Reserves memory for the body, and calls `then` once, unless the client disconnects. The
+   * Reserves memory for the body, and calls `callback` once, unless the client disconnects. The
    * argument is false if the queue is full or the wait times out. The memory is released when
    * `response` closes.
    */
-  take(request: IncomingMessage, response: ServerResponse, then: (hasRoom: boolean) => void): void {
+  take(
+    request: IncomingMessage,
+    response: ServerResponse,
+    callback: (hasRoom: boolean) => void,
+  ): void {
     const { socket } = request;
     const bytes = this.#bytesOf(request);
     const ahead = this.#lastWaiting.get(socket);
-    if (bytes === 0 && ahead === undefined) return then(true);
-    if (socket.destroyed) return then(false);
+    if (bytes === 0 && ahead === undefined) return callback(true);
+    if (socket.destroyed) return callback(false);
     const queue = ahead?.queue ?? (bytes <= SMALL_BYTES_MAX ? this.#small : this.#large);
     let timer: NodeJS.Timeout | undefined;
     const endWait = (hasRoom: boolean): void => {
       clearTimeout(timer);
       if (this.#lastWaiting.get(socket)?.request === request) this.#lastWaiting.delete(socket);
       if (!hasRoom) permit?.release();
-      then(hasRoom);
+      callback(hasRoom);
     };
     const permit = queue.acquire(bytes, () => endWait(!socket.destroyed));
-    if (permit === undefined) return then(false);
+    if (permit === undefined) return callback(false);
     const release = (): void => {
       clearTimeout(timer);
       permit.release();
     };
     onClosed(response, release);
-    if (permit.isGranted) return then(true);
+    if (permit.isGranted) return callback(true);
     this.#lastWaiting.set(socket, { request, queue });
     timer = setTimeout(endWait, this.#options.waitMsMax(request), false);
   }
 
   #bytesOf(request: IncomingMessage): number {
-    const announced = request.headers['content-length'];
-    if (announced === undefined && request.headers['transfer-encoding'] === undefined) return 0;
+    const contentLength = request.headers['content-length'];
+    if (contentLength === undefined && request.headers['transfer-encoding'] === undefined) return 0;
     // No more is reserved, because a longer body is refused right after its headers.
     const largest = this.#options.largest(request);
-    return Math.min(Number(announced ?? largest), largest);
+    return Math.min(Number(contentLength ?? largest), largest);
   }
 }

@@ -10,7 +10,7 @@ import type { Duplex } from 'node:stream';
 import { failure, type Failure } from '@kvstore/contract';
 import { errorCode } from '@kvstore/lifecycle';
 import { extendTimeLimit } from './backpressure-time.ts';
-import { problemAnswer } from './problem.ts';
+import { problemResponse } from './problem.ts';
 import { newRequestId } from './request-id.ts';
 
 const STATUS_TEXT: Readonly<Record<number, string>> = {
@@ -25,7 +25,7 @@ const refused = new WeakSet<Duplex>();
 
 /** Handles Node's `clientError` event. */
 export function answerClientError(error: Error, socket: Duplex): void {
-  const request = answerUnderWay(socket)?.req;
+  const request = activeResponse(socket)?.req;
   if (errorCode(error) === 'ERR_HTTP_REQUEST_TIMEOUT' && request?.complete === false) {
     extendTimeLimit(request, () => refuseOnce(error, socket));
   } else refuseOnce(error, socket);
@@ -42,22 +42,22 @@ function refuseOnce(error: Error, socket: Duplex): void {
 }
 
 function refuse(error: Error, socket: Duplex): void {
-  const underWay = answerUnderWay(socket);
-  if (underWay?.req.complete === true) {
-    underWay.once('finish', () => refuse(error, socket));
+  const active = activeResponse(socket);
+  if (active?.req.complete === true) {
+    active.once('finish', () => refuse(error, socket));
     return;
   }
   // Once part of a response has been sent, another status line cannot follow.
-  if (!socket.writable || underWay?.headersSent === true) {
+  if (!socket.writable || active?.headersSent === true) {
     socket.destroy();
     return;
   }
-  socket.end(lastAnswer(failureOf(error)));
+  socket.end(closingResponse(failureOf(error)));
 }
 
 /** Builds a complete response, after which the connection is closed. */
-export function lastAnswer(why: Failure): Buffer {
-  const { status, headers, body } = problemAnswer(why, newRequestId());
+export function closingResponse(reason: Failure): Buffer {
+  const { status, headers, body } = problemResponse(reason, newRequestId());
   const lines = Object.entries(headers).map(([name, value]) => `${name}: ${value}\r\n`);
   lines.push(`content-length: ${body.length}\r\n`);
   const head = `HTTP/1.1 ${status} ${STATUS_TEXT[status] ?? 'Error'}\r\nconnection: close\r\n${lines.join('')}\r\n`;
@@ -86,7 +86,7 @@ function failureOf(error: Error): Failure {
 }
 
 /** Returns the response that currently owns the socket. Node assigns the socket to one response at a time. */
-function answerUnderWay(socket: Duplex): ServerResponse | undefined {
+function activeResponse(socket: Duplex): ServerResponse | undefined {
   const message: unknown = Reflect.get(socket, '_httpMessage');
   return message instanceof ServerResponse ? message : undefined;
 }

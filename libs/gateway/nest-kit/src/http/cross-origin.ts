@@ -21,9 +21,9 @@ const ADMIN = '/api/v1/admin';
 const METHODS = 'GET, HEAD, PUT, POST, PATCH, DELETE';
 // Names are listed as well as `*`, because the wildcard does not cover Authorization, and older
 // browsers do not support it.
-const REQUEST_FIELDS =
+const ALLOWED_HEADERS =
   '*, Authorization, Content-Type, Idempotency-Key, If-Match, If-None-Match, KV-Retry-Age, KV-Store-Id, Last-Event-ID, X-Request-Id';
-const ANSWER_FIELDS =
+const EXPOSED_HEADERS =
   '*, ETag, KV-Revision, KV-Version, KV-Create-Revision, KV-Mod-Revision, KV-Created-At, KV-Expires-At, KV-Checksum, KV-Mirror-Age, KV-Store-Id, Retry-After, X-Request-Id';
 const PREFLIGHT_SECONDS = '600';
 
@@ -60,7 +60,7 @@ export class CrossOrigin {
   fieldsFor(origin: string | undefined, target: string): FlatFields {
     const allowed = this.#allowedFor(origin, target);
     if (allowed === undefined) return this.#vary;
-    const expose = ['access-control-expose-headers', ANSWER_FIELDS];
+    const expose = ['access-control-expose-headers', EXPOSED_HEADERS];
     return ['access-control-allow-origin', allowed, ...expose, ...this.#vary];
   }
 
@@ -77,7 +77,7 @@ export class CrossOrigin {
     if (this.#allowedFor(headers.origin, url) === undefined) return;
     return {
       'access-control-allow-methods': METHODS,
-      'access-control-allow-headers': REQUEST_FIELDS,
+      'access-control-allow-headers': ALLOWED_HEADERS,
       'access-control-max-age': PREFLIGHT_SECONDS,
     };
   }
@@ -87,7 +87,7 @@ export class CrossOrigin {
    * hide the response.
    */
   refusalOf({ method, headers, url = '' }: IncomingMessage): Failure | undefined {
-    if (method !== 'POST' || !isOfOtherOrigin(headers['sec-fetch-site'])) return undefined;
+    if (method !== 'POST' || !isCrossOrigin(headers['sec-fetch-site'])) return undefined;
     return this.#allowedFor(headers.origin, url) === undefined ? notAllowed() : undefined;
   }
 
@@ -116,7 +116,7 @@ function matches(origin: string, [scheme = '', domain = '']: readonly string[]):
 }
 
 /** `site` is the request's `Sec-Fetch-Site` header. */
-export function isOfOtherOrigin(site: unknown): boolean {
+export function isCrossOrigin(site: unknown): boolean {
   return site === 'cross-site' || site === 'same-site';
 }
 
@@ -147,9 +147,10 @@ export function responseClass(crossOrigin: CrossOrigin): typeof ServerResponse {
   return class<R extends IncomingMessage = IncomingMessage> extends ServerResponse<R> {
     override writeHead(status: number, first?: string | Fields, second?: Fields): this {
       const { headers, url = '' } = this.req;
-      const own = crossOrigin.fieldsFor(headers.origin, url);
-      if (typeof first !== 'string') return super.writeHead(status, [...flat(first), ...own]);
-      return super.writeHead(status, first, [...flat(second), ...own]);
+      const corsHeaders = crossOrigin.fieldsFor(headers.origin, url);
+      if (typeof first !== 'string')
+        return super.writeHead(status, [...flat(first), ...corsHeaders]);
+      return super.writeHead(status, first, [...flat(second), ...corsHeaders]);
     }
   };
 }

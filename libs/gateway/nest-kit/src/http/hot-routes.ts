@@ -10,7 +10,7 @@ import { Http1Edge, type Http1Options } from '@kvstore/http1';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import { crashIfInvariant } from '@kvstore/std';
 import { answerClientError } from './client-error.ts';
-import { CrossOrigin, isOfOtherOrigin } from './cross-origin.ts';
+import { CrossOrigin, isCrossOrigin } from './cross-origin.ts';
 import type { HttpLimits } from './http-limits.ts';
 
 /** The hot routes and their handler. The server handles all other HTTP. */
@@ -67,7 +67,7 @@ function withPostChecks(routes: HotRoutes): HotRoutes {
       if (head.method === 'POST') {
         const type = head.field('content-type');
         if (type !== undefined && !PLAIN_MEDIA_TYPE.test(type)) return false;
-        if (isOfOtherOrigin(head.field('sec-fetch-site'))) return false;
+        if (isCrossOrigin(head.field('sec-fetch-site'))) return false;
       }
       return routes.serves(target, head);
     },

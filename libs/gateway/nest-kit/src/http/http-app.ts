@@ -29,7 +29,7 @@ import { writeProblem } from './problem.ts';
 import { REQUEST_ID_HEADER, requestIdIn } from './request-id.ts';
 import { RouteTable } from './route-table.ts';
 import { Turns } from './turns.ts';
-import { type TakeSocket, WebSocketRoutes } from './web-sockets.ts';
+import { type UpgradeHandler, WebSocketRoutes } from './web-sockets.ts';
 
 export interface HttpAppOptions {
   readonly log: KvLogger;
@@ -102,7 +102,7 @@ export class HttpApp {
     const adapter = fastifyAdapter(limits, filter, crossOrigin, sockets);
     configure(adapter, routes, limits, options);
     checkOrigins(adapter, crossOrigin, sockets);
-    if (options.refusalOf !== undefined) refuseBefore(adapter, options.refusalOf);
+    if (options.refusalOf !== undefined) addRefusalHook(adapter, options.refusalOf);
     if (options.routeFields !== undefined) addRouteFields(adapter, options.routeFields);
     const app = await NestFactory.create<NestFastifyApplication>(root, adapter, {
       logger: options.log,
@@ -160,7 +160,7 @@ export class HttpApp {
    * Passes WebSocket connections for `target` to `take`, which has to close them before `close` can
    * resolve. They count as connections of the server.
    */
-  serveWebSocket(target: string, take: TakeSocket): void {
+  serveWebSocket(target: string, take: UpgradeHandler): void {
     this.#sockets.add(target, take);
   }
 
@@ -231,7 +231,7 @@ function fastifyAdapter(
       connectionsCheckingInterval: 5 * limits.timeoutCheckMs,
       // Why: Node answers a missing Host without a body; `configure` checks it.
       requireHostHeader: false,
-      shouldUpgradeCallback: (request) => sockets.isTaken(request),
+      shouldUpgradeCallback: (request) => sockets.shouldUpgrade(request),
       ...(!crossOrigin.isOff && { ServerResponse: responseClass(crossOrigin) }),
     },
     routerOptions: { maxParamLength: limits.headerBytesMax },
@@ -269,15 +269,15 @@ function configure(
       done(new FailureException(failure('INVALID_ARGUMENT', 'The Host header is missing.')));
     } else done();
   });
-  const room = new BodyRoom({
+  const bodyLimiter = new BodyRoom({
     bytesMax: bodiesBytesMax,
     largest: ({ method = '' }) =>
       rawBodyMethods.includes(method) ? rawBodyBytesMax : bodyBytesMax,
     waitMsMax: bodyWaitMsMax,
   });
   fastify.addHook('onRequest', (request, reply, done) => {
-    room.take(request.raw, reply.raw, (hasRoom) =>
-      done(hasRoom ? undefined : new FailureException(noRoom())),
+    bodyLimiter.take(request.raw, reply.raw, (hasRoom) =>
+      done(hasRoom ? undefined : new FailureException(overloadedFailure())),
     );
   });
   fastify.addHook('onSend', (request, reply, payload, done) => {
@@ -300,7 +300,7 @@ function checkOrigins(
   });
 }
 
-function refuseBefore(
+function addRefusalHook(
   adapter: FastifyAdapter,
   refusalOf: NonNullable<HttpAppOptions['refusalOf']>,
 ): void {
@@ -321,7 +321,7 @@ function addRouteFields(
   });
 }
 
-function noRoom(): Failure {
+function overloadedFailure(): Failure {
   const detail = 'this gateway is short of memory: too many large requests are in progress';
   return failure('OVERLOADED', detail, { retryAfterMs: RETRY_AFTER_MS });
 }

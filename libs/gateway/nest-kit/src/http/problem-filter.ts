@@ -56,8 +56,11 @@ export class ProblemFilter implements ExceptionFilter {
     if (exception instanceof ProblemException) return exception;
     if (exception instanceof FailureException) return { failure: exception.failure, headers: {} };
     if (isNotFound(exception)) return this.#unroutable(request);
-    const { 'content-length': announced } = request.raw.headers;
-    return { failure: failureOfFramework(exception, this.#bodyBytesMax, announced), headers: {} };
+    const { 'content-length': contentLength } = request.raw.headers;
+    return {
+      failure: failureOfFramework(exception, this.#bodyBytesMax, contentLength),
+      headers: {},
+    };
   }
 
   #unroutable(request: HttpRequest): {
@@ -90,12 +93,12 @@ function isNotFound(exception: unknown): boolean {
 function failureOfFramework(
   exception: unknown,
   bodyBytesMax: number,
-  announced: string | undefined,
+  contentLength: string | undefined,
 ): Failure {
   const cause = exception instanceof HttpException ? (exception.cause ?? exception) : exception;
   switch (errorCode(cause)) {
     case 'FST_ERR_CTP_BODY_TOO_LARGE':
-      return bodyTooLarge(bodyBytesMax, announced);
+      return bodyTooLarge(bodyBytesMax, contentLength);
     case 'FST_ERR_BAD_URL':
       return failure(
         'INVALID_ARGUMENT',
@@ -114,8 +117,8 @@ function failureOfFramework(
   }
 }
 
-function bodyTooLarge(bytesMax: number, announced: string | undefined): Failure {
-  const size = announced === undefined ? 'is too large' : `has ${announced} bytes`;
+function bodyTooLarge(bytesMax: number, contentLength: string | undefined): Failure {
+  const size = contentLength === undefined ? 'is too large' : `has ${contentLength} bytes`;
   const remedy = 'Values of up to 16 MiB can be written with PUT /api/v1/keys/{key}.';
   return failure('VALUE_TOO_LARGE', `The body ${size}: the limit is ${bytesMax} bytes. ${remedy}`);
 }

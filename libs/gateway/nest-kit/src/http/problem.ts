@@ -43,7 +43,7 @@ export function problemOf(failure: Failure, requestId: string): Problem {
 }
 
 /** Body and headers of the answer; Content-Length is added when it is written. */
-export function problemAnswer(
+export function problemResponse(
   failure: Failure,
   requestId: string,
 ): { readonly status: number; readonly headers: ProblemHeaders; readonly body: Buffer } {
@@ -62,15 +62,15 @@ export function problemAnswer(
   return { status: problem.status, headers, body };
 }
 
-/** Answers with the problem. `more` may add headers, e.g. `allow`. */
+/** Answers with the problem. `extraHeaders` may add headers, e.g. `allow`. */
 export function writeProblem(
   response: ServerResponse,
   failure: Failure,
   requestId: string,
-  more: ProblemHeaders = {},
+  extraHeaders: ProblemHeaders = {},
 ): void {
-  const { status, headers, body } = problemAnswer(failure, requestId);
-  response.writeHead(status, { ...headers, ...more, 'content-length': body.length });
+  const { status, headers, body } = problemResponse(failure, requestId);
+  response.writeHead(status, { ...headers, ...extraHeaders, 'content-length': body.length });
   response.end(body);
 }
 

@@ -15,26 +15,27 @@ interface Turn {
   readonly begins: Promise<void>;
 }
 
-const NOW = Promise.resolve();
+const IMMEDIATELY = Promise.resolve();
 
 export class Turns {
   readonly #turns = new WeakMap<Socket, Turn>();
 
   /** Resolves when the request may be served. */
-  take({ method, socket }: IncomingMessage, answer: ServerResponse): Promise<void> {
+  take({ method, socket }: IncomingMessage, response: ServerResponse): Promise<void> {
     const isRead = method === 'GET' || method === 'HEAD';
-    const before = this.#turns.get(socket);
-    const isOver = before === undefined || before.last.writableFinished || before.last.destroyed;
-    if (!isOver && before.isRead === isRead) {
-      before.last = answer;
-      return before.begins;
+    const previous = this.#turns.get(socket);
+    const isOver =
+      previous === undefined || previous.last.writableFinished || previous.last.destroyed;
+    if (!isOver && previous.isRead === isRead) {
+      previous.last = response;
+      return previous.begins;
     }
-    const begins = isOver ? NOW : closed(before.last);
-    this.#turns.set(socket, { isRead, last: answer, begins });
+    const begins = isOver ? IMMEDIATELY : closed(previous.last);
+    this.#turns.set(socket, { isRead, last: response, begins });
     return begins;
   }
 }
 
-function closed(answer: ServerResponse): Promise<void> {
-  return new Promise((resolve) => answer.once('close', () => resolve()));
+function closed(response: ServerResponse): Promise<void> {
+  return new Promise((resolve) => response.once('close', () => resolve()));
 }

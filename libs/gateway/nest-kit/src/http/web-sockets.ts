@@ -8,24 +8,24 @@ import type { Failure } from '@kvstore/contract';
 import type { CrossOrigin } from './cross-origin.ts';
 
 /** Takes over the connection. `head` holds the bytes that were received after the request. */
-export type TakeSocket = (request: IncomingMessage, socket: Duplex, head: Buffer) => void;
+export type UpgradeHandler = (request: IncomingMessage, socket: Duplex, head: Buffer) => void;
 
 const KEY = /^[\w+/]{22}==$/;
 
 export class WebSocketRoutes {
   readonly #crossOrigin: CrossOrigin;
-  readonly #routes = new Map<string, TakeSocket>();
+  readonly #routes = new Map<string, UpgradeHandler>();
 
   constructor(crossOrigin: CrossOrigin) {
     this.#crossOrigin = crossOrigin;
   }
 
   /** `target` has no query, because a parameter would be silently ignored. */
-  add(target: string, take: TakeSocket): void {
+  add(target: string, take: UpgradeHandler): void {
     this.#routes.set(target, take);
   }
 
-  isTaken(request: IncomingMessage): boolean {
+  shouldUpgrade(request: IncomingMessage): boolean {
     return this.#routeOf(request) !== undefined && this.refusalOf(request) === undefined;
   }
 
@@ -40,7 +40,7 @@ export class WebSocketRoutes {
     else route(request, socket, head);
   }
 
-  #routeOf({ method, headers, url = '' }: IncomingMessage): TakeSocket | undefined {
+  #routeOf({ method, headers, url = '' }: IncomingMessage): UpgradeHandler | undefined {
     if (method !== 'GET' || headers.upgrade?.toLowerCase() !== 'websocket') return undefined;
     const { 'sec-websocket-key': key = '', 'sec-websocket-version': version } = headers;
     return version === '13' && KEY.test(key) ? this.#routes.get(url) : undefined;

@@ -63,7 +63,7 @@ export class Access implements AccessView {
   }
 
   /** Sets the client through which the rules are read. This object is that client's `AccessView`. */
-  readBy(client: RulesClient): void {
+  attachClient(client: RulesClient): void {
     this.#client = client;
     if (this.#initial !== undefined)
       this.#storeInitial(client, encodeDocument(this.#initial)).catch(crash);

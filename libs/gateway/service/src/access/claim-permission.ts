@@ -42,7 +42,7 @@ export function unescapeClaims(text: string): string {
 }
 
 /** Also true if the claim is malformed. */
-export function namesClaim(text: string): boolean {
+export function hasClaimPlaceholder(text: string): boolean {
   return /(?<!\$)\$\{/.test(text);
 }
 
@@ -88,7 +88,7 @@ export function expand(
   if (lists.some(({ length }) => length === 0)) return [];
   if (lists.reduce((count, { length }) => count * length, 1) > RANGES_MAX) return undefined;
   const combinations = lists.reduce<string[][]>(
-    (begun, values) => begun.flatMap((chosen) => values.map((value) => [...chosen, value])),
+    (partials, values) => partials.flatMap((chosen) => values.map((value) => [...chosen, value])),
     [[]],
   );
   return combinations.map((chosen) => {

@@ -50,7 +50,7 @@ export function readGroupRoles(
 ): GroupRoles {
   const mappings = new Map<string, Mapping>();
   for (const [i, item] of items.entries()) {
-    const refused = (fault: string): StartError =>
+    const configError = (fault: string): StartError =>
       new StartError(
         'CONFIGURATION',
         `${source}.group_roles[${i}] ${fault}`,
@@ -58,15 +58,15 @@ export function readGroupRoles(
       );
     const { group, roles, namespaces, ...limits } = item;
     const unknown = Object.keys(item).find((field) => !FIELDS.has(field));
-    if (unknown !== undefined) throw refused(`has the unknown field ${unknown}`);
-    if (typeof group !== 'string' || group === '') throw refused('needs a group, as a string');
-    if (mappings.has(group)) throw refused(`repeats the group ${group}`);
-    if (!isListOf(roles, isRoleName)) throw refused('needs roles, as a list of role names');
+    if (unknown !== undefined) throw configError(`has the unknown field ${unknown}`);
+    if (typeof group !== 'string' || group === '') throw configError('needs a group, as a string');
+    if (mappings.has(group)) throw configError(`repeats the group ${group}`);
+    if (!isListOf(roles, isRoleName)) throw configError('needs roles, as a list of role names');
     if (namespaces !== undefined && !isListOf(namespaces, isNamespaceOrWildcard)) {
-      throw refused('needs namespaces as a list of their names, or ["*"] for all');
+      throw configError('needs namespaces as a list of their names, or ["*"] for all');
     }
     const fault = limitsFault(limits);
-    if (fault !== undefined) throw refused(fault);
+    if (fault !== undefined) throw configError(fault);
     mappings.set(group, { ...limits, roles, namespaces });
   }
   return mappings;

@@ -84,7 +84,7 @@ export interface Standing {
   readonly warnings: readonly string[];
 }
 
-type NeedsOf<Asked> = (asked: Asked, kinds: DefinitionKinds) => readonly Need[];
+type NeedsOf<Subject> = (subject: Subject, kinds: DefinitionKinds) => readonly Need[];
 
 /** The timeout for confirming the rules with a leader. After it, the cached rules decide. */
 const CONFIRM_MS = 1_000;
@@ -246,11 +246,11 @@ export class GuardedClient implements KvClient {
     return (await this.#authorize(needsOfGet, request)) ?? result;
   }
 
-  async query<Asked extends Query>(
-    query: Asked,
+  async query<Subject extends Query>(
+    query: Subject,
     options: QueryOptions,
     timeoutMs: number,
-  ): Promise<QueryAnswer<Asked>> {
+  ): Promise<QueryAnswer<Subject>> {
     const refusal = await this.#authorize(needsOfQuery, query);
     if (refusal !== undefined) return refusal;
     const rateLimited =
@@ -264,8 +264,8 @@ export class GuardedClient implements KvClient {
       return this.#refusal(needs, undefined) ?? answer;
     }
     const user = this.#authorizedUser;
-    const ofLeases = user && refusalOfLeaseQuery(user, query);
-    return ofLeases ?? { ...answer, result: this.#visible(query, answer.result) };
+    const leaseRefusal = user && refusalOfLeaseQuery(user, query);
+    return leaseRefusal ?? { ...answer, result: this.#visible(query, answer.result) };
   }
 
   /** The watch ends as soon as the caller loses its permission. */
@@ -300,17 +300,17 @@ export class GuardedClient implements KvClient {
   }
 
   #watch(request: WatchRequest, sink: WatchSink): Watch {
-    let isOver = false;
-    const counted = this.#authorizedUser;
-    const rateLimited = counted && this.#limits.watch(counted);
+    let hasEnded = false;
+    const limitedUser = this.#authorizedUser;
+    const rateLimited = limitedUser && this.#limits.watch(limitedUser);
     const unsubscribe = this.#access.onChange(() => {
       const why = this.#refusal(needsOfWatch, request);
       if (why !== undefined) end(why);
     });
     const cleanUp = (): void => {
-      const holdsSlot = !isOver && counted !== undefined && rateLimited === undefined;
-      if (holdsSlot) this.#limits.release(counted);
-      isOver = true;
+      const holdsSlot = !hasEnded && limitedUser !== undefined && rateLimited === undefined;
+      if (holdsSlot) this.#limits.release(limitedUser);
+      hasEnded = true;
       unsubscribe();
     };
     const close = (): void => {
@@ -318,7 +318,7 @@ export class GuardedClient implements KvClient {
       watch.close();
     };
     const end = (why: Failure): void => {
-      if (isOver) return;
+      if (hasEnded) return;
       const { delivered } = watch;
       close();
       sink.end(why, delivered);
@@ -351,9 +351,9 @@ export class GuardedClient implements KvClient {
     request: EncryptionRequest,
     timeoutMs: number,
   ): Promise<readonly NodeStatus[] | Failure> {
-    const ask = () => this.#client.encryption(request, timeoutMs);
-    if (request === 'status') return this.#report(needsOfEncryption, request, ask);
-    return (await this.#authorizeByCurrentRules(needsOfEncryption, request, timeoutMs)) ?? ask();
+    const send = () => this.#client.encryption(request, timeoutMs);
+    if (request === 'status') return this.#report(needsOfEncryption, request, send);
+    return (await this.#authorizeByCurrentRules(needsOfEncryption, request, timeoutMs)) ?? send();
   }
 
   /**
@@ -365,18 +365,18 @@ export class GuardedClient implements KvClient {
   }
 
   async members(request: MemberRequest, timeoutMs: number): Promise<MemberList | Failure> {
-    const ask = (): Promise<MemberList | Failure> => this.#client.members(request, timeoutMs);
-    if (request.kind === 'list') return this.#report(needsOfMembers, request, ask);
-    return (await this.#authorizeByCurrentRules(needsOfMembers, request, timeoutMs)) ?? ask();
+    const send = (): Promise<MemberList | Failure> => this.#client.members(request, timeoutMs);
+    if (request.kind === 'list') return this.#report(needsOfMembers, request, send);
+    return (await this.#authorizeByCurrentRules(needsOfMembers, request, timeoutMs)) ?? send();
   }
 
   async backups(request: BackupRequest, timeoutMs: number): Promise<BackupReport | Failure> {
-    const ask = (): Promise<BackupReport | Failure> => this.#client.backups(request, timeoutMs);
+    const send = (): Promise<BackupReport | Failure> => this.#client.backups(request, timeoutMs);
     const report =
       request.kind === 'list'
-        ? await this.#report(needsOfBackups, request, ask)
+        ? await this.#report(needsOfBackups, request, send)
         : ((await this.#authorizeByCurrentRules(needsOfBackups, request, timeoutMs)) ??
-          (await ask()));
+          (await send()));
     return isFailure(report) ? report : this.#visibleReport(report);
   }
 
@@ -401,10 +401,10 @@ export class GuardedClient implements KvClient {
   /** The caller's principal, roles and permissions. */
   async standing(): Promise<Standing | Failure> {
     const refusal = await this.#report(needsNothing, undefined, async () => undefined);
-    return refusal ?? this.#standing;
+    return refusal ?? this.#callerInfo;
   }
 
-  get #standing(): Standing {
+  get #callerInfo(): Standing {
     const user = this.#authorizedUser;
     const { principal, claims } = this.#caller;
     return {
@@ -420,58 +420,61 @@ export class GuardedClient implements KvClient {
     };
   }
 
-  #refusal<Asked>(needsOf: NeedsOf<Asked>, asked: Asked): Failure | undefined {
+  #refusal<Subject>(needsOf: NeedsOf<Subject>, subject: Subject): Failure | undefined {
     const user = this.#user;
     if (user === undefined || isFailure(user)) return user;
-    const missing = needsOf(asked, this.definitionKinds).find((need) => !allows(user, need));
+    const missing = needsOf(subject, this.definitionKinds).find((need) => !allows(user, need));
     return missing && permissionDenied(user, missing);
   }
 
   /** Like `#refusal`, but first loads newer rules or verifies deferred credentials if needed. */
-  async #authorize<Asked>(needsOf: NeedsOf<Asked>, asked: Asked): Promise<Failure | undefined> {
-    const refusal = this.#refusal(needsOf, asked);
+  async #authorize<Subject>(
+    needsOf: NeedsOf<Subject>,
+    subject: Subject,
+  ): Promise<Failure | undefined> {
+    const refusal = this.#refusal(needsOf, subject);
     if (refusal?.code === 'PERMISSION_DENIED') {
       // Reload the rules: the permission may have been granted through another gateway. A denied
       // request never reaches the store, so it would not discover the newer rules.
       await this.#access.confirm(CONFIRM_MS);
-      return this.#refusal(needsOf, asked);
+      return this.#refusal(needsOf, subject);
     }
     const { verify } = this.#caller;
     if (refusal?.code !== 'UNAUTHENTICATED' || verify === undefined) return refusal;
-    const proven = await verify();
-    if (isFailure(proven)) return proven;
-    this.#caller = proven;
-    return this.#refusal(needsOf, asked);
+    const verifiedCaller = await verify();
+    if (isFailure(verifiedCaller)) return verifiedCaller;
+    this.#caller = verifiedCaller;
+    return this.#refusal(needsOf, subject);
   }
 
   /**
    * Confirms the rules, then authorizes. Used for requests that reach no storage, and so get no
    * answer that would reveal newer rules.
    */
-  async #authorizeByCurrentRules<Asked>(
-    needsOf: NeedsOf<Asked>,
-    asked: Asked,
+  async #authorizeByCurrentRules<Subject>(
+    needsOf: NeedsOf<Subject>,
+    subject: Subject,
     timeoutMs: number,
   ): Promise<Failure | undefined> {
-    const refusal = await this.#authorize(needsOf, asked);
+    const refusal = await this.#authorize(needsOf, subject);
     if (refusal !== undefined || this.#caller.isOwner === true) return refusal;
-    return (await this.#access.confirm(timeoutMs)) ?? this.#authorize(needsOf, asked);
+    return (await this.#access.confirm(timeoutMs)) ?? this.#authorize(needsOf, subject);
   }
 
   /**
    * Authorizes and runs a report about the cluster. It needs no majority, because it takes the
    * rules from one storage (`Access.refreshFromReplica`).
    */
-  async #report<Asked, Report>(
-    needsOf: NeedsOf<Asked>,
-    asked: Asked,
-    ask: () => Promise<Report>,
+  async #report<Subject, Report>(
+    needsOf: NeedsOf<Subject>,
+    subject: Subject,
+    send: () => Promise<Report>,
   ): Promise<Report | Failure> {
-    const refusal = await this.#authorize(needsOf, asked);
+    const refusal = await this.#authorize(needsOf, subject);
     if (refusal !== undefined) return refusal;
-    if (this.#caller.isOwner === true) return ask();
-    const [, report] = await Promise.all([this.#access.refreshFromReplica(), ask()]);
-    return (await this.#authorize(needsOf, asked)) ?? report;
+    if (this.#caller.isOwner === true) return send();
+    const [, report] = await Promise.all([this.#access.refreshFromReplica(), send()]);
+    return (await this.#authorize(needsOf, subject)) ?? report;
   }
 
   /** Updates the principal, which changes if the credentials are verified late. */
@@ -509,7 +512,7 @@ export class GuardedClient implements KvClient {
   }
 
   /** Filters out the namespaces and keys that the caller may not list. */
-  #visible<Asked extends Query>(query: Asked, result: ResultOf<Asked>): ResultOf<Asked> {
+  #visible<Subject extends Query>(query: Subject, result: ResultOf<Subject>): ResultOf<Subject> {
     const user = this.#authorizedUser;
     if (user === undefined) return result;
     const mayList = (namespace: string, key?: Uint8Array): boolean =>
@@ -522,14 +525,14 @@ export class GuardedClient implements KvClient {
     if (query.kind === 'namespaces') {
       const { namespaces, ...more } = result as NamespacesResult;
       const visible = namespaces.filter(({ name }) => mayList(name));
-      return { ...more, namespaces: visible } as unknown as ResultOf<Asked>;
+      return { ...more, namespaces: visible } as unknown as ResultOf<Subject>;
     }
     if (query.kind !== 'lease') return result;
     const { lease } = result as LeaseResult;
     const keys = lease?.keys.filter((key) => mayList(query.namespace, key)) ?? [];
     const isHidden = lease === undefined || (isIsolated(user) && lease.owner !== user.username);
     const shown = isHidden ? undefined : { ...lease, keys, count: keys.length };
-    return { lease: shown } as unknown as ResultOf<Asked>;
+    return { lease: shown } as unknown as ResultOf<Subject>;
   }
 }
 

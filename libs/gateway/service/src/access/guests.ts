@@ -33,9 +33,9 @@ export function readGuest(config: GuestConfig): MappedUser | undefined {
   const { guestRoles: roles, guestNamespaces: namespaces, guestWatches: watches } = config;
   const { guestRequestsPerSecond: requests, guestBytesPerSecond: bytes } = config;
   if ((roles ?? namespaces ?? requests ?? bytes ?? watches) === undefined) return undefined;
-  if (roles === undefined || !roles.every(isRoleName)) throw needs('roles');
+  if (roles === undefined || !roles.every(isRoleName)) throw missingOptionError('roles');
   if (namespaces === undefined || namespaces.some((each) => checkNamespace(each) !== undefined)) {
-    throw needs('namespaces');
+    throw missingOptionError('namespaces');
   }
   return {
     username: PRINCIPAL,
@@ -49,7 +49,7 @@ export function readGuest(config: GuestConfig): MappedUser | undefined {
   };
 }
 
-function needs(option: string): StartError {
+function missingOptionError(option: string): StartError {
   return new StartError(
     'CONFIGURATION',
     `guest needs ${option}, as a list of their names`,

@@ -67,13 +67,13 @@ export type Lockout =
 
 /** Returns undefined if an administrator can log in, as a user or through a mapped group. */
 export function lockoutOf(document: AccessDocument, logins: Logins): Lockout | undefined {
-  const administrating = administratorRoles(document);
-  const administrates = (roles: readonly string[]): boolean =>
-    roles.some((role) => administrating.has(role));
+  const adminRoles = administratorRoles(document);
+  const hasAdminRole = (roles: readonly string[]): boolean =>
+    roles.some((role) => adminRoles.has(role));
   const { jwt, ldap } = logins.groupRoles;
-  if (administrates(rolesOf([...jwt.values(), ...ldap.values()]))) return undefined;
+  if (hasAdminRole(rolesOf([...jwt.values(), ...ldap.values()]))) return undefined;
   const missing = document.users
-    .filter(({ roles }) => administrates(roles))
+    .filter(({ roles }) => hasAdminRole(roles))
     .map((user) => logins.missing[user.auth_method]);
   if (missing.length === 0) return { kind: 'no-administrator' };
   if (missing.includes(undefined)) return undefined;

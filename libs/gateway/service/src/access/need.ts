@@ -40,7 +40,7 @@ export type KeyNeed = Extract<Need, { readonly service: 'kvstore' }>;
 const CLUSTER_READ: Need = { service: 'cluster', verb: 'read' };
 const CLUSTER_WRITE: Need = { service: 'cluster', verb: 'write' };
 const CLUSTER_ACCESS: Need = { service: 'cluster', verb: 'access' };
-const NOTHING: readonly Need[] = [];
+const NO_PERMISSIONS: readonly Need[] = [];
 
 function keyNeed(verb: KeyVerb, namespace: string | undefined, keys: KeyRange | 'some'): Need {
   return { service: 'kvstore', verb, namespace, keys };
@@ -72,13 +72,15 @@ export function needsOfWrite(request: WriteRequest, kinds: DefinitionKinds): rea
       return [
         // A comparison reveals something about the key, even when it fails.
         ...request.compares.map(({ key }) => keyNeed('read', namespace, onlyKey(key))),
-        ...[...request.success, ...request.failure].flatMap((each) => ofOperation(namespace, each)),
+        ...[...request.success, ...request.failure].flatMap((each) =>
+          needsOfOperation(namespace, each),
+        ),
       ];
     case 'nested-transaction':
-      return ofNested(namespace, request);
+      return needsOfNested(namespace, request);
     // The permission depends on the lease (`lease-access.ts`): an owner needs no permission.
     case 'lease-revoke':
-      return NOTHING;
+      return NO_PERMISSIONS;
     // The keys involved are written, and so authorized, by separate commands.
     case 'lease-grant':
     case 'lease-keep-alive':
@@ -106,7 +108,7 @@ export function needsOfWrite(request: WriteRequest, kinds: DefinitionKinds): rea
   }
 }
 
-function ofOperation(namespace: string, { kind, key }: Operation): readonly Need[] {
+function needsOfOperation(namespace: string, { kind, key }: Operation): readonly Need[] {
   const keys = onlyKey(key);
   switch (kind) {
     case 'get':
@@ -121,17 +123,17 @@ function ofOperation(namespace: string, { kind, key }: Operation): readonly Need
 }
 
 /** Covers all branches, because only the state machine knows which ones are taken. */
-function ofNested(namespace: string, root: Branch): readonly Need[] {
+function needsOfNested(namespace: string, root: Branch): readonly Need[] {
   const { compares, leaves } = partsOf(root);
   // A comparison over a range reveals which keys exist.
-  const needs = compares.flatMap((span) => ofSpan(namespace, span, ['list', 'read']));
+  const needs = compares.flatMap((span) => needsOfSpan(namespace, span, ['list', 'read']));
   for (const leaf of leaves) {
     if (leaf.kind === 'range') {
-      needs.push(...ofSpan(namespace, leaf, leaf.withValues ? ['list', 'read'] : ['list']));
+      needs.push(...needsOfSpan(namespace, leaf, leaf.withValues ? ['list', 'read'] : ['list']));
     } else {
       const span = leaf.kind === 'put' ? { key: leaf.key, end: undefined } : leaf;
       needs.push(
-        ...ofSpan(namespace, span, leaf.withPrevious ? ['write', 'list', 'read'] : ['write']),
+        ...needsOfSpan(namespace, span, leaf.withPrevious ? ['write', 'list', 'read'] : ['write']),
       );
     }
   }
@@ -139,7 +141,7 @@ function ofNested(namespace: string, root: Branch): readonly Need[] {
 }
 
 /** Reading a single key does not need `list`, just as in a get. */
-function ofSpan(namespace: string, { key, end }: Span, verbs: readonly KeyVerb[]): Need[] {
+function needsOfSpan(namespace: string, { key, end }: Span, verbs: readonly KeyVerb[]): Need[] {
   if (end === undefined) {
     const needed = verbs.includes('read') ? verbs.filter((verb) => verb !== 'list') : verbs;
     return needed.map((verb) => keyNeed(verb, namespace, onlyKey(key)));
@@ -152,59 +154,61 @@ function ofSpan(namespace: string, { key, end }: Span, verbs: readonly KeyVerb[]
 export function needsOfQuery(query: Query, kinds: DefinitionKinds): readonly Need[] {
   switch (query.kind) {
     case 'range':
-      return ofRange(query);
+      return needsOfRange(query);
     // The prefix of the index is known only from the answer: see `needsOfIndex`.
     case 'index':
-      return ofIndexedKeys(query, 'some');
+      return needsOfIndexedKeys(query, 'some');
     // Only the watch hub sends these queries. Each live query is authorized by `needsOfWatch`.
     case 'index-changes':
     case 'index-terms':
-      return ofChanges(undefined, ALL_KEYS);
+      return needsOfChanges(undefined, ALL_KEYS);
     case 'usage':
       return [keyNeed('list', query.namespace, keysWithPrefix(query.prefix))];
     case 'history':
       return [keyNeed('read', query.namespace, onlyKey(query.key))];
     case 'changes': {
       const { from, to } = query;
-      return ofChanges(query.namespace || undefined, { from, to });
+      return needsOfChanges(query.namespace || undefined, { from, to });
     }
     // The answer is filtered to what the caller may list.
     case 'namespaces':
-      return NOTHING;
+      return NO_PERMISSIONS;
     // The answer names only keys that the caller may list. As in etcd, any user may read the TTL.
     case 'lease':
-      return query.withoutKeys === true ? NOTHING : [keyNeed('write', query.namespace, 'some')];
+      return query.withoutKeys === true
+        ? NO_PERMISSIONS
+        : [keyNeed('write', query.namespace, 'some')];
     case 'leases':
       return [keyNeed('write', query.namespace, 'some')];
     // Chunks can be found only through an entry, whose read was authorized.
     case 'chunk':
-      return NOTHING;
+      return NO_PERMISSIONS;
     // No permission is needed, because any read of a compacted revision reveals the same
     // information.
     case 'compaction':
-      return NOTHING;
+      return NO_PERMISSIONS;
     case 'retention':
     case 'mirror':
       return [CLUSTER_READ];
     case 'definitions':
-      return ofDefinitions(query.prefix[0], kinds);
+      return needsOfDefinitions(query.prefix[0], kinds);
     case 'active':
       return query.after === undefined
         ? [CLUSTER_READ]
-        : ofChanges(query.namespace, { from: new Uint8Array(0), to: undefined });
+        : needsOfChanges(query.namespace, { from: new Uint8Array(0), to: undefined });
     case 'access':
       return [CLUSTER_ACCESS];
   }
 }
 
 /** Without a kind, the query reads the definitions of all kinds. */
-function ofDefinitions(kind: string | undefined, kinds: DefinitionKinds): readonly Need[] {
+function needsOfDefinitions(kind: string | undefined, kinds: DefinitionKinds): readonly Need[] {
   const read = kind === undefined ? kinds.all : [kinds.of(kind)];
   const verbs = new Set(read.map(({ permissions }) => permissions.read));
   return Array.from(verbs, (verb) => ({ service: 'cluster', verb }));
 }
 
-function ofRange({ namespace, prefix, from, to: end, give }: RangeQuery): readonly Need[] {
+function needsOfRange({ namespace, prefix, from, to: end, give }: RangeQuery): readonly Need[] {
   const to = end?.length === 0 ? undefined : end;
   const keys = common(keysWithPrefix(prefix), { from, to });
   // An empty range reveals nothing.
@@ -218,15 +222,15 @@ function ofRange({ namespace, prefix, from, to: end, give }: RangeQuery): readon
  * prefix of the query.
  */
 export function needsOfIndex(query: IndexQuery, { spec }: IndexResult): readonly Need[] {
-  if (spec === undefined) return NOTHING;
-  const asked = query.prefix === undefined ? ALL_KEYS : keysWithPrefix(query.prefix);
+  if (spec === undefined) return NO_PERMISSIONS;
+  const queriedKeys = query.prefix === undefined ? ALL_KEYS : keysWithPrefix(query.prefix);
   const indexKeys = keysWithPrefix(spec.prefix);
-  const needs = ofIndexedKeys(query, common(asked, indexKeys) ?? asked);
+  const needs = needsOfIndexedKeys(query, common(queriedKeys, indexKeys) ?? queriedKeys);
   return needs.map((need) => ({ ...need, indexKeys }));
 }
 
 /** Needs `read` even if no values are returned, because a match reveals a part of the value. */
-function ofIndexedKeys(
+function needsOfIndexedKeys(
   { namespace, name: index }: IndexQuery,
   keys: KeyRange | 'some',
 ): readonly Need[] {
@@ -239,7 +243,7 @@ function ofIndexedKeys(
   }));
 }
 
-function ofChanges(namespace: string | undefined, keys: KeyRange): readonly Need[] {
+function needsOfChanges(namespace: string | undefined, keys: KeyRange): readonly Need[] {
   return [keyNeed('list', namespace, keys), keyNeed('read', namespace, keys)];
 }
 
@@ -248,7 +252,7 @@ export function needsOfWatch({ range }: Pick<WatchRequest, 'range'>): readonly N
   // A watch with an empty key only keeps a lease alive.
   if (range.kind === 'key' && range.key.length === 0) return [keyNeed('write', namespace, 'some')];
   if (range.kind === 'key') return [keyNeed('read', namespace, { from, to })];
-  return ofChanges(namespace, { from, to });
+  return needsOfChanges(namespace, { from, to });
 }
 
 export function needsOfInit(): readonly Need[] {

@@ -50,11 +50,11 @@ export class OwnLeases {
     const check = Promise.all([Promise.all(refusals), this.#lastCheck]).then(([all]) =>
       all.find(isFailure),
     );
-    const forget = (): void => {
-      if (this.#lastCheck === ended) this.#lastCheck = undefined;
+    const clearLastCheck = (): void => {
+      if (this.#lastCheck === settled) this.#lastCheck = undefined;
     };
-    const ended = check.then(forget, forget);
-    this.#lastCheck = ended;
+    const settled = check.then(clearLastCheck, clearLastCheck);
+    this.#lastCheck = settled;
     return check;
   }
 

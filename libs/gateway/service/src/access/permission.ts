@@ -37,16 +37,16 @@ export function parsePermission(text: string): Permission | string {
   const verbs: readonly Verb[] | undefined = Object.hasOwn(VERBS, name)
     ? VERBS[name as Service]
     : undefined;
-  if (verbs === undefined) return unknown(text, name, Object.keys(VERBS));
-  const given = verbs.filter((each) => verb === '*' || verb === each);
-  if (given.length === 0) return unknown(text, verb, [...verbs, '*']);
+  if (verbs === undefined) return unknownPartMessage(text, name, Object.keys(VERBS));
+  const grantedVerbs = verbs.filter((each) => verb === '*' || verb === each);
+  if (grantedVerbs.length === 0) return unknownPartMessage(text, verb, [...verbs, '*']);
   const service = name as Service;
-  if (rest.length === 0) return { service, verbs: given, keys: ALL_KEYS };
+  if (rest.length === 0) return { service, verbs: grantedVerbs, keys: ALL_KEYS };
   const keys = rest.join(':');
   if (service !== 'kvstore')
     return `"${text}" names keys, but only kvstore permissions can be restricted to keys`;
   if (keys === '') return `"${text}" ends with a colon: name a key, or "*" for all keys`;
-  return { service, verbs: given, keys: keysOf(keys) };
+  return { service, verbs: grantedVerbs, keys: keysOf(keys) };
 }
 
 /** A trailing `*` makes the text a prefix. */
@@ -56,7 +56,7 @@ function keysOf(text: string): KeyRange {
     : onlyKey(Buffer.from(text));
 }
 
-function unknown(text: string, part: string, known: readonly string[]): string {
+function unknownPartMessage(text: string, part: string, known: readonly string[]): string {
   const nearest = nearestName(part, known);
   const hint = nearest === undefined ? '' : `; the nearest is "${nearest}"`;
   return `"${text}" has "${part}" where one of ${known.join(', ')} is expected${hint}`;

@@ -20,14 +20,14 @@ export function permissionDenied(user: KnownUser, need: Need): Failure {
     if (user.isGuest) {
       return failure('PERMISSION_DENIED', `Guests never have ${permission}. Send credentials.`);
     }
-    const has = roles.length === 0 ? 'it has no roles' : `its roles are ${roles.join(', ')}`;
-    return failure('PERMISSION_DENIED', `${username} lacks ${permission}: ${has}.`);
+    const rolesText = roles.length === 0 ? 'it has no roles' : `its roles are ${roles.join(', ')}`;
+    return failure('PERMISSION_DENIED', `${username} lacks ${permission}: ${rolesText}.`);
   }
   const { namespace, index } = need;
   // Hide the range if the index covers none of the user's keys, because the range would reveal the
   // index's prefix.
   const keys = isForeignIndex(user, need) ? 'some' : need.keys;
-  const what = keysText(keys, index);
+  const keysClause = keysText(keys, index);
   const where = namespace === undefined ? 'all namespaces' : `the namespace ${namespace}`;
   const remedy =
     index === undefined || keys === 'some'
@@ -35,7 +35,7 @@ export function permissionDenied(user: KnownUser, need: Need): Failure {
       : ' Set prefix to query only keys that this user may list and read.';
   return failure(
     'PERMISSION_DENIED',
-    `${username} lacks ${permission}${what} in ${where}. That permission is granted for ${allowedText(user, need)}.${remedy}${hintFor(user)}`,
+    `${username} lacks ${permission}${keysClause} in ${where}. That permission is granted for ${allowedText(user, need)}.${remedy}${hintFor(user)}`,
   );
 }
 
@@ -57,15 +57,15 @@ function keysText(keys: KeyRange | 'some', index: string | undefined): string {
  */
 function allowedText(user: KnownUser, need: KeyNeed): string {
   const { verb } = need;
-  const named = new Set(user.grants.flatMap(({ namespaces = [] }) => namespaces));
-  const namespace = [need.namespace, ...named].find(
+  const grantedNamespaces = new Set(user.grants.flatMap(({ namespaces = [] }) => namespaces));
+  const namespace = [need.namespace, ...grantedNamespaces].find(
     (each) => rangesOf(user, { verb, namespace: each }).length > 0,
   );
   const ranges = rangesOf(user, { verb, namespace });
   if (ranges.length === 0) return 'no key';
   const shown = ranges.slice(0, SHOWN_RANGES_MAX).map(rangeText);
   const more = ranges.length > shown.length ? ' and others' : '';
-  const where = named.size === 0 || namespace === undefined ? '' : ` in ${namespace}`;
+  const where = grantedNamespaces.size === 0 || namespace === undefined ? '' : ` in ${namespace}`;
   return `${shown.join(', ')}${more}${where}`;
 }
 

@@ -35,8 +35,8 @@ export function unusedSettings(
       `the ${kind}s ${JSON.stringify(names)} of the configuration differ from the store and are ignored, because only a new store reads them: use \`kvstore ${kind} set\`, or update the configuration`,
     );
   }
-  for (const [option, given] of Object.entries(bindings)) {
-    const missing = rolesOf(given).filter((role) => !roles.has(role));
+  for (const [option, optionBindings] of Object.entries(bindings)) {
+    const missing = rolesOf(optionBindings).filter((role) => !roles.has(role));
     if (missing.length === 0) continue;
     warnings.push(
       `the roles ${JSON.stringify(missing)} of ${option} do not exist, and grant nothing: create them with \`kvstore role set\``,
@@ -46,14 +46,14 @@ export function unusedSettings(
 }
 
 function differs(configured: Role | User, stored: Role | User | undefined): boolean {
-  return stored === undefined || !isDeepStrictEqual(unordered(configured), unordered(stored));
+  return stored === undefined || !isDeepStrictEqual(normalize(configured), normalize(stored));
 }
 
 /**
  * Normalizes a role or user for comparison: list order is ignored. So is the password hash, because
  * it is salted and users are expected to change their initial password.
  */
-function unordered(item: Role | User): ReadonlyMap<string, unknown> {
+function normalize(item: Role | User): ReadonlyMap<string, unknown> {
   return new Map(
     Object.entries({ ...item, password_hash: undefined }).map(([name, value]) => [
       name,

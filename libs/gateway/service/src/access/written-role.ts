@@ -5,7 +5,7 @@
 import type { Role } from './access-document.ts';
 import {
   escapeClaims,
-  namesClaim,
+  hasClaimPlaceholder,
   parseClaimPermission,
   separatorsOf,
   unescapeClaims,
@@ -14,10 +14,10 @@ import {
 type WrittenRole = Pick<Role, 'name' | 'permissions'>;
 
 export function storedRole({ name, permissions }: WrittenRole): Role {
-  const withClaims = permissions.filter(namesClaim);
+  const withClaims = permissions.filter(hasClaimPlaceholder);
   return {
     name,
-    permissions: permissions.filter((text) => !namesClaim(text)).map(unescapeClaims),
+    permissions: permissions.filter((text) => !hasClaimPlaceholder(text)).map(unescapeClaims),
     ...(withClaims.length > 0 && { claim_permissions: withClaims }),
   };
 }

@@ -59,13 +59,13 @@ const HOT_KEYS_MAX = 3;
 
 /** The rules, most urgent first. */
 const RULES: Readonly<Record<string, (observed: Observed) => readonly Advice[]>> = {
-  'other-store': ofEachNode(otherStore),
+  'other-store': perNode(otherStore),
   'second-store': secondStore,
-  'memory-limit': ofEachNode(lowMemoryLimit),
+  'memory-limit': perNode(lowMemoryLimit),
   'work-limit': unsafeWorkLimit,
-  'slow-fsync': ofEachNode(slowFsync),
-  'busy-thread': ofEachNode(busyThread),
-  'cache-misses': ofEachNode(cacheMisses),
+  'slow-fsync': perNode(slowFsync),
+  'busy-thread': perNode(busyThread),
+  'cache-misses': perNode(cacheMisses),
   'history-size': largeHistory,
   'hot-key': hotKeys,
 };
@@ -88,7 +88,7 @@ export function unchecked(nodes: readonly NodeStatus[]): readonly string[] {
   });
 }
 
-function ofEachNode(rule: (status: NodeStatus) => Advice | undefined) {
+function perNode(rule: (status: NodeStatus) => Advice | undefined) {
   return ({ nodes }: Observed): readonly Advice[] =>
     nodes.flatMap((status) => {
       const advice = rule(status);

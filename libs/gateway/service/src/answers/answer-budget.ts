@@ -80,7 +80,7 @@ export class AnswerBudget {
   readonly #waiters = new Set<Waiter>();
   #heldBytes = 0;
   #priority: Account | undefined;
-  #isSweepDue = false;
+  #isSweepScheduled = false;
 
   constructor(
     bytesMax = BYTES_DEFAULT,
@@ -213,13 +213,13 @@ export class AnswerBudget {
   }
 
   #scheduleSweep(): void {
-    if (this.#isSweepDue) return;
-    this.#isSweepDue = true;
+    if (this.#isSweepScheduled) return;
+    this.#isSweepScheduled = true;
     this.#timers.after(SWEEP_MS, () => this.#sweep());
   }
 
   #sweep(): void {
-    this.#isSweepDue = false;
+    this.#isSweepScheduled = false;
     const nowMs = this.#clock.monotonicMs();
     for (const waiter of this.#waiters) {
       const { account, bytes, deadlineMs } = waiter;
@@ -232,7 +232,7 @@ export class AnswerBudget {
     this.#ledger?.setWaiting(this.#waiters.size);
     // A refused priority claim schedules a sweep. If none is due, no answer on this thread still
     // wants priority.
-    if (!this.#isSweepDue) this.#ledger?.leaveQueue();
+    if (!this.#isSweepScheduled) this.#ledger?.leaveQueue();
     if (this.#waiters.size > 0) this.#scheduleSweep();
   }
 

@@ -34,16 +34,16 @@ export class AnswerLedger {
   }
 
   get othersWait(): boolean {
-    return this.#ofOthers(this.#waiting).some((count) => count > 0);
+    return this.#otherThreadValues(this.#waiting).some((count) => count > 0);
   }
 
   /**
-   * The bytes held by the other threads. Each thread counts as at least `leastBytes`, because it
+   * The bytes held by the other threads. Each thread counts as at least `bytesMin`, because it
    * may reserve that much at any time.
    */
-  othersBytes(leastBytes: number): number {
-    return this.#ofOthers(this.#heldBytes).reduce(
-      (sum, bytes) => sum + Math.max(bytes, leastBytes),
+  othersBytes(bytesMin: number): number {
+    return this.#otherThreadValues(this.#heldBytes).reduce(
+      (sum, bytes) => sum + Math.max(bytes, bytesMin),
       0,
     );
   }
@@ -60,7 +60,9 @@ export class AnswerLedger {
   claimPriority(): boolean {
     const ticket =
       Atomics.load(this.#tickets, this.#index) || Atomics.add(this.#lastTicket, 0, 1n) + 1n;
-    const isFirst = this.#ofOthers(this.#tickets).every((other) => other === 0 || other > ticket);
+    const isFirst = this.#otherThreadValues(this.#tickets).every(
+      (other) => other === 0 || other > ticket,
+    );
     const isGranted = isFirst && Atomics.exchange(this.#priority, 0, 1n) === 0n;
     Atomics.store(this.#tickets, this.#index, isGranted ? 0n : ticket);
     return isGranted;
@@ -74,7 +76,7 @@ export class AnswerLedger {
     Atomics.store(this.#tickets, this.#index, 0n);
   }
 
-  #ofOthers(cells: BigInt64Array): number[] {
+  #otherThreadValues(cells: BigInt64Array): number[] {
     const others = [...cells.keys()].filter((index) => index !== this.#index);
     return others.map((index) => Number(Atomics.load(cells, index)));
   }

@@ -24,7 +24,7 @@ export function withCountedReply<Name extends HandlerName>(handler: Handler<Name
  * Reserves memory for an entry that was just read, or waits for memory and reads it again. Return
  * the result without `await`: a suspended function would keep `found` alive.
  */
-export function keepFound(
+export function reserveOrReread(
   found: Found,
   request: GetRequest,
   context: OperationContext,
@@ -68,7 +68,7 @@ export class EntryReads {
     if (isFailure(found)) return found;
     this.#valueBytes += found.entry.value.length;
     if (this.#valueBytes > Limits.answerBytesMax) return this.#tooLarge;
-    return keepFound(found, request, this.#context, this.#time);
+    return reserveOrReread(found, request, this.#context, this.#time);
   }
 }
 

@@ -94,8 +94,8 @@ export class RequestAudit {
     protocol: string,
     name: string,
     sender: Sender,
-    why: Failure,
-    caller: Caller | Failure = why,
+    error: Failure,
+    caller: Caller | Failure = error,
   ): void {
     const operation = {
       protocol,
@@ -106,7 +106,7 @@ export class RequestAudit {
     };
     const request = new AuditedRequest(this.log, this.#access, this.#kinds, operation, sender);
     request.authenticated(caller);
-    request.end(why);
+    request.end(error);
   }
 
   /** Records a connection whose client certificate is missing or not accepted. */
@@ -114,8 +114,8 @@ export class RequestAudit {
     const event = 'authentication_failure';
     if (!this.log.events.has(event)) return;
     const auth_method = cause === 'certificate' ? 'certificate' : 'none';
-    const who = { address, auth_method, protocol: 'tls' };
-    this.log.record({ event, operation: 'Connect', result: 'UNAUTHENTICATED', ...who });
+    const peer = { address, auth_method, protocol: 'tls' };
+    this.log.record({ event, operation: 'Connect', result: 'UNAUTHENTICATED', ...peer });
   }
 }
 
@@ -148,7 +148,7 @@ class AuditedRequest {
     this.#address = clientAddressOf(sender);
   }
 
-  /** An administrative change may run only after `recordFirst` has succeeded. */
+  /** An administrative change may run only after `recordBeforeRun` has succeeded. */
   get isChange(): boolean {
     return this.#operation.isChange;
   }
@@ -165,7 +165,7 @@ class AuditedRequest {
   }
 
   /** Returns the refusal if no destination has accepted the record in time. */
-  async recordFirst(): Promise<Failure | undefined> {
+  async recordBeforeRun(): Promise<Failure | undefined> {
     const isRecorded = await this.#log.recordNow(this.#entry('admin_operations', 'REQUESTED'));
     return isRecorded ? undefined : NOT_RECORDED;
   }
@@ -174,12 +174,12 @@ class AuditedRequest {
     this.#output = output;
   }
 
-  end(why: Failure | undefined): void {
+  end(error: Failure | undefined): void {
     const denied = this.#output && deniedKeysOf(this.#output);
-    const refusal = this.#refusalEventOf(denied === undefined ? why?.code : 'PERMISSION_DENIED');
+    const refusal = this.#refusalEventOf(denied === undefined ? error?.code : 'PERMISSION_DENIED');
     const event = refusal ?? this.#operation.event;
     if (event === undefined) return;
-    const entry = this.#entry(event, why?.code ?? 'OK');
+    const entry = this.#entry(event, error?.code ?? 'OK');
     if (event === 'authentication_failure') {
       this.#log.record(
         { ...entry, principal: undefined, ...this.#claimedIdentity() },
@@ -195,8 +195,8 @@ class AuditedRequest {
   }
 
   /** Called at the end of a stream that was recorded when it opened. Only a loss of access is recorded. */
-  interrupted(why: Failure): void {
-    if (this.#refusalEventOf(why.code) !== undefined) this.end(why);
+  interrupted(error: Failure): void {
+    if (this.#refusalEventOf(error.code) !== undefined) this.end(error);
   }
 
   /** A watch is recorded when it opens or fails to open, and again if it loses its access. */
@@ -211,10 +211,10 @@ class AuditedRequest {
       },
       changes: (revision) => output.changes(revision),
       progress: (revision) => output.progress(revision),
-      end: (why, delivered) => {
-        if (this.#output === undefined) this.end(why);
-        else this.interrupted(why);
-        output.end(why, delivered);
+      end: (error, delivered) => {
+        if (this.#output === undefined) this.end(error);
+        else this.interrupted(error);
+        output.end(error, delivered);
       },
     };
   }

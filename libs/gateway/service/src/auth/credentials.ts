@@ -23,7 +23,7 @@ export interface LdapSession {
 export interface PasswordLogin {
   readonly username: string;
   readonly password: string;
-  /** The client address that `sentFrom` appended. */
+  /** The client address that `withSenderAddress` appended. */
   readonly sender?: string | undefined;
 }
 
@@ -54,7 +54,7 @@ export function ldapLoginOf(session: LdapSession): string {
  * only. Otherwise the cache entry of a logged-in user would confirm a correct password guess, no
  * matter how many wrong guesses preceded it.
  */
-export function sentFrom(address: string | undefined, authorization: string): string {
+export function withSenderAddress(address: string | undefined, authorization: string): string {
   return BASIC.test(authorization)
     ? `${authorization}${ADDRESS_SEPARATOR}${address}`
     : authorization;

@@ -12,7 +12,7 @@ test.each([
 ])('while a gateway with a token cannot read the users, %s gets %s', async (_, code, sent) => {
   const access = new Access(new KvLogger('warn', { write: () => undefined }));
   const refuse = () => Promise.resolve(failure('NO_LEADER', 'There is no leader.'));
-  access.readBy({ get: refuse, query: refuse, write: refuse });
+  access.attachClient({ get: refuse, query: refuse, write: refuse });
   const authenticator = new GatewayAuthenticator({
     access,
     verifiers: { password: () => Promise.resolve(false), ldap: undefined, jwt: undefined },

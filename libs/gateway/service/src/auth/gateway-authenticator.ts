@@ -61,19 +61,19 @@ export class GatewayAuthenticator implements Authenticator {
 
   verify(credentials: Credentials): Promise<void> | undefined {
     if (credentials === undefined || this.isOpen) return undefined;
-    const byToken = this.#tokens?.admit(credentials);
-    return byToken?.kind === 'caller' ? undefined : this.#identities.verify(credentials);
+    const tokenResult = this.#tokens?.admit(credentials);
+    return tokenResult?.kind === 'caller' ? undefined : this.#identities.verify(credentials);
   }
 
   admit(credentials: Credentials): Caller | Failure {
     if (credentials === undefined && this.#guest !== undefined) return this.#guest;
     const { hasUsers } = this.#access.rules;
-    const byToken = this.#tokens?.admit(credentials);
-    if (byToken?.kind === 'caller') return byToken;
+    const tokenResult = this.#tokens?.admit(credentials);
+    if (tokenResult?.kind === 'caller') return tokenResult;
     if (hasUsers || this.#assignsRoles) return this.#identities.admit(credentials);
-    if (credentials === undefined) return byToken ?? ANONYMOUS;
+    if (credentials === undefined) return tokenResult ?? ANONYMOUS;
     // The store may have users that this gateway does not know yet.
-    if (byToken !== undefined) return this.#whyUnchecked(credentials) ?? byToken;
+    if (tokenResult !== undefined) return this.#verificationFailure(credentials) ?? tokenResult;
     const verify = async (): Promise<Caller | Failure> => {
       await this.#identities.verify(credentials);
       return this.#identities.admit(credentials);
@@ -89,7 +89,7 @@ export class GatewayAuthenticator implements Authenticator {
    * Returns the failure that prevented the check of a login, such as a missing leader. The client
    * must then retry, and not conclude that its credentials are wrong.
    */
-  #whyUnchecked(credentials: string): Failure | undefined {
+  #verificationFailure(credentials: string): Failure | undefined {
     if (!this.#acceptsJwt && readCredentials(credentials)?.kind === 'jwt') return undefined;
     const answer = this.#identities.admit(credentials);
     return isFailure(answer) && answer.code !== 'UNAUTHENTICATED' ? answer : undefined;

@@ -16,7 +16,7 @@ async function logInDuring(changes: readonly (readonly User[])[]) {
     revision: checks,
     document: encodeDocument({ roles: [], users: changes[checks - 1] ?? [] }),
   });
-  access.readBy({
+  access.attachClient({
     get: () => Promise.resolve({ kind: 'answered' } as never),
     query: () => Promise.resolve({ kind: 'answered', result: rules() } as never),
     write: () => Promise.resolve(failure('UNAVAILABLE', 'A login writes nothing.')),

@@ -53,7 +53,7 @@ const UNREADABLE = failure(
   'UNAUTHENTICATED',
   'The Authorization header is neither Basic, with a username and a password, nor Bearer, with a JWT.',
 );
-const NAMELESS = failure(
+const NO_USER_IN_CERTIFICATE = failure(
   'UNAUTHENTICATED',
   'The client certificate names no user: it needs exactly one common name or SPIFFE ID. A proxy forwards only a SPIFFE ID.',
 );
@@ -196,11 +196,11 @@ export class Identities {
    */
   async #checkWithCurrentRules(
     parsed: ParsedCredentials,
-    wasRight: boolean,
+    wasAccepted: boolean,
   ): Promise<Authenticated | Failure> {
     for (let attempt = 1; attempt <= CHECKS_MAX; attempt++) {
       const { revision } = this.#access;
-      const found = await this.#check(parsed, wasRight);
+      const found = await this.#check(parsed, wasAccepted);
       if (!isFailure(found) || found.code !== 'UNAUTHENTICATED') return found;
       if (attempt === 1) {
         const outage = await this.#access.confirm(CONFIRM_MS);
@@ -215,8 +215,8 @@ export class Identities {
   #isStillValid({ principal, fingerprint, mapped }: User): boolean {
     const { rules } = this.#access;
     if (mapped !== undefined) return !rules.overrides(mapped);
-    const present = rules.userOf(principal);
-    return present !== undefined && fingerprintOf(present) === fingerprint;
+    const storedUser = rules.userOf(principal);
+    return storedUser !== undefined && fingerprintOf(storedUser) === fingerprint;
   }
 
   #cacheRefusal(credentials: string, refusal: Failure): void {
@@ -313,12 +313,12 @@ export class Identities {
     this.#onRevoked();
   }
 
-  async #check(parsed: ParsedCredentials, wasRight: boolean): Promise<Authenticated | Failure> {
+  async #check(parsed: ParsedCredentials, wasAccepted: boolean): Promise<Authenticated | Failure> {
     if (parsed.kind === 'jwt') return this.#checkToken(parsed.token);
     if (parsed.kind === 'ldap-session') return this.#checkLdapSession(parsed);
     if (parsed.kind === 'certificate') {
       const user = this.#access.rules.userOf(parsed.username);
-      if (parsed.username === '') return NAMELESS;
+      if (parsed.username === '') return NO_USER_IN_CERTIFICATE;
       return user?.auth_method === 'certificate'
         ? { user }
         : unknownName(parsed.username, 'certificate');
@@ -329,17 +329,17 @@ export class Identities {
         ? { user }
         : whyOutdated(user);
     }
-    return this.#checkPassword(parsed, wasRight);
+    return this.#checkPassword(parsed, wasAccepted);
   }
 
   async #checkPassword(
     { username, password, sender }: PasswordLogin,
-    wasRight: boolean,
+    wasAccepted: boolean,
   ): Promise<Authenticated | Failure> {
     const { ldap, ldapGroups } = this.#verifiers;
     if (ldapGroups !== undefined && (await this.#isUnknown(username))) {
       const name = foldUsername(username);
-      const groups = await ldapGroups(name, password, wasRight, sender);
+      const groups = await ldapGroups(name, password, wasAccepted, sender);
       if (groups === false) return WRONG_PASSWORD;
       return isFailure(groups) ? groups : this.#mapGroups('ldap', name, groups);
     }
@@ -348,12 +348,12 @@ export class Identities {
       const detail = 'This gateway is not configured for LDAP: set ldap.url and ldap.user_dn.';
       return failure('UNAVAILABLE', detail);
     }
-    const isRight =
+    const isAccepted =
       user?.auth_method === 'ldap' && ldap !== undefined
-        ? await ldap(username, password, wasRight, sender)
+        ? await ldap(username, password, wasAccepted, sender)
         : await this.#verifiers.password(username, password, user?.password_hash, sender);
-    if (typeof isRight === 'object') return isRight;
-    return isRight && user !== undefined ? { user } : WRONG_PASSWORD;
+    if (typeof isAccepted === 'object') return isAccepted;
+    return isAccepted && user !== undefined ? { user } : WRONG_PASSWORD;
   }
 
   async #checkLdapSession(session: LdapSession): Promise<Authenticated | Failure> {
@@ -377,9 +377,9 @@ export class Identities {
         'The token is not valid for this store, and this gateway is not configured for JWTs: set jwt.issuer, jwt.audience and jwt.keys.';
       return failure('UNAUTHENTICATED', detail);
     }
-    const proven = await jwt(token);
-    if (isFailure(proven)) return proven;
-    const { username, groups, whyNoGroups, validUntilMs, claims } = proven;
+    const verified = await jwt(token);
+    if (isFailure(verified)) return verified;
+    const { username, groups, whyNoGroups, validUntilMs, claims } = verified;
     if (groups !== undefined && !this.#access.rules.hasNameLike(username)) {
       const found = this.#mapGroups('jwt', username, groups, whyNoGroups);
       return isFailure(found) ? found : { ...found, validUntilMs, claims };

@@ -25,9 +25,11 @@ export interface LdapCredentials {
 }
 
 /** Returns the mapped groups of the user, or false if the password is wrong. */
-export type AskDirectory = (login: LdapCredentials) => Promise<readonly string[] | false | Failure>;
+export type QueryDirectory = (
+  login: LdapCredentials,
+) => Promise<readonly string[] | false | Failure>;
 
-interface Issued {
+interface IssuedSession {
   readonly id: string;
   readonly login: LdapCredentials;
   usedAtMs: number;
@@ -49,15 +51,15 @@ const REFUSED = failure('UNAUTHENTICATED', 'The directory no longer accepts this
 
 export class LdapSessions {
   readonly #client: KvClient;
-  readonly #askDirectory: AskDirectory;
+  readonly #queryDirectory: QueryDirectory;
   /** The sessions of this issuer by id, the least recently used one first. */
-  readonly #issued = new Map<string, Issued>();
+  readonly #issued = new Map<string, IssuedSession>();
   #timer: NodeJS.Timeout | undefined;
 
   /** `client` has no access checks. */
-  constructor(client: KvClient, askDirectory: AskDirectory) {
+  constructor(client: KvClient, queryDirectory: QueryDirectory) {
     this.#client = client;
-    this.#askDirectory = askDirectory;
+    this.#queryDirectory = queryDirectory;
   }
 
   /**
@@ -120,7 +122,7 @@ export class LdapSessions {
     if (this.#issued.size > 0) this.#schedule();
   }
 
-  #touch(issued: Issued): void {
+  #touch(issued: IssuedSession): void {
     issued.usedAtMs = Date.now();
     this.#issued.delete(issued.id);
     this.#issued.set(issued.id, issued);
@@ -128,16 +130,16 @@ export class LdapSessions {
     if (this.#issued.size > SESSIONS_MAX) this.#issued.delete(oldest);
   }
 
-  async #isIdle(issued: Issued): Promise<boolean> {
+  async #isIdle(issued: IssuedSession): Promise<boolean> {
     if (Date.now() - issued.usedAtMs < IDLE_MS) return false;
     return (await this.#hasLease(usageId(issued.id))) === false;
   }
 
-  async #confirm(issued: Issued): Promise<LdapSession | Failure> {
+  async #confirm(issued: IssuedSession): Promise<LdapSession | Failure> {
     const { id, login, confirmed } = issued;
     const minute = currentMinute();
     if (confirmed?.minute === minute) return confirmed.session;
-    const groups = await this.#askDirectory(login);
+    const groups = await this.#queryDirectory(login);
     if (groups === false) {
       // Further binds with an old password could lock the account.
       this.#issued.delete(id);

@@ -3,7 +3,7 @@ import type { KvClient } from '@kvstore/cluster-client';
 import type { Config } from '@kvstore/config';
 import type { GatewayThread, Shutdown } from '@kvstore/lifecycle';
 import type { EventLog } from '@kvstore/lifecycle/logs';
-import { followFiles } from '@kvstore/process';
+import { reloadOnChange } from '@kvstore/process';
 import type { Access } from '../access/access.ts';
 import { type LoginConfig, type Logins, loginsOf } from '../access/logins.ts';
 import type { Authenticator } from './authenticator.ts';
@@ -58,7 +58,7 @@ async function tokensOf(
   if (path === undefined) return undefined;
   const first = await readTokens(path);
   const authenticator = new TokenAuthenticator(first);
-  followFiles({
+  reloadOnChange({
     paths: [path],
     first,
     read: () => readTokens(path),

@@ -32,9 +32,9 @@ interface Parts {
   readonly metrics: MetricRegistry;
 }
 
-const ANSWER_MS = 1_000;
+const EXCHANGE_TIMEOUT_MS = 1_000;
 /** The pause between reports starts short, because no consensus node may be reachable at first. */
-const CHECKS = { pauseMsMin: 250, pauseMsMax: 10_000 };
+const REPORT_BACKOFF = { pauseMsMin: 250, pauseMsMax: 10_000 };
 const REMEDY =
   'give every gateway the same auth_token_file, tls.client_auth and group_roles, and restart the open ones';
 
@@ -49,7 +49,7 @@ export class OpenGateways {
     const { gateway } = parts.own;
     parts.health.addInquiry('gateways', async () => {
       const names = await this.find();
-      return names.length === 0 ? undefined : `${faultOf(names)}: ${REMEDY}`;
+      return names.length === 0 ? undefined : `${warningText(names)}: ${REMEDY}`;
     });
     parts.metrics.gauge(
       'kvstore_gateway_left_open',
@@ -60,7 +60,7 @@ export class OpenGateways {
   }
 
   start(): void {
-    this.#report(new Backoff(CHECKS)).catch(crash);
+    this.#report(new Backoff(REPORT_BACKOFF)).catch(crash);
   }
 
   stop(): void {
@@ -69,9 +69,9 @@ export class OpenGateways {
   }
 
   /** Returns the sorted names of the open gateways, or the last result if no node answers. */
-  async find(timeoutMs = ANSWER_MS): Promise<readonly string[]> {
+  async find(timeoutMs = EXCHANGE_TIMEOUT_MS): Promise<readonly string[]> {
     const { own, exchange, access } = this.#parts;
-    const reports = await exchange(own, Math.min(timeoutMs, ANSWER_MS));
+    const reports = await exchange(own, Math.min(timeoutMs, EXCHANGE_TIMEOUT_MS));
     if (reports.length === 0) return this.#names;
     const open = openAmong(reports);
     // Why: an idle gateway may not know yet that the first user was created.
@@ -93,7 +93,7 @@ export class OpenGateways {
     if (names.join() === this.#names.join()) return;
     this.#names = names;
     const { log } = this.#parts;
-    if (names.length > 0) log.event('warn', faultOf(names), { remedy: REMEDY });
+    if (names.length > 0) log.event('warn', warningText(names), { remedy: REMEDY });
     else log.event('info', 'the gateways agree again on whether credentials are required', {});
   }
 }
@@ -109,6 +109,6 @@ function openAmong(reports: readonly ReportedProtection[]): readonly string[] {
   return open.length === latest.size ? [] : open.toSorted();
 }
 
-function faultOf(names: readonly string[]): string {
+function warningText(names: readonly string[]): string {
   return `anyone may read and change everything through ${names.join(', ')}, while other gateways ask for credentials`;
 }

@@ -1,7 +1,7 @@
 import { KvLogger } from '@kvstore/lifecycle/logs';
 import { HealthRegistry } from '@kvstore/process';
 import { type Authenticator, NO_AUTHENTICATION } from './authenticator.ts';
-import { noticeIfOpen } from './open-notice.ts';
+import { warnIfOpen } from './open-notice.ts';
 import { TokenAuthenticator } from './token-authenticator.ts';
 
 async function noticesOf(
@@ -13,7 +13,7 @@ async function noticesOf(
   const health = new HealthRegistry();
   const log = new KvLogger('warn', { write: (line) => logged.push(line) });
   const known = Promise.resolve();
-  noticeIfOpen({ authenticator, host, isIsolated, log, health, known });
+  warnIfOpen({ authenticator, host, isIsolated, log, health, known });
   await known;
   const notes = health.readiness().filter(({ failing }) => failing !== undefined);
   return { logged, notes };

@@ -18,14 +18,14 @@ interface Parts {
   readonly known: Promise<void>;
 }
 
-export function noticeIfOpen({ authenticator, host, isIsolated, log, health, known }: Parts): void {
+export function warnIfOpen({ authenticator, host, isIsolated, log, health, known }: Parts): void {
   if (isLoopback(host)) return;
-  const fault = `whoever reaches ${host} may read and change everything`;
+  const warning = `whoever reaches ${host} may read and change everything`;
   const remedy = `create users, or set auth_token_file to a file with a token, as ${manualPage('operate/security')} says`;
-  health.addNote('access', () => (authenticator.isOpen ? `${fault}: ${remedy}` : undefined));
+  health.addNote('access', () => (authenticator.isOpen ? `${warning}: ${remedy}` : undefined));
   known
     .then(() => {
-      if (authenticator.isOpen) log.event(isIsolated ? 'info' : 'warn', fault, { remedy });
+      if (authenticator.isOpen) log.event(isIsolated ? 'info' : 'warn', warning, { remedy });
     })
     .catch(crash);
 }

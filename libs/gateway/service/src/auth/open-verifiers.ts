@@ -5,7 +5,7 @@ import type * as Identity from '@kvstore/identity';
 import { type Shutdown, StartError } from '@kvstore/lifecycle';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import type { ReadTls } from '@kvstore/outbound';
-import { followFiles } from '@kvstore/process';
+import { reloadOnChange } from '@kvstore/process';
 import { readAuthoritiesSync } from '@kvstore/tls';
 import { ALL_LOGINS, type Logins } from '../access/logins.ts';
 import type { Verifiers } from './verifiers.ts';
@@ -35,8 +35,8 @@ export async function openVerifiers(
       passwords ??= new PasswordChecks();
       return passwords.check(username, password, hash);
     },
-    ...(await ldapOf(config, [...groupRoles.ldap.keys()], parts)),
-    jwt: await jwtOf(config, parts, () => keysChanged()),
+    ...(await openLdapVerifiers(config, [...groupRoles.ldap.keys()], parts)),
+    jwt: await openJwtVerifier(config, parts, () => keysChanged()),
     onOtherKeys(listener) {
       keysChanged = listener;
     },
@@ -46,7 +46,7 @@ export async function openVerifiers(
 /** Loaded on demand: most stores have no users, and loading slows down startup. */
 const loadIdentity = (): Promise<typeof Identity> => import('@kvstore/identity');
 
-async function ldapOf(
+async function openLdapVerifiers(
   config: VerifierConfig,
   groups: readonly string[],
   { log, client, shutdown }: Parts,
@@ -56,7 +56,7 @@ async function ldapOf(
   const isOff = [url, userDn, userBase, startTls, ...groups].every((each) => each === undefined);
   if (isOff) return { ldap: undefined };
   if (url === undefined || userDn === undefined) {
-    throw missing('ldap', url === undefined ? 'url' : 'user_dn');
+    throw missingOptionError('ldap', url === undefined ? 'url' : 'user_dn');
   }
   const { LdapLogin } = await loadIdentity();
   const directory = LdapLogin.open({
@@ -65,7 +65,7 @@ async function ldapOf(
     userBase,
     groups,
     startTls: startTls && startTls === 'true',
-    tls: await authoritiesIn('ldap.ca_file', caFile, log),
+    tls: await loadCaFile('ldap.ca_file', caFile, log),
   });
   return {
     ldapSessions: client && (await openLdapSessions(directory, client, shutdown)),
@@ -89,7 +89,7 @@ async function openLdapSessions(
   return sessions;
 }
 
-async function jwtOf(
+async function openJwtVerifier(
   config: VerifierConfig,
   parts: Parts,
   onKeysChanged: () => void,
@@ -107,7 +107,7 @@ async function jwtOf(
     absent.length === Object.keys(given).length && !mapsGroups && audienceClaim === undefined;
   if (isOff) return undefined;
   if (issuer === undefined || audience === undefined || keys === undefined) {
-    throw missing('jwt', absent.map(([name]) => name).join(' and no '));
+    throw missingOptionError('jwt', absent.map(([name]) => name).join(' and no '));
   }
   const { JwtVerifier } = await loadIdentity();
   const verifier = await JwtVerifier.open(
@@ -118,14 +118,14 @@ async function jwtOf(
       userClaim: config.jwtUserClaim,
       audienceClaim: audienceClaim ?? 'aud',
       groupsClaim: mapsGroups ? (jwtGroupsClaim ?? 'groups') : undefined,
-      tls: await authoritiesIn('jwt.ca_file', caFile, parts.log),
+      tls: await loadCaFile('jwt.ca_file', caFile, parts.log),
     },
-    { ...parts, follow: followFiles, onKeysChanged },
+    { ...parts, follow: reloadOnChange, onKeysChanged },
   );
   return (token) => verifier.verify(token);
 }
 
-async function authoritiesIn(
+async function loadCaFile(
   option: string,
   path: string | undefined,
   log: EventLog,
@@ -135,7 +135,7 @@ async function authoritiesIn(
   return reloading((read) => ({ ca: readAuthoritiesSync({ option, path }, read) }), option, log);
 }
 
-function missing(section: string, names: string): StartError {
+function missingOptionError(section: string, names: string): StartError {
   return new StartError(
     'CONFIGURATION',
     `${section} has no ${names}`,

@@ -10,10 +10,10 @@ export async function readTokens(path: string): Promise<readonly string[]> {
   try {
     return tokensIn(await readFile(path));
   } catch (error) {
-    if (error instanceof DecodeError) throw fault(`${path}: ${error.message}`, REMEDY, error);
+    if (error instanceof DecodeError) throw configError(`${path}: ${error.message}`, REMEDY, error);
     const code = errorCode(error) ?? 'unknown error';
-    if (code === 'ENOENT') throw fault(`there is no file ${path}`, REMEDY, error);
-    throw fault(
+    if (code === 'ENOENT') throw configError(`there is no file ${path}`, REMEDY, error);
+    throw configError(
       `cannot read ${path} (${code})`,
       'Make the file readable by the user that runs this process.',
       error,
@@ -21,6 +21,6 @@ export async function readTokens(path: string): Promise<readonly string[]> {
   }
 }
 
-function fault(message: string, remedy: string, cause: unknown): StartError {
+function configError(message: string, remedy: string, cause: unknown): StartError {
   return new StartError('CONFIGURATION', `auth_token_file: ${message}`, remedy, cause);
 }

@@ -1,6 +1,6 @@
 /** How the different kinds of credentials are checked. `@kvstore/identity` has the implementations. */
 import type { Failure } from '@kvstore/contract';
-import type { Proven } from '@kvstore/identity';
+import type { VerifiedIdentity } from '@kvstore/identity';
 import type { LdapSession } from './credentials.ts';
 import type { LdapSessions } from './ldap-sessions.ts';
 
@@ -8,7 +8,7 @@ export interface LdapSessionStore extends Pick<LdapSessions, 'open' | 'isConfirm
   passwordOf(session: LdapSession): string | undefined | Promise<string | undefined>;
 }
 
-/** `sender` is the address that a password came from: see `sentFrom`. */
+/** `sender` is the address that a password came from: see `withSenderAddress`. */
 export interface Verifiers {
   /** `hash` is undefined for an unknown user. That check must take as long as any other. */
   password(
@@ -18,14 +18,14 @@ export interface Verifiers {
     sender?: string,
   ): Promise<boolean | Failure>;
   /**
-   * Undefined if no directory is configured. `wasRight` is set when a password that was accepted
+   * Undefined if no directory is configured. `wasAccepted` is set when a password that was accepted
    * earlier is checked again.
    */
   readonly ldap:
     | ((
         username: string,
         password: string,
-        wasRight: boolean,
+        wasAccepted: boolean,
         sender?: string,
       ) => Promise<boolean | Failure>)
     | undefined;
@@ -33,13 +33,13 @@ export interface Verifiers {
   readonly ldapGroups?: (
     username: string,
     password: string,
-    wasRight: boolean,
+    wasAccepted: boolean,
     sender?: string,
   ) => Promise<readonly string[] | false | Failure>;
   /** Undefined if no LDAP directory is configured. */
   readonly ldapSessions?: LdapSessionStore | undefined;
   /** Undefined if no JWT issuer is configured. */
-  readonly jwt: ((token: string) => Promise<Proven | Failure>) | undefined;
+  readonly jwt: ((token: string) => Promise<VerifiedIdentity | Failure>) | undefined;
   /** Calls `listener` whenever the issuer's keys change. Tokens must then be verified again. */
   onOtherKeys?(listener: () => void): void;
 }

@@ -142,8 +142,8 @@ function checkTtlOrLease({ lease, ttlMs }: Content): Failure | undefined {
 }
 
 function checkTransaction(request: Omit<TransactionCommand, 'digest'>): Failure | undefined {
-  const { compares, success, failure: otherwise } = request;
-  const operations = success.length + otherwise.length;
+  const { compares, success, failure: failureOperations } = request;
+  const operations = success.length + failureOperations.length;
   const { transactionOperationsMax: max } = Limits;
   if (Math.max(operations, compares.length) > max) {
     const what = operations > max ? `${operations} operations` : `${compares.length} comparisons`;
@@ -153,7 +153,7 @@ function checkTransaction(request: Omit<TransactionCommand, 'digest'>): Failure 
     const refusal = checkKey(key);
     if (refusal !== undefined) return refusal;
   }
-  return checkOperations(success) ?? checkOperations(otherwise) ?? checkSize(request);
+  return checkOperations(success) ?? checkOperations(failureOperations) ?? checkSize(request);
 }
 
 /** The keys of a nested transaction need not be UTF-8. */
@@ -187,17 +187,17 @@ export function storedBytesOf(request: TransactionRequest): number {
 
 function checkOperations(operations: readonly Operation[]): Failure | undefined {
   const earlier = earlierWrites(operations);
-  for (let place = 0; place < operations.length; place++) {
-    const operation = operations[place] as Operation;
+  for (let index = 0; index < operations.length; index++) {
+    const operation = operations[index] as Operation;
     const refusal =
       checkKey(operation.key) ??
       (operation.kind === 'put' ? checkContent(operation) : undefined) ??
       (operation.kind === 'add' ? checkTtl(operation.ttlMs) : undefined);
     if (refusal !== undefined) {
-      return { ...refusal, detail: `Operation ${place}: ${refusal.detail}` };
+      return { ...refusal, detail: `Operation ${index}: ${refusal.detail}` };
     }
-    if (operation.kind === 'get' || earlier[place] === -1) continue;
-    const detail = `Operations ${earlier[place]} and ${place} write the same key: a transaction may write a key only once.`;
+    if (operation.kind === 'get' || earlier[index] === -1) continue;
+    const detail = `Operations ${earlier[index]} and ${index} write the same key: a transaction may write a key only once.`;
     return failure('INVALID_ARGUMENT', detail);
   }
   return undefined;

@@ -45,7 +45,7 @@ import { memberWaitMs } from './member-wait.ts';
 import { keyNotFound, rejection } from './rejection.ts';
 
 /** The outcome of each kind of write. */
-interface Done {
+interface OutcomeByKind {
   readonly put: PutOutcome;
   readonly patch: PutOutcome;
   readonly 'set-ttl': PutOutcome;
@@ -66,7 +66,7 @@ interface Done {
   readonly 'put-upload': PutOutcome;
   readonly 'upload-discard': UploadOutcome;
 }
-const OUTCOME_KINDS: { readonly [Kind in keyof Done]: Done[Kind]['kind'] } = {
+const OUTCOME_KINDS: { readonly [Kind in keyof OutcomeByKind]: OutcomeByKind[Kind]['kind'] } = {
   put: 'put',
   patch: 'put',
   'set-ttl': 'put',
@@ -115,7 +115,7 @@ export class KvApi {
   write<Request extends ClientWrite>(
     request: Request,
     timeoutMs: number,
-  ): Promise<Done[Request['kind']] | Failure> {
+  ): Promise<OutcomeByKind[Request['kind']] | Failure> {
     const refusal = checkWrite(request) ?? checkTimeout(timeoutMs);
     return refusal === undefined ? this.#send(request, timeoutMs) : Promise.resolve(refusal);
   }
@@ -123,7 +123,7 @@ export class KvApi {
   async #send<Request extends ClientWrite>(
     request: Request,
     timeoutMs: number,
-  ): Promise<Done[Request['kind']] | Failure> {
+  ): Promise<OutcomeByKind[Request['kind']] | Failure> {
     const result = await this.#client.write(request, timeoutMs);
     if (isFailure(result)) return result;
     const { outcome } = result;
@@ -132,7 +132,7 @@ export class KvApi {
       outcome.kind === OUTCOME_KINDS[request.kind],
       'a write with the outcome of another kind',
     );
-    return outcome as Done[Request['kind']];
+    return outcome as OutcomeByKind[Request['kind']];
   }
 
   /**
@@ -142,7 +142,7 @@ export class KvApi {
   transact<Request extends TransactionRequest>(
     request: Request,
     timeoutMs: number,
-  ): Promise<Done[Request['kind']] | Failure> {
+  ): Promise<OutcomeByKind[Request['kind']] | Failure> {
     const refusal = checkTimeout(timeoutMs) ?? checkWrite(request);
     if (refusal === undefined) return this.#send(request, timeoutMs);
     if (refusal.code !== 'VALUE_TOO_LARGE') return Promise.resolve(refusal);

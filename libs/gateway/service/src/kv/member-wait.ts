@@ -1,5 +1,5 @@
 /** The minimum wait, if the timeout allows. A member that is merely busy should not be reported as down. */
-const PATIENCE_MS = 5_000;
+const WAIT_MS_MIN = 5_000;
 
 /**
  * How long a status report waits for the members to answer. A frozen member uses up the whole wait,
@@ -7,6 +7,6 @@ const PATIENCE_MS = 5_000;
  * Otherwise the caller would give up just before the answer arrives.
  */
 export function memberWaitMs(timeoutMs: number): number {
-  if (timeoutMs <= PATIENCE_MS) return timeoutMs;
-  return Math.max(PATIENCE_MS, Math.floor(timeoutMs / 2));
+  if (timeoutMs <= WAIT_MS_MIN) return timeoutMs;
+  return Math.max(WAIT_MS_MIN, Math.floor(timeoutMs / 2));
 }

@@ -29,7 +29,7 @@ export function clientAddressOf({ forwardedFor, socket }: RequestFacts): string 
   return forwardedFor ?? (socket as Socket | undefined)?.remoteAddress;
 }
 
-interface Answered {
+interface CompletedRequest {
   readonly protocol: Protocol;
   readonly op: string;
   readonly isLongRunning: boolean;
@@ -47,7 +47,7 @@ export interface RequestLogOptions {
 }
 
 /** Results that are part of normal operation, and do not count as failed. */
-const ORDINARY: ReadonlySet<RequestCode> = new Set([
+const EXPECTED_CODES: ReadonlySet<RequestCode> = new Set([
   'OK',
   'KEY_NOT_FOUND',
   'LEASE_NOT_FOUND',
@@ -80,7 +80,7 @@ export class RequestLog {
     return this.#lines <= this.#linesMax;
   }
 
-  write({ protocol, op, isLongRunning, code, durationMs, facts, traceId }: Answered): void {
+  write({ protocol, op, isLongRunning, code, durationMs, facts, traceId }: CompletedRequest): void {
     const warning = this.#warningOf(code, durationMs, isLongRunning);
     this.#log.event(warning === undefined ? 'info' : 'warn', warning ?? 'request', {
       protocol,
@@ -95,14 +95,14 @@ export class RequestLog {
   }
 
   #warningOf(code: RequestCode, durationMs: number, isLongRunning: boolean): string | undefined {
-    if (!ORDINARY.has(code)) return 'failed request';
+    if (!EXPECTED_CODES.has(code)) return 'failed request';
     return durationMs >= this.#options.slowMs && !isLongRunning ? 'slow request' : undefined;
   }
 
   #endSecond(): void {
-    const more = this.#lines - this.#linesMax;
+    const suppressed = this.#lines - this.#linesMax;
     this.#lines = 0;
-    if (more > 0)
-      this.#log.event('warn', `${more} more requests were slow or failed in this second`);
+    if (suppressed > 0)
+      this.#log.event('warn', `${suppressed} more requests were slow or failed in this second`);
   }
 }

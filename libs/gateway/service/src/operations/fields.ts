@@ -37,7 +37,7 @@ export function namespaceOf({ namespace }: { readonly namespace: string }): stri
 }
 
 /** Like `namespaceOf`, but also validates the namespace. */
-export function knownNamespace(request: { readonly namespace: string }): string {
+export function validatedNamespace(request: { readonly namespace: string }): string {
   const namespace = namespaceOf(request);
   orThrow(checkNamespace(namespace));
   return namespace;

@@ -38,7 +38,7 @@ export class QueryRun {
   }
 
   /** Throws `FailureException`. */
-  async ask<Asked extends Query>(query: Asked): Promise<ResultOf<Asked>> {
+  async ask<Q extends Query>(query: Q): Promise<ResultOf<Q>> {
     const leftMs = Math.floor(this.#endMs - performance.now());
     if (leftMs < 1) {
       throw new FailureException(
@@ -55,11 +55,11 @@ export class QueryRun {
    * Like `ask`, but reserves memory for the result. The caller releases that memory, or lets it be
    * released with the answer.
    */
-  async keep<Asked extends Query>(
-    query: Asked,
+  async keep<Q extends Query>(
+    query: Q,
     memory: AnswerMemory,
-    bytesOf: (result: ResultOf<Asked>) => number,
-  ): Promise<ResultOf<Asked>> {
+    bytesOf: (result: ResultOf<Q>) => number,
+  ): Promise<ResultOf<Q>> {
     return orThrow(
       await memory.read(() => this.ask(query), bytesOf, this.#endMs - performance.now()),
     );

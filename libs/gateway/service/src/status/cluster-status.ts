@@ -108,28 +108,28 @@ function groupStatus(
   const term = highest(nodes.map((node) => node.consensus?.term));
   const current = nodes.filter((node) => node.consensus?.term === term);
   const leader = current.find((node) => node.consensus?.leader !== undefined)?.consensus?.leader;
-  const leading = nodes.find((node) => node.node === leader)?.consensus;
+  const leaderConsensus = nodes.find((node) => node.node === leader)?.consensus;
   // A member that is cut off from the majority cannot start a new term, so it still reports its
   // last leader.
-  const isGone = leading === undefined && 2 * current.length < nodes.length;
+  const isLeaderStale = leaderConsensus === undefined && 2 * current.length < nodes.length;
   return {
     group,
     term,
-    leader: isGone ? null : (leader ?? null),
+    leader: isLeaderStale ? null : (leader ?? null),
     commit_index: highest(nodes.map((node) => node.consensus?.commitIndex)),
     members: nodes.map((node) => ({
-      ...memberStatus(node, leading),
+      ...memberStatus(node, leaderConsensus),
       address: addresses?.get(node.node) ?? null,
     })),
   };
 }
 
 /** The match index and health of a follower come from the leader. */
-function memberStatus(node: NodeStatus, leading: Consensus | undefined): MemberStatus {
+function memberStatus(node: NodeStatus, leaderConsensus: Consensus | undefined): MemberStatus {
   const { consensus, storage } = node;
-  const progress = leading?.progress.find((candidate) => candidate.node === node.node);
+  const progress = leaderConsensus?.progress.find((candidate) => candidate.node === node.node);
   const leaderMatchIndex =
-    consensus !== undefined && consensus === leading ? consensus.durableIndex : null;
+    consensus !== undefined && consensus === leaderConsensus ? consensus.durableIndex : null;
   const fault = faultOf(
     consensus?.diskFault,
     consensus?.spaceError !== undefined,

@@ -9,9 +9,9 @@ import type { MetricRegistry } from '@kvstore/metrics';
 import { Backoff, crash } from '@kvstore/std';
 import { keyMismatch } from './encryption-status.ts';
 
-const ANSWER_MS = 1_000;
+const STATUS_TIMEOUT_MS = 1_000;
 /** The pause between checks starts short, because no member may be reachable at first. */
-const CHECKS = { pauseMsMin: 1_000, pauseMsMax: 30_000 };
+const CHECK_BACKOFF = { pauseMsMin: 1_000, pauseMsMax: 30_000 };
 
 /** Returns a function that stops the monitor. */
 export function monitorMasterKeys(
@@ -20,9 +20,9 @@ export function monitorMasterKeys(
 ): () => void {
   let mismatch: string | undefined;
   let timer: NodeJS.Timeout | undefined;
-  const backoff = new Backoff(CHECKS);
+  const backoff = new Backoff(CHECK_BACKOFF);
   const check = async (): Promise<void> => {
-    const nodes = await client.encryption('status', ANSWER_MS);
+    const nodes = await client.encryption('status', STATUS_TIMEOUT_MS);
     if (timer === undefined) return;
     const found = isFailure(nodes) ? mismatch : keyMismatch(nodes);
     if (found !== undefined && found !== mismatch) {

@@ -14,8 +14,8 @@ const REFUSAL_MS = 1_000;
 
 export class LoginHistory {
   /** The time of each login's last check, keyed by its digest, oldest first. */
-  readonly #right = new Map<string, number>();
-  readonly #wrong = new Map<string, number>();
+  readonly #accepted = new Map<string, number>();
+  readonly #rejected = new Map<string, number>();
 
   /**
    * `login` contains everything that the result depends on, plus the sender's address. Returns
@@ -23,15 +23,15 @@ export class LoginHistory {
    */
   async check<Answer extends boolean | object>(
     login: readonly (string | undefined)[],
-    ask: (wasRight: boolean) => Promise<Answer>,
+    verify: (wasAccepted: boolean) => Promise<Answer>,
   ): Promise<Answer | false> {
     const digest = hash('sha256', JSON.stringify(login), 'base64');
-    if (performance.now() - (this.#wrong.get(digest) ?? -Infinity) < REFUSAL_MS) return false;
-    const answer = await ask(this.#right.has(digest));
+    if (performance.now() - (this.#rejected.get(digest) ?? -Infinity) < REFUSAL_MS) return false;
+    const answer = await verify(this.#accepted.has(digest));
     if (typeof answer === 'object' && isFailure(answer)) return answer;
-    this.#right.delete(digest);
-    this.#wrong.delete(digest);
-    const results = answer === false ? this.#wrong : this.#right;
+    this.#accepted.delete(digest);
+    this.#rejected.delete(digest);
+    const results = answer === false ? this.#rejected : this.#accepted;
     results.set(digest, performance.now());
     const [oldest = digest] = results.keys();
     if (results.size > ENTRIES_MAX) results.delete(oldest);

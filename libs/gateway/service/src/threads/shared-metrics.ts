@@ -14,7 +14,7 @@ import { crashIfInvariant } from '@kvstore/std';
 
 type Families = readonly MetricFamily[];
 
-const ANSWER_MS = 1_000;
+const THREAD_TIMEOUT_MS = 1_000;
 
 /** Every thread creates an instance. The main thread's instance serves the metrics page. */
 export class SharedMetrics implements MetricSource {
@@ -40,9 +40,9 @@ export class SharedMetrics implements MetricSource {
         .finally(() => (thread.asking = undefined));
       return thread.asking;
     });
-    const late = Promise.withResolvers<void>();
-    const timer = setTimeout(late.resolve, ANSWER_MS);
-    await Promise.race([Promise.all(answers), late.promise]);
+    const timeout = Promise.withResolvers<void>();
+    const timer = setTimeout(timeout.resolve, THREAD_TIMEOUT_MS);
+    await Promise.race([Promise.all(answers), timeout.promise]);
     clearTimeout(timer);
     return this.#threads.map(({ last }) => last).reduce(joinMetrics, this.#own.families());
   }

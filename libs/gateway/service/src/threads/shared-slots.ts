@@ -6,7 +6,7 @@
 import type { KvClient } from '@kvstore/cluster-client';
 import type { GatewayThread } from '@kvstore/lifecycle';
 import { crash } from '@kvstore/std';
-import { isSmall, shareBeside, type SmallWrites } from '../values/chunk-share.ts';
+import { isSmall, createChunkShare, type SmallWrites } from '../values/chunk-share.ts';
 import { Slots } from '../values/slots.ts';
 import { CHUNKS_AT_ONCE, type ValueBounds } from '../values/values.ts';
 
@@ -36,7 +36,7 @@ export function shareSlots(thread: GatewayThread, client: Client): ValueBounds['
 }
 
 function serveSlots(thread: GatewayThread, client: Client): Slots {
-  const share = shareBeside(client, CHUNKS_AT_ONCE);
+  const share = createChunkShare(client, CHUNKS_AT_ONCE);
   const slots = new Slots(CHUNKS_AT_ONCE, { share });
   const releases = new Map<number, () => void>();
   let lastGrant = 0;
@@ -54,7 +54,7 @@ function serveSlots(thread: GatewayThread, client: Client): Slots {
     releases.delete(grant);
   });
   thread.channel<SmallWrites>(SMALL_WRITES, (writes) => {
-    share.wroteSeveral(writes, performance.now());
+    share.recordWrites(writes, performance.now());
   });
   return slots;
 }

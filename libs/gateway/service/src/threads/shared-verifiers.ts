@@ -4,7 +4,7 @@
  * results, so only a login needs a message to the main thread, and later requests do not.
  */
 import type { Failure } from '@kvstore/contract';
-import type { Proven } from '@kvstore/identity';
+import type { VerifiedIdentity } from '@kvstore/identity';
 import type { GatewayThread } from '@kvstore/lifecycle';
 import { assert, crash } from '@kvstore/std';
 import type { Verifiers } from '../auth/verifiers.ts';
@@ -45,7 +45,9 @@ export async function shareVerifiers(
   own?.onOtherKeys?.(() => void keys.askOthers(undefined).then(onOtherKeys, crash));
   return {
     password: onMain('password', own?.password.bind(own)),
-    jwt: has.jwt ? async (token) => JSON.parse(await jwt(token)) as Proven | Failure : undefined,
+    jwt: has.jwt
+      ? async (token) => JSON.parse(await jwt(token)) as VerifiedIdentity | Failure
+      : undefined,
     ldap: has.ldap ? onMain('ldap', own?.ldap) : undefined,
     ...(has.groups && { ldapGroups: onMain('ldap groups', own?.ldapGroups) }),
     ...(has.sessions && {
@@ -68,22 +70,22 @@ export async function shareVerifiers(
 function withHistory(verifiers: Verifiers): Verifiers {
   const { ldap, ldapGroups } = verifiers;
   const history = new LoginHistory();
-  const ofDirectory =
+  const withLdapHistory =
     <Answer extends boolean | object>(
-      ask: (username: string, password: string, wasRight: boolean) => Promise<Answer>,
+      ask: (username: string, password: string, wasAccepted: boolean) => Promise<Answer>,
     ) =>
-    (username: string, password: string, wasRight: boolean, sender?: string) =>
-      history.check(['ldap', username, password, sender], (wasRightElsewhere) =>
-        ask(username, password, wasRight || wasRightElsewhere),
+    (username: string, password: string, wasAccepted: boolean, sender?: string) =>
+      history.check(['ldap', username, password, sender], (wasAcceptedElsewhere) =>
+        ask(username, password, wasAccepted || wasAcceptedElsewhere),
       );
   return {
     ...verifiers,
     password: (username, password, hash, sender) =>
       history.check(
         ['password', username, password, hash, sender],
-        async (wasRight) => wasRight || verifiers.password(username, password, hash),
+        async (wasAccepted) => wasAccepted || verifiers.password(username, password, hash),
       ),
-    ldap: ldap && ofDirectory(ldap),
-    ...(ldapGroups && { ldapGroups: ofDirectory(ldapGroups) }),
+    ldap: ldap && withLdapHistory(ldap),
+    ...(ldapGroups && { ldapGroups: withLdapHistory(ldapGroups) }),
   };
 }

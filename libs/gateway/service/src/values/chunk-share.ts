@@ -80,11 +80,11 @@ export class ChunkShare {
   /** Records the latency of one small write. */
   wrote(sentMs: number, answeredMs: number): void {
     const tookMs = answeredMs - sentMs;
-    this.wroteSeveral({ writes: 1, sumMs: tookMs, slowestMs: tookMs }, answeredMs);
+    this.recordWrites({ writes: 1, sumMs: tookMs, slowestMs: tookMs }, answeredMs);
   }
 
   /** The last of these writes was answered at `answeredMs`. */
-  wroteSeveral({ writes, sumMs, slowestMs }: SmallWrites, answeredMs: number): void {
+  recordWrites({ writes, sumMs, slowestMs }: SmallWrites, answeredMs: number): void {
     if (answeredMs - this.#lastWriteMs > SILENCE_MS) this.#beginWindow(answeredMs);
     this.#lastWriteMs = answeredMs;
     const window = this.#window;
@@ -127,7 +127,7 @@ export class ChunkShare {
 }
 
 /** Creates a share that measures the small writes of `client`. */
-export function shareBeside(client: Pick<KvClient, 'onDecided'>, max: number): ChunkShare {
+export function createChunkShare(client: Pick<KvClient, 'onDecided'>, max: number): ChunkShare {
   const share = new ChunkShare(max);
   client.onDecided = (request, sentMs, answeredMs) => {
     if (isSmall(request)) share.wrote(sentMs, answeredMs);

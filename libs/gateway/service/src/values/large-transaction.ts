@@ -16,7 +16,7 @@ import {
 } from '@kvstore/state-machine';
 import { checkWrite, storedBytesOf, type TransactionRequest } from '../kv/check-write.ts';
 import { valueTooLarge } from '../kv/kv-input.ts';
-import { mayBeUnused, stage, type Staged, type Uploading } from './upload.ts';
+import { mayBeUnused, stage, type Staged, type UploadContext } from './upload.ts';
 import { inOnePart } from './value-parts.ts';
 
 type Put = NestedPut | Extract<Operation, { readonly kind: 'put' }>;
@@ -26,7 +26,7 @@ const UPLOADS_MAX = 512;
 const PARALLEL_UPLOADS = 4;
 /** The size of the upload count field, which is encoded only if a transaction has uploads. */
 const HEADER_BYTES = 2;
-const NOTHING = new Uint8Array(0);
+const EMPTY_VALUE = new Uint8Array(0);
 
 /** Chooses the puts whose values to upload. Fails if the transaction is invalid even then. */
 export function putsToUpload(request: TransactionRequest): readonly Put[] | Failure {
@@ -54,8 +54,8 @@ export function putsToUpload(request: TransactionRequest): readonly Put[] | Fail
 }
 
 /** Uploads the values of `puts`, and passes the transaction that names them to `send`. */
-export async function transactWith<Request extends TransactionRequest, Done extends Outcome>(
-  uploading: Uploading,
+export async function transactWithUploads<Request extends TransactionRequest, Done extends Outcome>(
+  uploading: UploadContext,
   request: Request,
   puts: readonly Put[],
   send: (request: Request) => Promise<Done | Failure>,
@@ -121,15 +121,15 @@ function withUploads<Request extends TransactionRequest>(
   request: Request,
   uploads: ReadonlyMap<Put, Uploaded>,
 ): Request {
-  type Each = Operation | NestedOperation;
-  const replaced = (each: Each): object => {
+  type AnyOperation = Operation | NestedOperation;
+  const replaced = (each: AnyOperation): object => {
     if (each.kind === 'branch') return { ...each, ...listsOf(each) };
     const upload = each.kind === 'put' ? uploads.get(each) : undefined;
     if (each.kind !== 'put' || upload === undefined) return each;
     const { chunks, checksum } = upload;
-    return { ...each, value: NOTHING, uploaded: { chunks, checksum, whole: each.value } };
+    return { ...each, value: EMPTY_VALUE, uploaded: { chunks, checksum, whole: each.value } };
   };
-  const listsOf = (branch: Record<'success' | 'failure', readonly Each[]>) => ({
+  const listsOf = (branch: Record<'success' | 'failure', readonly AnyOperation[]>) => ({
     success: branch.success.map(replaced),
     failure: branch.failure.map(replaced),
   });

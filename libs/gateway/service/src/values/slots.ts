@@ -8,7 +8,7 @@
  * flight, and a client that writes periodically has the most time until its next write.
  *
  * Invariant: on average, the `ChunkShare` never slows an upload to less than one chunk per
- * `TURN_MS`.
+ * `CHUNK_INTERVAL_MS_MAX`.
  */
 import { systemClock, systemTimers } from '@kvstore/lifecycle';
 import type { Clock, Timers } from '@kvstore/std';
@@ -63,7 +63,7 @@ export class Slots {
   }
 
   get #limit(): number {
-    const needed = Math.ceil((this.#waiting.length * this.#meanMs) / TURN_MS);
+    const needed = Math.ceil((this.#waiting.length * this.#meanMs) / CHUNK_INTERVAL_MS_MAX);
     return Math.floor(Math.min(this.#width, Math.max(1, needed, this.#shareWidth)));
   }
 
@@ -75,7 +75,7 @@ export class Slots {
   #releaseAfterPause(tookMs: number): void {
     const share = this.#share;
     const shareWidth = this.#shareWidth;
-    const spareMs = TURN_MS / (this.#waiting.length + 1) - this.#meanMs;
+    const spareMs = CHUNK_INTERVAL_MS_MAX / (this.#waiting.length + 1) - this.#meanMs;
     const shouldPause = shareWidth < 1 && spareMs > 0 && this.#taken <= 1;
     if (share === undefined || !shouldPause) {
       this.#release();
@@ -128,4 +128,4 @@ const ALIGNMENT_MS_MAX = 25;
  * An upload may send a chunk at least this often. 64 chunks, as many as a value can have, are then
  * sent within five minutes, if the store is fast enough.
  */
-const TURN_MS = 3_500;
+const CHUNK_INTERVAL_MS_MAX = 3_500;

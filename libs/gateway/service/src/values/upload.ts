@@ -39,7 +39,7 @@ const TRANSIENT_CODES: ReadonlySet<Failure['code']> = new Set([
   'UNAVAILABLE',
 ]);
 const RETRY_MS = 20;
-const NOTHING = new Uint8Array(0);
+const EMPTY_VALUE = new Uint8Array(0);
 
 type Write<Kind extends WriteRequest['kind']> = Extract<WriteRequest, { kind: Kind }> & RequestStep;
 
@@ -55,7 +55,7 @@ export interface Steps {
   ) => Promise<PutOutcome | Failure>;
 }
 
-export interface Uploading {
+export interface UploadContext {
   readonly steps: Steps;
   readonly slots: Pick<Slots, 'run'>;
   /** How many chunks of this upload may be in flight now, at least 1. */
@@ -75,7 +75,7 @@ export interface Staged extends Uploaded {
 
 /** `parts` may have any size. `announcedBytes` is the size of the value, if it is known. */
 export async function upload(
-  uploading: Uploading,
+  uploading: UploadContext,
   put: PutAttributes,
   parts: AsyncIterable<Uint8Array>,
   announcedBytes: number | undefined,
@@ -87,7 +87,7 @@ export async function upload(
   const staged = await stage(uploading, { ...put, conditions }, parts, announcedBytes);
   if (isFailure(staged)) return staged;
   const { chunks, checksum, discard } = staged;
-  const last = { ...put, kind: 'put-upload', value: NOTHING, chunks, checksum } as const;
+  const last = { ...put, kind: 'put-upload', value: EMPTY_VALUE, chunks, checksum } as const;
   const result = await uploading.steps.put({ ...last, isFollowUp: true }, uploading.timeoutMs);
   if (mayBeUnused(result, idempotencyKey)) discard();
   return result;
@@ -106,7 +106,7 @@ export function mayBeUnused(
 
 /** Stores the chunks of a value. Throws `FailureException` on a failure after the upload has begun. */
 export async function stage(
-  { steps, slots, window, timeoutMs }: Uploading,
+  { steps, slots, window, timeoutMs }: UploadContext,
   { namespace, principal, key, conditions, isFollowUp }: UploadTarget,
   parts: AsyncIterable<Uint8Array>,
   announcedBytes: number | undefined,

@@ -19,10 +19,10 @@ import { TRANSACTION_UPLOADS_LEVEL, type Outcome, type PutOutcome } from '@kvsto
 import { crc32c, SharedCount } from '@kvstore/std';
 import type { TransactionRequest } from '../kv/check-write.ts';
 import { valueTooLarge } from '../kv/kv-input.ts';
-import { shareBeside } from './chunk-share.ts';
-import { putsToUpload, transactWith } from './large-transaction.ts';
+import { createChunkShare } from './chunk-share.ts';
+import { putsToUpload, transactWithUploads } from './large-transaction.ts';
 import { Slots } from './slots.ts';
-import { type PutAttributes, type Steps, upload, type Uploading } from './upload.ts';
+import { type PutAttributes, type Steps, upload, type UploadContext } from './upload.ts';
 import { type IncomingValue, isChunked, type OutgoingValue, sizeOf } from './value-parts.ts';
 
 /** More chunks in flight would delay other writes. */
@@ -35,7 +35,7 @@ const CHUNKS_LEVEL = 5;
 
 /** The bounds that the threads of a gateway share. */
 export interface ValueBounds {
-  readonly slots: Uploading['slots'];
+  readonly slots: UploadContext['slots'];
   readonly uploads: SharedCount;
   readonly reads: SharedCount;
 }
@@ -52,7 +52,8 @@ export class Values {
     this.#uploads = shared?.uploads ?? new SharedCount();
     this.#reads = shared?.reads ?? new SharedCount();
     this.#slots =
-      shared?.slots ?? new Slots(CHUNKS_AT_ONCE, { share: shareBeside(client, CHUNKS_AT_ONCE) });
+      shared?.slots ??
+      new Slots(CHUNKS_AT_ONCE, { share: createChunkShare(client, CHUNKS_AT_ONCE) });
   }
 
   /** The number of large values being written. */
@@ -122,14 +123,16 @@ export class Values {
     if (isFailure(puts)) return puts;
     return (
       this.#refuseBelowLevel(tooLarge, TRANSACTION_UPLOADS_LEVEL) ??
-      this.#runUpload(steps, timeoutMs, (uploading) => transactWith(uploading, request, puts, send))
+      this.#runUpload(steps, timeoutMs, (uploading) =>
+        transactWithUploads(uploading, request, puts, send),
+      )
     );
   }
 
   async #runUpload<Done>(
     steps: Steps,
     timeoutMs: number,
-    work: (uploading: Uploading) => Promise<Done>,
+    work: (uploading: UploadContext) => Promise<Done>,
   ): Promise<Done | Failure> {
     try {
       if (this.#uploads.add(1) > UPLOADS_MAX) return tooMany('large values are being written');

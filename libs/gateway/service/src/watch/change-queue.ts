@@ -38,7 +38,7 @@ export interface QueueOwner {
   threw(error: unknown): void;
 }
 
-interface Waiting {
+interface QueuedRevision {
   readonly watched: WatchedRevision;
   readonly hold: Hold | undefined;
 }
@@ -62,7 +62,7 @@ export class ChangeQueue {
   readonly #output: WatchOutput;
   readonly #memory: WatchMemory;
   readonly #owner: QueueOwner;
-  readonly #waiting: Waiting[] = [];
+  readonly #waiting: QueuedRevision[] = [];
   /** The reservation for the revision that was declined. */
   #declined: { readonly key: string | undefined; readonly hold: Hold<WatchedRevision> } | undefined;
   /** The reservations of the message that is being built. */
@@ -91,7 +91,7 @@ export class ChangeQueue {
   }
 
   add(watched: WatchedRevision): Delivered {
-    if (this.#goesStraight(watched)) {
+    if (this.#canBypassQueue(watched)) {
       // An output without a format has a queue of its own.
       this.#write(this.#output.format === undefined ? watched.as(detached) : watched);
     } else {
@@ -126,20 +126,20 @@ export class ChangeQueue {
     return this.isEmpty && this.#unsent === undefined;
   }
 
-  #goesStraight(watched: WatchedRevision): boolean {
+  #canBypassQueue(watched: WatchedRevision): boolean {
     const { format, connection } = this.#output;
     if (!this.#isIdle || this.#declined !== undefined) return false;
     if (connection.unsentBytes > UNSENT_BYTES_FREE) return false;
     if (format !== undefined)
       return (
         this.#previousCount(watched) === 0 &&
-        this.#worstBytes(watched, format) <= SMALL_MESSAGE_BYTES
+        this.#worstCaseBytes(watched, format) <= SMALL_MESSAGE_BYTES
       );
     return !this.#memory.revisions.isFull && watched.as(sizesOf).heapBytes <= SMALL_MESSAGE_BYTES;
   }
 
   /** Returns undefined if there is no memory for the revision yet. */
-  #admit(watched: WatchedRevision): Waiting | undefined {
+  #admit(watched: WatchedRevision): QueuedRevision | undefined {
     const { heapBytes } = watched.as(sizesOf);
     const declined = this.#declined;
     this.#declined = undefined;
@@ -153,12 +153,12 @@ export class ChangeQueue {
     if (isRepeated) hold.resize(heapBytes);
     if (hold.isGranted) return { watched: hold.share(() => watched.as(detached)), hold };
     this.#declined = { key, hold };
-    this.#resumeAfter(hold).catch(this.#threw);
+    this.#resumeAfter(hold).catch(this.#onError);
     return undefined;
   }
 
   /** This is a field because a closure in `#admit` would keep the declined revision alive. */
-  readonly #threw = (error: unknown): void => this.#owner.threw(error);
+  readonly #onError = (error: unknown): void => this.#owner.threw(error);
 
   async #resumeAfter(hold: Hold): Promise<void> {
     await hold.granted;
@@ -170,7 +170,7 @@ export class ChangeQueue {
     while (!this.isClosed && this.#building === undefined && this.#unsent === undefined) {
       const [next] = this.#waiting;
       if (next === undefined) return this.#resumeWatch();
-      if (format !== undefined) return void this.#send(next, format).catch(this.#threw);
+      if (format !== undefined) return void this.#send(next, format).catch(this.#onError);
       this.#write(next.watched, next.hold);
       this.#waiting.shift();
     }
@@ -182,11 +182,14 @@ export class ChangeQueue {
     this.#owner.hasRoom();
   }
 
-  async #send({ watched, hold: revisionHold }: Waiting, format: MessageFormat): Promise<void> {
+  async #send(
+    { watched, hold: revisionHold }: QueuedRevision,
+    format: MessageFormat,
+  ): Promise<void> {
     const { messageBytesMax, readsMax } = this.#memory;
     const { previous: withPrevious } = this.#target;
     const bytesMax = Math.min(messageBytesMax, format.bytesMax ?? Infinity);
-    const reservedBytes = Math.min(this.#worstBytes(watched, format), bytesMax);
+    const reservedBytes = Math.min(this.#worstCaseBytes(watched, format), bytesMax);
     const key = this.#keyOf(watched);
     const hold = this.#memory.holdMessage(
       reservedBytes,
@@ -242,7 +245,7 @@ export class ChangeQueue {
   }
 
   /** The size of the message if each previous entry is as large as it can be. */
-  #worstBytes(watched: WatchedRevision, format: MessageFormat): number {
+  #worstCaseBytes(watched: WatchedRevision, format: MessageFormat): number {
     const bytes = format.bytesOf(watched.as(sizesOf));
     const reads = this.#previousCount(watched);
     if (reads === 0) return bytes;

@@ -8,7 +8,7 @@ import { errorRow, type Failure, failure, FailureException, isFailure } from '@k
 import type { Store } from '../access/stores.ts';
 
 /** The number of renewals per TTL, chosen so that two may fail. */
-const RENEWALS = 3;
+const RENEWALS_PER_TTL = 3;
 const PAUSE_MS_MAX = 3_600_000;
 const RETRY_MS = 250;
 const TIMEOUT_MS = 5_000;
@@ -46,7 +46,7 @@ export class LeaseRenewal {
     const renew = async (): Promise<void> => {
       const renewed = await this.#renew(TIMEOUT_MS);
       if (typeof renewed === 'number') this.#renewAfter(renewed, onLost);
-      else if (mayPass(renewed)) this.#renewAfter(RETRY_MS, onLost);
+      else if (isTransient(renewed)) this.#renewAfter(RETRY_MS, onLost);
       else throw new FailureException(renewed);
     };
     this.#timer = setTimeout(() => void renew().catch(onLost), pauseMs).unref();
@@ -63,7 +63,7 @@ export class LeaseRenewal {
       lease: this.#lease,
     };
     const done = client.refusalOfRequest() ?? (await kv.write(keepAlive, timeoutMs));
-    if (!isFailure(done)) return Math.min(done.ttlMs / RENEWALS, PAUSE_MS_MAX);
+    if (!isFailure(done)) return Math.min(done.ttlMs / RENEWALS_PER_TTL, PAUSE_MS_MAX);
     // A renewal can be repeated, so an unknown outcome is an ordinary outage.
     return done.code === 'COMMIT_UNKNOWN'
       ? failure('UNAVAILABLE', 'The lease could not be renewed in time. Reopen the watch.')
@@ -75,6 +75,6 @@ export class LeaseRenewal {
  * Whether the failure may be transient. NOT_PRIMARY is not, because the client has to move to the
  * other region.
  */
-function mayPass({ code }: Failure): boolean {
+function isTransient({ code }: Failure): boolean {
   return errorRow(code).retryable && code !== 'NOT_PRIMARY';
 }

@@ -5,7 +5,7 @@ import { Limits, orThrow, refuse } from '@kvstore/contract';
 import { isCount, type Revision } from '@kvstore/std';
 import { checkKey } from '../kv/kv-input.ts';
 import { leaseIdOf } from '../operations/coordination/leases.ts';
-import { bytesOf, knownNamespace, refuseField } from '../operations/fields.ts';
+import { bytesOf, validatedNamespace, refuseField } from '../operations/fields.ts';
 import type { StoreIdentity } from '../status/store-identity.ts';
 
 const PROGRESS_MS_DEFAULT = 10_000;
@@ -81,7 +81,7 @@ const ONE_RANGE =
   'A watch covers a key, a prefix, or a range from start to end: specify only one of the three. In a URL the prefix follows /watch/.';
 
 function rangeOf(request: StreamRequestOf<'Watch'>): WatchRange {
-  const namespace = knownNamespace(request);
+  const namespace = validatedNamespace(request);
   const { key, prefix, start, end } = request;
   const isRange = start !== '' || end !== '';
   const selectors = [key !== '', prefix !== '', isRange].filter(Boolean);
@@ -102,7 +102,7 @@ function noKeys(request: WatchCall): WatchRange {
   const selectors = ['key', 'prefix', 'start', 'end', 'index', 'current', 'previous'] as const;
   const given = selectors.find((name) => request[name]);
   if (given !== undefined) refuseField(`lease_only watches no keys: leave out ${given}`);
-  return { namespace: knownNamespace(request), kind: 'key', key: new Uint8Array(0) };
+  return { namespace: validatedNamespace(request), kind: 'key', key: new Uint8Array(0) };
 }
 
 function liveQueryOf({ index, eq, from, to }: WatchCall, range: WatchRange): LiveQuery | undefined {

@@ -55,7 +55,7 @@ export class Watching implements WatchSink {
   #watch = NOT_STARTED;
   #storeId: string | undefined;
   /** Set once the watch is open. */
-  #ticker: NodeJS.Timeout | undefined;
+  #progressTimer: NodeJS.Timeout | undefined;
 
   constructor(parts: WatchingParts, target: WatchTarget, output: WatchOutput) {
     this.#parts = parts;
@@ -64,11 +64,11 @@ export class Watching implements WatchSink {
     this.#queue = new ChangeQueue(parts.client, target, output, parts.memory, {
       hasRoom: () => this.#watch.resume(),
       tooLarge: (watched, bytesMax) => this.#tooLarge(watched, bytesMax),
-      threw: (error) => this.#threw(error),
+      threw: (error) => this.#onError(error),
     });
     if (target.liveQuery === undefined && parts.renewal === undefined)
       this.#watch = this.#watchAfter(target.after);
-    else this.#prepareAndStart().catch((error: unknown) => this.#threw(error));
+    else this.#prepareAndStart().catch((error: unknown) => this.#onError(error));
   }
 
   /** Everything up to this revision has reached the output. */
@@ -83,7 +83,7 @@ export class Watching implements WatchSink {
 
   /** Called when the client has disconnected. */
   close(): void {
-    clearInterval(this.#ticker);
+    clearInterval(this.#progressTimer);
     this.#parts.renewal?.stop();
     this.#queue.close();
     this.#watch.close();
@@ -95,23 +95,23 @@ export class Watching implements WatchSink {
   }
 
   open(revision: Revision): void {
-    if (this.#ticker !== undefined) return;
+    if (this.#progressTimer !== undefined) return;
     this.#storeId = this.#target.store?.id;
     const { after, afterStore = this.#storeId, progressMs } = this.#target;
     const hasResumed = revision > 0 && revision === after;
     if (hasResumed && afterStore !== this.#storeId) return this.#discardPosition();
     this.#queue.lastSent = revision;
-    this.#ticker = setInterval(() => this.guarded(() => this.#tick()), progressMs).unref();
+    this.#progressTimer = setInterval(() => this.guarded(() => this.#tick()), progressMs).unref();
     this.guarded(() => this.#output.open(revision, this.#storeId));
   }
 
   deliver(revision: WatchedRevision): Delivered {
     if (this.#endIfReplaced()) return false;
-    this.#ticker?.refresh();
+    this.#progressTimer?.refresh();
     try {
       return this.#queue.add(revision);
     } catch (error) {
-      this.#threw(error);
+      this.#onError(error);
       return false;
     }
   }
@@ -149,7 +149,7 @@ export class Watching implements WatchSink {
         assert(resolveLiveQuery !== undefined, 'no feature resolves live queries');
         this.#queue.range = await resolveLiveQuery(liveQuery, client, timeoutMs);
       }
-      await renewal?.start(timeoutMs, (error) => this.#threw(error));
+      await renewal?.start(timeoutMs, (error) => this.#onError(error));
       return true;
     } catch (error) {
       const why = error instanceof FailureException ? error.failure : undefined;
@@ -163,13 +163,13 @@ export class Watching implements WatchSink {
     const { client, memory, timeoutMs, expiryLimit } = this.#parts;
     const { range } = this.#queue;
     const { current = false } = this.#target;
-    const waitsForStore = this.#target.waitsForStore === true || this.#ticker !== undefined;
+    const waitsForStore = this.#target.waitsForStore === true || this.#progressTimer !== undefined;
     const request = { range, after, timeoutMs, waitsForStore };
     if (this.#target.leaseOnly === true) return client.watch(request, this.#sinkWithoutKeys());
     const snapshots = {
       client,
       reads: memory.snapshotReads,
-      threw: (error: unknown) => this.#threw(error),
+      threw: (error: unknown) => this.#onError(error),
     };
     const open = (sink: WatchSink): Watch =>
       current ? new CurrentWatch(snapshots, request, sink) : client.watch(request, sink);
@@ -195,11 +195,11 @@ export class Watching implements WatchSink {
     try {
       work();
     } catch (error) {
-      this.#threw(error);
+      this.#onError(error);
     }
   }
 
-  #threw(error: unknown): void {
+  #onError(error: unknown): void {
     this.end(this.#parts.failureOf(error), this.#queue.lastSent);
   }
 

@@ -6,7 +6,12 @@ import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { connect as secure, TLSSocket } from 'node:tls';
 import { dialOptions } from '@kvstore/outbound';
-import { type AuthenticatedLink, greet, HANDSHAKE_MS, type LinkIdentity } from './handshake.ts';
+import {
+  type AuthenticatedLink,
+  initiateHandshake,
+  HANDSHAKE_MS,
+  type LinkIdentity,
+} from './handshake.ts';
 import { LinkError } from './link-error.ts';
 import { checkDialled, linkTlsOptions } from './link-tls.ts';
 
@@ -41,7 +46,7 @@ export async function dialLink(
     await connected(socket, signal);
     if (tls !== undefined && socket instanceof TLSSocket) checkDialled(socket, tls);
     socket.setNoDelay(true);
-    const link = await greet(socket, identity, { lane, to });
+    const link = await initiateHandshake(socket, identity, { lane, to });
     if (link.socket.destroyed) throw new LinkError('hung-up');
     return link;
   } catch (error) {

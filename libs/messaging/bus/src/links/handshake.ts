@@ -83,25 +83,25 @@ const OFFER_WITH_TAG = Buffer.concat([OFFER, Buffer.from('FRAMETAG', 'latin1')])
 const NO_PROOF = new Uint8Array(1);
 
 /** The dialer's side of the handshake. Rejects with `LinkError`. */
-export function greet(
+export function initiateHandshake(
   socket: Socket,
   identity: LinkIdentity,
   { lane, to }: Pick<Greeting, 'lane' | 'to'>,
 ): Promise<AuthenticatedLink> {
   const { cluster, group, name: from, secret } = identity;
-  return converse(socket, async (talk) => {
+  return runHandshake(socket, async (channel) => {
     const nonce = newNonce(identity);
     const greeting = encodeGreeting({ nonce, cluster, group, lane, from, to });
-    talk.say(greeting);
-    const challenge = await talk.hear();
+    channel.say(greeting);
+    const challenge = await channel.hear();
     if (challenge.length !== NONCE_BYTES) throw new LinkError('malformed');
     const proofs = new Proofs(secret, [greeting, challenge, bindingOf(socket)]);
     const own = proofs.own('dials');
-    talk.say(own.proof);
-    const key = proofs.keyOf('was dialled', await talk.hear());
+    channel.say(own.proof);
+    const key = proofs.keyOf('was dialled', await channel.hear());
     if (key === undefined) throw new LinkError('secret');
     const link = needsEncryption(socket, identity, challenge)
-      ? await encryptDialled(socket, proofs.sessionKey(own.key), talk.closed)
+      ? await encryptDialled(socket, proofs.sessionKey(own.key), channel.closed)
       : socket;
     const tag = agreesOnTag(link, [nonce, challenge]) ? proofs.linkTag(key) : undefined;
     return { socket: link, frames: linkFrames(identity, tag) };
@@ -109,33 +109,33 @@ export function greet(
 }
 
 /** The listener's side of the handshake. Rejects with `LinkError`. */
-export function welcome(
+export function acceptHandshake(
   socket: Socket,
   identity: LinkIdentity,
   isServed: (lane: string) => boolean,
 ): Promise<Greeting & AuthenticatedLink> {
   const { cluster, group, name, secret } = identity;
-  return converse(socket, async (talk) => {
-    const bytes = await talk.hear();
+  return runHandshake(socket, async (channel) => {
+    const bytes = await channel.hear();
     const greeting = decodeGreeting(bytes);
     if (greeting.cluster !== cluster || greeting.group !== group) throw new LinkError('cluster');
-    const isMeant = greeting.to === name;
-    if (isMeant && !isServed(greeting.lane)) throw new LinkError('name');
+    const isAddressee = greeting.to === name;
+    if (isAddressee && !isServed(greeting.lane)) throw new LinkError('name');
     const challenge = newNonce(identity);
-    talk.say(challenge);
+    channel.say(challenge);
     const proofs = new Proofs(secret, [bytes, challenge, bindingOf(socket)]);
-    const key = proofs.keyOf('dials', await talk.hear());
+    const key = proofs.keyOf('dials', await channel.hear());
     if (key === undefined) {
-      if (identity.hasNoStore?.() !== true) talk.say(NO_PROOF);
+      if (identity.hasNoStore?.() !== true) channel.say(NO_PROOF);
       throw new RefusedCallError('secret', greeting);
     }
     // Check the name only after authentication: this node may be replacing the dialled member, and
     // must know that the caller is a real member.
-    if (!isMeant) throw new RefusedCallError('name', greeting);
+    if (!isAddressee) throw new RefusedCallError('name', greeting);
     const encrypts = needsEncryption(socket, identity, greeting.nonce);
-    talk.say(proofs.own('was dialled').proof);
+    channel.say(proofs.own('was dialled').proof);
     const link = encrypts
-      ? await encryptAccepted(socket, proofs.sessionKey(key), talk.closed)
+      ? await encryptAccepted(socket, proofs.sessionKey(key), channel.closed)
       : socket;
     const tag = agreesOnTag(link, [greeting.nonce, challenge]) ? proofs.linkTag(key) : undefined;
     return { ...greeting, socket: link, frames: linkFrames(identity, tag) };
@@ -173,10 +173,10 @@ class Proofs {
   /** The transcript. Every part has a fixed length except the greeting, which encodes its own. */
   readonly #transcript: readonly Uint8Array[];
 
-  constructor(secret: FrameSecret, said: readonly Uint8Array[]) {
+  constructor(secret: FrameSecret, transcript: readonly Uint8Array[]) {
     const secrets = secret instanceof Uint8Array ? [secret] : secret;
     this.#keys = secrets.map((each) => createSecretKey(each));
-    this.#transcript = said;
+    this.#transcript = transcript;
   }
 
   own(side: Side): { readonly key: KeyObject; readonly proof: Uint8Array } {
@@ -187,8 +187,8 @@ class Proofs {
   /** Returns the secret that the peer used, or undefined if none of this side's secrets matches. */
   keyOf(side: Side, proof: Uint8Array): KeyObject | undefined {
     return this.#keys.find((key) => {
-      const right = this.#mac(key, `the side that ${side}`);
-      return right.length === proof.length && timingSafeEqual(right, proof);
+      const expected = this.#mac(key, `the side that ${side}`);
+      return expected.length === proof.length && timingSafeEqual(expected, proof);
     });
   }
 
@@ -221,21 +221,21 @@ function bindingOf(socket: Socket): Uint8Array {
   return socket.exportKeyingMaterial(BINDING_BYTES, BINDING_LABEL, Buffer.alloc(0));
 }
 
-interface Talk {
+interface HandshakeChannel {
   say(bytes: Uint8Array): void;
   /** Receives the next piece. The peer sends no more until this side has replied. */
   hear(): Promise<Uint8Array>;
   readonly closed: AbortSignal;
 }
 
-async function converse<Result>(
+async function runHandshake<Result>(
   socket: Socket,
-  run: (talk: Talk) => Promise<Result>,
+  run: (channel: HandshakeChannel) => Promise<Result>,
 ): Promise<Result> {
   const ended = new AbortController();
   const end = (): void => ended.abort();
   socket.once('close', end);
-  const late = setTimeout(() => socket.destroy(), HANDSHAKE_MS);
+  const timeout = setTimeout(() => socket.destroy(), HANDSHAKE_MS);
   const reader = new PieceReader(HANDSHAKE_BYTES_MAX);
   try {
     return await run({
@@ -246,7 +246,7 @@ async function converse<Result>(
   } catch (error) {
     throw error instanceof DecodeError ? new LinkError('malformed', error) : error;
   } finally {
-    clearTimeout(late);
+    clearTimeout(timeout);
     socket.off('close', end);
   }
 }

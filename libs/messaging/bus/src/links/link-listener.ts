@@ -9,11 +9,11 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { createServer as createSecureServer, TLSSocket } from 'node:tls';
 import { crash } from '@kvstore/std';
-import { HANDSHAKE_MS, type LinkIdentity, welcome } from './handshake.ts';
+import { HANDSHAKE_MS, type LinkIdentity, acceptHandshake } from './handshake.ts';
 import { type LinkCall, LinkError, type LinkFault, RefusedCallError } from './link-error.ts';
 import { linkTlsOptions } from './link-tls.ts';
 import type { LinkMessage } from './link-wire.ts';
-import { ReceivingLink, type Taken } from './receiving-link.ts';
+import { ReceivingLink, type AcceptResult } from './receiving-link.ts';
 import { isExpiry, type NatsTls } from '../nats/nats-tls.ts';
 
 export interface LinkRefusal {
@@ -32,12 +32,12 @@ export interface LinkListenerOptions {
 }
 
 /** Handles a message. `from` and `address` identify the sending process. */
-type Take = (message: LinkMessage, from: string, address: string) => Taken;
+type MessageHandler = (message: LinkMessage, from: string, address: string) => AcceptResult;
 
 const RECEIPT_MS = 25;
 
 interface Lane {
-  readonly take: Take;
+  readonly take: MessageHandler;
   readonly receiptMs: number;
   /**
    * Whether a new link replaces the previous one of the same name. Otherwise `take` decides between
@@ -59,7 +59,7 @@ export class LinkListener {
   readonly #sockets = new Set<Socket>();
   /** Links in plain text, with the name of the peer. */
   readonly #plain = new Map<Socket, string>();
-  #shown: NatsTls | undefined;
+  #currentTls: NatsTls | undefined;
 
   private constructor({ identity, onRefused = () => undefined }: LinkListenerOptions) {
     this.identity = identity;
@@ -92,7 +92,7 @@ export class LinkListener {
   }
 
   /** Starts accepting the messages of a lane. */
-  serve(lane: string, take: Take, isSingle = true, receiptMs = RECEIPT_MS): void {
+  serve(lane: string, take: MessageHandler, isSingle = true, receiptMs = RECEIPT_MS): void {
     this.#lanes.set(lane, { take, isSingle, receiptMs });
   }
 
@@ -105,22 +105,22 @@ export class LinkListener {
   }
 
   #secureServer(read: () => NatsTls): Server {
-    this.#shown = read();
+    this.#currentTls = read();
     const server = createSecureServer({
-      ...linkTlsOptions(this.#shown),
+      ...linkTlsOptions(this.#currentTls),
       requestCert: true,
       handshakeTimeout: HANDSHAKE_MS,
     });
     // Prepend the listener, because the next listener starts the TLS handshake.
     server.prependListener('connection', () => {
       const next = read();
-      if (next !== this.#shown) server.setSecureContext(linkTlsOptions(next));
-      this.#shown = next;
+      if (next !== this.#currentTls) server.setSecureContext(linkTlsOptions(next));
+      this.#currentTls = next;
     });
     server.on('secureConnection', (socket: TLSSocket) => {
       // Check both, because `authorized` can be true without a certificate (nodejs/node#35317).
-      const isProven = socket.getPeerX509Certificate() !== undefined && socket.authorized;
-      if (isProven) this.#welcome(socket).catch(crash);
+      const isVerified = socket.getPeerX509Certificate() !== undefined && socket.authorized;
+      if (isVerified) this.#authenticate(socket).catch(crash);
       else this.#refuse(socket, isExpiry(socket.authorizationError) ? 'expired' : 'certificate');
     });
     server.on('tlsClientError', (error: NodeJS.ErrnoException, socket: TLSSocket) =>
@@ -138,18 +138,22 @@ export class LinkListener {
     socket.on('error', () => undefined);
     // Lets the kernel detect a dead peer without waking this process.
     socket.setKeepAlive(true, 60_000);
-    if (this.identity.tls === undefined) this.#welcome(socket).catch(crash);
+    if (this.identity.tls === undefined) this.#authenticate(socket).catch(crash);
   }
 
-  async #welcome(accepted: Socket): Promise<void> {
+  async #authenticate(accepted: Socket): Promise<void> {
     accepted.on('error', () => undefined);
     accepted.setNoDelay(true);
     const { remoteAddress: address = '' } = accepted;
     try {
       const isServed = (lane: string): boolean => this.#lanes.has(lane);
-      const { lane, from, socket, frames } = await welcome(accepted, this.identity, isServed);
+      const { lane, from, socket, frames } = await acceptHandshake(
+        accepted,
+        this.identity,
+        isServed,
+      );
       if (!(socket instanceof TLSSocket)) this.#plain.set(socket, from);
-      if (this.#lanes.get(lane)?.isSingle === true) this.#keep(`${lane} ${from}`, socket);
+      if (this.#lanes.get(lane)?.isSingle === true) this.#replaceLink(`${lane} ${from}`, socket);
       const link = new ReceivingLink(socket, {
         frames,
         take: (message) => this.#lanes.get(lane)?.take(message, from, address) ?? false,
@@ -167,7 +171,7 @@ export class LinkListener {
     }
   }
 
-  #keep(name: string, socket: Socket): void {
+  #replaceLink(name: string, socket: Socket): void {
     this.#links.get(name)?.destroy();
     this.#links.set(name, socket);
     socket.once('close', () => {

@@ -36,13 +36,13 @@ export function linkTlsOptions({ ca, own }: NatsTls) {
  */
 export function checkDialled(socket: TLSSocket, { ca }: NatsTls): void {
   const authorities = Array.from(ca.matchAll(CERTIFICATES), ([pem]) => new X509Certificate(pem));
-  const shown = socket.getPeerX509Certificate();
-  if (!isTrusted(shown, authorities, isInForce)) {
-    throw new LinkError(isTrusted(shown, authorities, () => true) ? 'expired' : 'certificate');
+  const presented = socket.getPeerX509Certificate();
+  if (!isTrusted(presented, authorities, isCurrentlyValid)) {
+    throw new LinkError(isTrusted(presented, authorities, () => true) ? 'expired' : 'certificate');
   }
   // Check our own certificate too, because the peer would hang up without giving a reason.
   const own = socket.getX509Certificate();
-  if (own !== undefined && !isInForce(own)) throw new LinkError('expired');
+  if (own !== undefined && !isCurrentlyValid(own)) throw new LinkError('expired');
 }
 
 function isTrusted(
@@ -52,8 +52,8 @@ function isTrusted(
 ): boolean {
   let certificate = first;
   for (let i = 0; i < CHAIN_MAX && certificate !== undefined && isValid(certificate); i++) {
-    const shown = certificate;
-    if (authorities.some((each) => isValid(each) && hasSigned(each, shown))) return true;
+    const presented = certificate;
+    if (authorities.some((each) => isValid(each) && hasSigned(each, presented))) return true;
     const next: X509Certificate | undefined = certificate.issuerCertificate;
     certificate = next !== undefined && hasSigned(next, certificate) ? next : undefined;
   }
@@ -66,7 +66,7 @@ function hasSigned(authority: X509Certificate, certificate: X509Certificate): bo
   );
 }
 
-function isInForce({ validFrom, validTo }: X509Certificate): boolean {
+function isCurrentlyValid({ validFrom, validTo }: X509Certificate): boolean {
   const now = Date.now();
   return Date.parse(validFrom) <= now && now <= Date.parse(validTo);
 }

@@ -4,7 +4,7 @@ import { Limits, payloadBytes } from '@kvstore/contract';
 import { crash } from '@kvstore/std';
 import { busConformance, eventually, TcpProxy } from '@kvstore/testing';
 import { MemoryBus } from '../memory/memory-bus.ts';
-import { welcome } from './handshake.ts';
+import { acceptHandshake } from './handshake.ts';
 import { LinkListener } from './link-listener.ts';
 import { LinkedBus } from './linked-bus.ts';
 import {
@@ -173,7 +173,7 @@ test('a peer that reads nothing gets a bounded amount, and is then disconnected'
   const server = createServer((socket) => {
     sockets.push(socket);
     socket.on('error', () => undefined);
-    welcome(socket, identityOf('b'), () => true)
+    acceptHandshake(socket, identityOf('b'), () => true)
       .then(() => socket.pause())
       .catch(crash);
   });

@@ -62,7 +62,7 @@ export interface LinkCounters {
 type Handler = (message: BusMessage) => void;
 
 /** Shorter than the heartbeat interval of an idle leader, longer than that of an active one. */
-const REST_MS = 500;
+const IDLE_MS = 500;
 /** A follower campaigns after 200 to 300 ms without a heartbeat, and one is sent every 100 ms. */
 const HEARTBEAT_ACK_TIMEOUT_MS = 75;
 /** Bulk data waits longer for a busy process: the fallback bus would only add to its load. */
@@ -70,7 +70,7 @@ const ACK_TIMEOUT_MS = 150;
 
 export class LinkedBus implements Bus {
   readonly #options: LinkedBusOptions;
-  readonly #behind: Bus;
+  readonly #fallback: Bus;
   readonly #peers = new Map<string, PeerLink>();
   readonly #peerOptions: PeerLinkOptions;
   readonly #handlers = new Map<string, Set<{ readonly handler: Handler }>>();
@@ -80,13 +80,13 @@ export class LinkedBus implements Bus {
   constructor(options: LinkedBusOptions) {
     const { behind, listener, lane, locate, hasBeats = false, onEvent } = options;
     this.#options = options;
-    this.#behind = behind;
+    this.#fallback = behind;
     this.#peerOptions = {
       identity: listener.identity,
       lane,
       locate,
       ackTimeoutMs: options.ackTimeoutMs ?? (hasBeats ? HEARTBEAT_ACK_TIMEOUT_MS : ACK_TIMEOUT_MS),
-      onDoubt: (messages) => this.#sendAgain(messages),
+      onDoubt: (messages) => this.#resend(messages),
       onEvent: (event) => {
         if (event.kind === 'opened') this.#counters.opened += 1;
         onEvent?.(event);
@@ -96,7 +96,7 @@ export class LinkedBus implements Bus {
   }
 
   get status(): BusStatus {
-    return this.#isClosed ? 'closed' : this.#behind.status;
+    return this.#isClosed ? 'closed' : this.#fallback.status;
   }
 
   get counters(): LinkCounters {
@@ -113,16 +113,16 @@ export class LinkedBus implements Bus {
     assert(payload.length <= Limits.frameBytesMax, 'a payload fits one frame');
     if (this.#isClosed) return false;
     const peer = this.#options.peerOf(subject);
-    if (peer === undefined) return this.#behind.publish(subject, payload);
+    if (peer === undefined) return this.#fallback.publish(subject, payload);
     return this.#send(this.#linkTo(peer), { subject, payload });
   }
 
   request(subject: string, payload: Payload, timeoutMs: number): Promise<Payload> {
-    return this.#behind.request(subject, payload, timeoutMs);
+    return this.#fallback.request(subject, payload, timeoutMs);
   }
 
   subscribe(subject: string, handler: Handler): BusSubscription {
-    const behind = this.#behind.subscribe(subject, handler);
+    const behind = this.#fallback.subscribe(subject, handler);
     if (!this.#options.isOwn(subject)) return behind;
     const handlers = this.#handlers.get(subject) ?? new Set();
     const subscribed = { handler };
@@ -138,11 +138,11 @@ export class LinkedBus implements Bus {
 
   reconnect(): void {
     for (const peer of this.#peers.values()) peer.reset();
-    this.#behind.reconnect();
+    this.#fallback.reconnect();
   }
 
   probe(): void {
-    this.#behind.probe();
+    this.#fallback.probe();
   }
 
   /** Also closes the fallback bus. */
@@ -150,7 +150,7 @@ export class LinkedBus implements Bus {
     this.#isClosed = true;
     this.#handlers.clear();
     for (const peer of this.#peers.values()) peer.close();
-    await this.#behind.close();
+    await this.#fallback.close();
   }
 
   #linkTo(peer: string): PeerLink {
@@ -163,14 +163,14 @@ export class LinkedBus implements Bus {
 
   #send(peer: PeerLink, message: LinkMessage): boolean {
     const nowMs = performance.now();
-    const isAtRest = this.#options.hasBeats === true && nowMs - peer.usedAtMs > REST_MS;
+    const isIdle = this.#options.hasBeats === true && nowMs - peer.usedAtMs > IDLE_MS;
     peer.usedAtMs = nowMs;
     const link = peer.open;
     // A full link returns false, because on the fallback bus the message would overtake those still
     // queued.
-    if (link?.isTrusted === true && !isAtRest) return this.#count(link.send(message));
-    if (link === undefined && !isAtRest) peer.dial(nowMs);
-    if (this.#sendBehind(message)) return true;
+    if (link?.isTrusted === true && !isIdle) return this.#count(link.send(message));
+    if (link === undefined && !isIdle) peer.dial(nowMs);
+    if (this.#sendViaFallback(message)) return true;
     return link !== undefined && this.#count(link.send(message));
   }
 
@@ -179,15 +179,15 @@ export class LinkedBus implements Bus {
     return isSent;
   }
 
-  #sendBehind({ subject, payload }: LinkMessage): boolean {
-    const isSent = this.#behind.publish(subject, payload);
+  #sendViaFallback({ subject, payload }: LinkMessage): boolean {
+    const isSent = this.#fallback.publish(subject, payload);
     if (isSent) this.#counters.behind += 1;
     return isSent;
   }
 
-  #sendAgain(messages: readonly LinkMessage[]): void {
+  #resend(messages: readonly LinkMessage[]): void {
     if (this.#isClosed) return;
-    for (const message of messages) this.#sendBehind(message);
+    for (const message of messages) this.#sendViaFallback(message);
   }
 
   #deliver({ subject, payload }: LinkMessage): boolean {

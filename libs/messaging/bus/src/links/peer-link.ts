@@ -16,7 +16,7 @@ export type LinkEvent =
   | { readonly kind: 'lost'; readonly peer: string; readonly why: LinkFault }
   /**
    * The peer answers on the bus but cannot be reached directly. Reported once while the cause stays
-   * the same, except for a secret mismatch, which is reported every `STRANGER_MS`.
+   * the same, except for a secret mismatch, which is reported every `SECRET_REPORT_MS`.
    */
   | {
       readonly kind: 'failed';
@@ -39,11 +39,11 @@ export interface PeerLinkOptions extends Pick<SendingOptions, 'ackTimeoutMs' | '
 
 const RETRY = { pauseMsMin: 100, pauseMsMax: 5_000 };
 /** How long until a peer that accepts no links is asked again. */
-const NONE_PAUSE_MS = 30_000;
+const NO_LINKS_PAUSE_MS = 30_000;
 /** A link that stayed open this long counts as stable. */
 const STABLE_MS = 10_000;
 /** Interval for reporting a secret mismatch. Short enough to keep the alarm about a foreign store raised. */
-const STRANGER_MS = 30_000;
+const SECRET_REPORT_MS = 30_000;
 
 export class PeerLink {
   /** The last time there was something to send. */
@@ -106,7 +106,7 @@ export class PeerLink {
     const located = await this.#options.locate(this.#peer);
     if (signal.aborted) return;
     if (located === 'none') {
-      this.#pausesUntilMs = performance.now() + NONE_PAUSE_MS;
+      this.#pausesUntilMs = performance.now() + NO_LINKS_PAUSE_MS;
       return;
     }
     this.#endpoint = located ?? this.#endpoint;
@@ -114,8 +114,8 @@ export class PeerLink {
     else await this.#dialAt(this.#endpoint, located !== undefined, signal);
   }
 
-  /** `isThere`: the peer has just answered on the bus. */
-  async #dialAt(endpoint: LinkEndpoint, isThere: boolean, signal: AbortSignal): Promise<void> {
+  /** `isPeerUp`: the peer has just answered on the bus. */
+  async #dialAt(endpoint: LinkEndpoint, isPeerUp: boolean, signal: AbortSignal): Promise<void> {
     const { identity, lane, ackTimeoutMs, onDoubt, onEvent } = this.#options;
     const peer = this.#peer;
     try {
@@ -123,7 +123,7 @@ export class PeerLink {
       this.#link = new SendingLink(link, {
         ackTimeoutMs,
         onDoubt,
-        onClosed: (why) => this.#lost(why),
+        onClosed: (why) => this.#onLost(why),
       });
       this.#openedAtMs = performance.now();
       this.#reported = undefined;
@@ -131,19 +131,19 @@ export class PeerLink {
     } catch (error) {
       if (!(error instanceof LinkError)) throw error;
       this.#pause();
-      if (!isThere || signal.aborted || !this.#isNews(error.code)) return;
+      if (!isPeerUp || signal.aborted || !this.#shouldReport(error.code)) return;
       this.#reported = error.code;
       this.#reportedAtMs = performance.now();
       onEvent({ kind: 'failed', peer, endpoint, why: error.code });
     }
   }
 
-  #isNews(why: LinkFault): boolean {
+  #shouldReport(why: LinkFault): boolean {
     if (why !== this.#reported) return true;
-    return why === 'secret' && performance.now() - this.#reportedAtMs >= STRANGER_MS;
+    return why === 'secret' && performance.now() - this.#reportedAtMs >= SECRET_REPORT_MS;
   }
 
-  #lost(why: LinkFault): void {
+  #onLost(why: LinkFault): void {
     this.#link = undefined;
     if (this.#isClosed) return;
     if (performance.now() - this.#openedAtMs >= STABLE_MS) this.#backoff.reset();

@@ -24,11 +24,11 @@ import {
  * False if this process does not accept the subject, or 'name-taken' if another process has the
  * sender's name.
  */
-export type Taken = boolean | 'name-taken';
+export type AcceptResult = boolean | 'name-taken';
 
 export interface ReceivingOptions {
   readonly frames: LinkFrames;
-  readonly take: (message: LinkMessage) => Taken;
+  readonly take: (message: LinkMessage) => AcceptResult;
   /** Maximum acknowledgement delay. Must be well below the sender's `ackTimeoutMs`. */
   readonly receiptMs: number;
   /** Called with the error for which the connection is closed. */
@@ -39,15 +39,15 @@ export interface ReceivingOptions {
  * A receipt is sent immediately once this many bytes are unacknowledged, so that the sender's
  * window does not fill up.
  */
-const OWED_BYTES_MAX = 1024 * 1024;
+const UNACKED_BYTES_MAX = 1024 * 1024;
 const UNREAD_BYTES_MAX = 64 * 1024;
 
 export class ReceivingLink {
   readonly #socket: Socket;
   readonly #options: ReceivingOptions;
   readonly #pieces = new PieceReader(MESSAGE_BYTES_MAX);
-  #owedBytes = 0;
-  #confirmedAtMs = Number.NEGATIVE_INFINITY;
+  #unackedBytes = 0;
+  #lastReceiptAtMs = Number.NEGATIVE_INFINITY;
   #timer: NodeJS.Timeout | undefined;
 
   constructor(socket: Socket, options: ReceivingOptions) {
@@ -57,24 +57,24 @@ export class ReceivingLink {
 
   /** Starts accepting messages. */
   listen(): void {
-    this.#socket.on('data', (chunk: Buffer) => this.#hear(chunk));
+    this.#socket.on('data', (chunk: Buffer) => this.#onData(chunk));
     this.#socket.on('close', () => clearTimeout(this.#timer));
   }
 
-  #hear(chunk: Uint8Array): void {
+  #onData(chunk: Uint8Array): void {
     for (const message of this.#messagesOf(chunk)) {
       // An earlier message may have closed the socket.
       if (!this.#socket.writable) return;
       this.#options.frames.accept(message.payload);
-      const taken = this.#options.take(message);
-      if (taken !== true) {
-        if (taken === 'name-taken') this.#socket.end(encodeReceipt(NAME_TAKEN));
+      const result = this.#options.take(message);
+      if (result !== true) {
+        if (result === 'name-taken') this.#socket.end(encodeReceipt(NAME_TAKEN));
         else this.#refuse(new LinkError('malformed'));
         return;
       }
-      this.#owedBytes += messageBytes(message);
+      this.#unackedBytes += messageBytes(message);
     }
-    if (this.#owedBytes > 0) this.#owe();
+    if (this.#unackedBytes > 0) this.#scheduleReceipt();
   }
 
   /**
@@ -91,19 +91,19 @@ export class ReceivingLink {
     }
   }
 
-  #owe(): void {
-    const waitMs = this.#confirmedAtMs + this.#options.receiptMs - performance.now();
-    if (waitMs <= 0 || this.#owedBytes >= OWED_BYTES_MAX) this.#confirm();
-    else this.#timer ??= setTimeout(() => this.#confirm(), waitMs).unref();
+  #scheduleReceipt(): void {
+    const waitMs = this.#lastReceiptAtMs + this.#options.receiptMs - performance.now();
+    if (waitMs <= 0 || this.#unackedBytes >= UNACKED_BYTES_MAX) this.#sendReceipt();
+    else this.#timer ??= setTimeout(() => this.#sendReceipt(), waitMs).unref();
   }
 
-  #confirm(): void {
+  #sendReceipt(): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;
     if (!this.#socket.writable) return;
-    this.#confirmedAtMs = performance.now();
-    this.#socket.write(encodeReceipt(this.#owedBytes));
-    this.#owedBytes = 0;
+    this.#lastReceiptAtMs = performance.now();
+    this.#socket.write(encodeReceipt(this.#unackedBytes));
+    this.#unackedBytes = 0;
     if (this.#socket.writableLength > UNREAD_BYTES_MAX) this.#refuse(new LinkError('silent'));
   }
 

@@ -2,7 +2,7 @@
  * The sending end of an open link.
  *
  * Invariants
- *   1. At most `ROOM_BYTES` are unacknowledged. Beyond that `send` returns false.
+ *   1. At most `WINDOW_BYTES` are unacknowledged. Beyond that `send` returns false.
  *   2. A message that is not acknowledged within `ackTimeoutMs` makes the link suspect until the
  *      next receipt, and after `DEAD_MS` closes it. Messages that may be lost go to `onDoubt`, up
  *      to `KEPT_BYTES`.
@@ -39,7 +39,7 @@ interface Kept {
 }
 
 /** Limit on unacknowledged bytes. More than Raft has in flight to a follower. */
-const ROOM_BYTES = 16 * 1024 * 1024;
+const WINDOW_BYTES = 16 * 1024 * 1024;
 const KEPT_BYTES = 64 * 1024;
 const DEAD_MS = 2_000;
 /** Time to flush pending messages before closing. */
@@ -51,38 +51,38 @@ export class SendingLink {
   readonly #options: SendingOptions;
   readonly #receipts = new PieceReader(RECEIPT_BYTES);
   #sentBytes = 0;
-  #confirmedBytes = 0;
+  #ackedBytes = 0;
   /** The oldest unacknowledged messages. */
   #kept: Kept[] = [];
   #keptBytes = 0;
   /** When the oldest unacknowledged message was sent, or the last receipt arrived. */
-  #waitsSinceMs = 0;
+  #waitingSinceMs = 0;
   #timer: NodeJS.Timeout | undefined;
-  #isInDoubt = false;
+  #isSuspect = false;
   /** Buffers queued in this turn of the event loop, which are sent in one write. */
   #unwritten: Uint8Array[] = [];
   #isFinished = false;
-  #why: LinkFault = 'hung-up';
+  #closeReason: LinkFault = 'hung-up';
 
   constructor({ socket, frames }: AuthenticatedLink, options: SendingOptions) {
     this.#socket = socket;
     this.#frames = frames;
     this.#options = options;
-    socket.on('data', (chunk: Buffer) => this.#hear(chunk));
-    socket.on('close', () => this.#closed());
+    socket.on('data', (chunk: Buffer) => this.#onData(chunk));
+    socket.on('close', () => this.#onClose());
   }
 
   /** Whether the peer acknowledges in time, as far as is known. */
   get isTrusted(): boolean {
-    return !this.#isInDoubt && this.#socket.writable;
+    return !this.#isSuspect && this.#socket.writable;
   }
 
   /** Returns false if the link is full. */
   send(message: LinkMessage): boolean {
     const bytes = messageBytes(message);
-    const waitingBytes = this.#sentBytes - this.#confirmedBytes;
-    if (waitingBytes + bytes > ROOM_BYTES || !this.#socket.writable) return false;
-    if (waitingBytes === 0) this.#waitsSinceMs = performance.now();
+    const unackedBytes = this.#sentBytes - this.#ackedBytes;
+    if (unackedBytes + bytes > WINDOW_BYTES || !this.#socket.writable) return false;
+    if (unackedBytes === 0) this.#waitingSinceMs = performance.now();
     this.#sentBytes += bytes;
     if (this.#options.onDoubt !== undefined && this.#keptBytes + bytes <= KEPT_BYTES) {
       this.#kept.push({ message, end: this.#sentBytes });
@@ -90,13 +90,13 @@ export class SendingLink {
     }
     if (this.#unwritten.length === 0) process.nextTick(() => this.#flush());
     this.#unwritten.push(...this.#frames.encode(message));
-    if (this.#timer === undefined) this.#checkIn(this.#options.ackTimeoutMs);
+    if (this.#timer === undefined) this.#scheduleCheck(this.#options.ackTimeoutMs);
     return true;
   }
 
   /** Destroys the connection at once. */
   end(why: LinkFault): void {
-    if (!this.#socket.destroyed) this.#why = why;
+    if (!this.#socket.destroyed) this.#closeReason = why;
     this.#socket.destroy();
   }
 
@@ -105,8 +105,8 @@ export class SendingLink {
     this.#isFinished = true;
     this.#flush();
     this.#socket.end();
-    const late = setTimeout(() => this.#socket.destroy(), DRAIN_MS);
-    this.#socket.once('close', () => clearTimeout(late));
+    const drainTimer = setTimeout(() => this.#socket.destroy(), DRAIN_MS);
+    this.#socket.once('close', () => clearTimeout(drainTimer));
   }
 
   #flush(): void {
@@ -119,57 +119,57 @@ export class SendingLink {
     if (parts.length > 1) this.#socket.uncork();
   }
 
-  #hear(chunk: Uint8Array): void {
+  #onData(chunk: Uint8Array): void {
     try {
-      for (const piece of this.#receipts.take(chunk)) this.#confirmed(decodeReceipt(piece));
+      for (const piece of this.#receipts.take(chunk)) this.#onReceipt(decodeReceipt(piece));
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
       this.end('malformed');
     }
   }
 
-  #confirmed(bytes: number): void {
+  #onReceipt(bytes: number): void {
     if (bytes === NAME_TAKEN) {
       this.end('taken');
       return;
     }
-    this.#confirmedBytes += bytes;
-    if (this.#confirmedBytes > this.#sentBytes)
+    this.#ackedBytes += bytes;
+    if (this.#ackedBytes > this.#sentBytes)
       throw new DecodeError('the receipt acknowledges more than was sent');
-    this.#waitsSinceMs = performance.now();
-    this.#isInDoubt = false;
-    this.#kept = this.#kept.filter(({ end }) => end > this.#confirmedBytes);
+    this.#waitingSinceMs = performance.now();
+    this.#isSuspect = false;
+    this.#kept = this.#kept.filter(({ end }) => end > this.#ackedBytes);
     this.#keptBytes = this.#kept.reduce((sum, { message }) => sum + messageBytes(message), 0);
   }
 
   /** Runs the check after pending I/O: if this process was stalled, receipts may still be unread. */
-  #checkIn(ms: number): void {
+  #scheduleCheck(ms: number): void {
     this.#timer = setTimeout(() => setImmediate(() => this.#check()), ms).unref();
   }
 
   #check(): void {
     this.#timer = undefined;
-    if (this.#socket.destroyed || this.#sentBytes === this.#confirmedBytes) return;
+    if (this.#socket.destroyed || this.#sentBytes === this.#ackedBytes) return;
     const { ackTimeoutMs } = this.#options;
-    const waitsMs = performance.now() - this.#waitsSinceMs;
-    if (waitsMs >= DEAD_MS) {
+    const waitedMs = performance.now() - this.#waitingSinceMs;
+    if (waitedMs >= DEAD_MS) {
       this.end('silent');
       return;
     }
-    if (waitsMs >= ackTimeoutMs && !this.#isInDoubt) {
-      this.#isInDoubt = true;
-      this.#giveBack();
+    if (waitedMs >= ackTimeoutMs && !this.#isSuspect) {
+      this.#isSuspect = true;
+      this.#reportUnacked();
     }
-    this.#checkIn((this.#isInDoubt ? DEAD_MS : ackTimeoutMs) - waitsMs);
+    this.#scheduleCheck((this.#isSuspect ? DEAD_MS : ackTimeoutMs) - waitedMs);
   }
 
-  #closed(): void {
+  #onClose(): void {
     clearTimeout(this.#timer);
-    if (!this.#isFinished) this.#giveBack();
-    this.#options.onClosed(this.#why);
+    if (!this.#isFinished) this.#reportUnacked();
+    this.#options.onClosed(this.#closeReason);
   }
 
-  #giveBack(): void {
+  #reportUnacked(): void {
     const messages = this.#kept.map(({ message }) => message);
     this.#kept = [];
     this.#keptBytes = 0;

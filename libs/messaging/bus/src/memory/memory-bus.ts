@@ -25,19 +25,19 @@ export type Delivery = (subject: string, deliver: () => void) => void;
 export class MemoryBus implements Bus {
   readonly #delivery: Delivery | undefined;
   readonly #exchange: MemoryExchange;
-  readonly #hearsItself: boolean;
+  readonly #receivesOwn: boolean;
   readonly #requests = new PendingRequests<Payload>();
-  readonly #listening = new Set<() => void>();
+  readonly #unsubscribers = new Set<() => void>();
   #isClosed = false;
 
   constructor(delivery?: Delivery, exchange = new MemoryExchange(), hearsItself = true) {
     this.#delivery = delivery;
     this.#exchange = exchange;
-    this.#hearsItself = hearsItself;
+    this.#receivesOwn = hearsItself;
   }
 
   /** Another handle on the same exchange, which does not receive its own messages. */
-  quietSide(): MemoryBus {
+  withoutEcho(): MemoryBus {
     return new MemoryBus(this.#delivery, this.#exchange, false);
   }
 
@@ -67,12 +67,12 @@ export class MemoryBus implements Bus {
 
   subscribe(subject: string, handler: (message: BusMessage) => void): BusSubscription {
     if (this.#isClosed) return { unsubscribe: ignore };
-    const listener = { owner: this, hearsItself: this.#hearsItself, handler };
+    const listener = { owner: this, hearsItself: this.#receivesOwn, handler };
     const end = this.#exchange.listen(subject, listener);
-    this.#listening.add(end);
+    this.#unsubscribers.add(end);
     return {
       unsubscribe: () => {
-        this.#listening.delete(end);
+        this.#unsubscribers.delete(end);
         end();
       },
     };
@@ -87,15 +87,15 @@ export class MemoryBus implements Bus {
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#requests.giveUp('the bus was closed');
-    for (const end of this.#listening) end();
-    this.#listening.clear();
+    for (const end of this.#unsubscribers) end();
+    this.#unsubscribers.clear();
   }
 
   /** `answered` is undefined when no answer is awaited. */
   #post(
     subject: string,
     payload: Payload,
-    answered: ((answer: Payload) => void) | undefined,
+    onAnswer: ((answer: Payload) => void) | undefined,
     noResponders: () => void,
   ): boolean {
     checkSize(payload);
@@ -103,8 +103,8 @@ export class MemoryBus implements Bus {
     const posted = {
       subject,
       payload,
-      isRequest: answered !== undefined,
-      respond: (answer: Payload) => this.#respond(subject, answer, answered),
+      isRequest: onAnswer !== undefined,
+      respond: (answer: Payload) => this.#respond(subject, answer, onAnswer),
       from: this,
       noResponders,
     };
@@ -116,12 +116,12 @@ export class MemoryBus implements Bus {
   #respond(
     subject: string,
     answer: Payload,
-    answered: ((answer: Payload) => void) | undefined,
+    onAnswer: ((answer: Payload) => void) | undefined,
   ): void {
     checkSize(answer);
-    if (answered === undefined) return;
-    if (this.#delivery === undefined) answered(answer);
-    else this.#delivery(`${subject} (answer)`, () => answered(answer));
+    if (onAnswer === undefined) return;
+    if (this.#delivery === undefined) onAnswer(answer);
+    else this.#delivery(`${subject} (answer)`, () => onAnswer(answer));
   }
 }
 

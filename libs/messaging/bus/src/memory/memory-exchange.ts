@@ -34,7 +34,7 @@ export class MemoryExchange {
   hears(subject: string, from: object): boolean {
     const listeners = this.#listeners.get(subject);
     if (listeners === undefined) return false;
-    for (const each of listeners) if (isMeant(each, from)) return true;
+    for (const each of listeners) if (shouldReceive(each, from)) return true;
     return false;
   }
 
@@ -70,18 +70,18 @@ export class MemoryExchange {
 
   #deliver(posted: Posted): void {
     const listeners = this.#listeners.get(posted.subject);
-    let isHeard = false;
+    let wasDelivered = false;
     // Iterate over a copy, so that a handler that subscribes meanwhile gets only later messages, as
     // on NATS.
     for (const each of listeners === undefined ? [] : [...listeners]) {
-      if (!isMeant(each, posted.from) || listeners?.has(each) !== true) continue;
-      isHeard = true;
+      if (!shouldReceive(each, posted.from) || listeners?.has(each) !== true) continue;
+      wasDelivered = true;
       each.handler(posted);
     }
-    if (!isHeard) posted.noResponders();
+    if (!wasDelivered) posted.noResponders();
   }
 }
 
-function isMeant({ owner, hearsItself }: Listener, from: object): boolean {
+function shouldReceive({ owner, hearsItself }: Listener, from: object): boolean {
   return hearsItself || owner !== from;
 }

@@ -24,7 +24,7 @@ import { assert, DecodeError, isLoopback } from '@kvstore/std';
 import type { LinkEndpoint } from '../links/dial-link.ts';
 import type { LinkListener } from '../links/link-listener.ts';
 import type { LinkMessage } from '../links/link-wire.ts';
-import type { Taken } from '../links/receiving-link.ts';
+import type { AcceptResult } from '../links/receiving-link.ts';
 import { type LinkEvent, PeerLink } from '../links/peer-link.ts';
 import { PendingRequests } from '../pending-requests.ts';
 import type { MeshPeers } from './mesh-peers.ts';
@@ -48,7 +48,7 @@ export interface MeshBusOptions {
 
 type Handler = (message: BusMessage) => void;
 
-const NOTHING = new Uint8Array(0);
+const EMPTY = new Uint8Array(0);
 /**
  * After this long without a receipt a link is suspect, and after two seconds it is closed. See
  * `SendingLink`.
@@ -56,12 +56,12 @@ const NOTHING = new Uint8Array(0);
 const ACK_TIMEOUT_MS = 1_000;
 /** Receipts are batched for this long, because each one wakes the sender. */
 const RECEIPT_MS = 250;
-const DIAL_AGAIN_MS = 250;
+const REDIAL_MS = 250;
 /**
  * Maximum redial interval for a member that is down. If the member has lost its disk, these dials
  * tell the process at its address that a cluster exists, before it serves an empty store.
  */
-const CALL_MS = { sameMachine: 100, otherMachine: 1_000 };
+const REDIAL_MS_MAX = { sameMachine: 100, otherMachine: 1_000 };
 
 export class MeshBus implements Bus {
   readonly #options: MeshBusOptions;
@@ -72,7 +72,7 @@ export class MeshBus implements Bus {
   readonly #processes = new Map<string, string>();
   readonly #handlers = new Map<string, Set<{ readonly handler: Handler }>>();
   readonly #requests = new PendingRequests();
-  #dialling: NodeJS.Timeout | undefined;
+  #redialTimer: NodeJS.Timeout | undefined;
   #isAnnouncing = false;
   #isClosed = false;
 
@@ -81,12 +81,12 @@ export class MeshBus implements Bus {
     const { listener, lane, peers } = options;
     listener.serve(
       lane,
-      (message, from, address) => this.#hear(message, from, address),
+      (message, from, address) => this.#onMessage(message, from, address),
       false,
       RECEIPT_MS,
     );
-    peers.onChange(() => this.#follow());
-    this.#follow();
+    peers.onChange(() => this.#syncLinks());
+    this.#syncLinks();
   }
 
   get status(): BusStatus {
@@ -125,7 +125,7 @@ export class MeshBus implements Bus {
     return this.#requests.open(subject, timeoutMs, (id) => {
       assert(payload.length <= Limits.frameBytesMax, 'a payload fits one frame');
       if (this.#isClosed) return false;
-      const peer = this.#listenerOf(subject);
+      const peer = this.#subscriberOf(subject);
       if (peer !== undefined) {
         return this.#send(peer, meshName(MeshKind.request, id, subject), payload);
       }
@@ -162,14 +162,14 @@ export class MeshBus implements Bus {
   async close(): Promise<void> {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    clearTimeout(this.#dialling);
+    clearTimeout(this.#redialTimer);
     this.#handlers.clear();
     this.#requests.giveUp('the bus was closed');
     for (const link of this.#links.values()) link.close();
   }
 
   /** The first reachable subscriber. */
-  #listenerOf(subject: string): string | undefined {
+  #subscriberOf(subject: string): string | undefined {
     for (const [peer, subjects] of this.#interests) {
       if (subjects.has(subject) && this.reaches(peer)) return peer;
     }
@@ -184,7 +184,7 @@ export class MeshBus implements Bus {
   // --- links ------------------------------------------------------------------------------------
 
   /** Keeps a link to each known process, and drops the links of those that have left. */
-  #follow(): void {
+  #syncLinks(): void {
     if (this.#isClosed) return;
     const { endpoints } = this.#options.peers;
     for (const [name, link] of this.#links) {
@@ -209,7 +209,8 @@ export class MeshBus implements Bus {
       lane,
       ackTimeoutMs: ACK_TIMEOUT_MS,
       locate: async () => peers.nextEndpoint(peer),
-      pauseMsMax: ({ host }) => (isLoopback(host) ? CALL_MS.sameMachine : CALL_MS.otherMachine),
+      pauseMsMax: ({ host }) =>
+        isLoopback(host) ? REDIAL_MS_MAX.sameMachine : REDIAL_MS_MAX.otherMachine,
       onEvent: (event) => {
         if (event.kind === 'opened') {
           peers.learn(peer, event.endpoint);
@@ -227,14 +228,14 @@ export class MeshBus implements Bus {
 
   /** Dials every unreachable peer until none is left. Each link has its own backoff. */
   #dial(): void {
-    if (this.#isClosed || this.#dialling !== undefined) return;
+    if (this.#isClosed || this.#redialTimer !== undefined) return;
     const missing = [...this.#links.values()].filter(({ open }) => open === undefined);
     for (const link of missing) link.dial(performance.now());
     if (missing.length === 0) return;
-    this.#dialling = setTimeout(() => {
-      this.#dialling = undefined;
+    this.#redialTimer = setTimeout(() => {
+      this.#redialTimer = undefined;
       this.#dial();
-    }, DIAL_AGAIN_MS).unref();
+    }, REDIAL_MS).unref();
   }
 
   /** Announces the subscriptions to all peers, once per turn of the event loop. */
@@ -250,7 +251,7 @@ export class MeshBus implements Bus {
         if (!isSent && this.reaches(peer)) isMissed = true;
       }
       // A link was full: retry.
-      if (isMissed) setTimeout(() => this.#announceInterest(), DIAL_AGAIN_MS).unref();
+      if (isMissed) setTimeout(() => this.#announceInterest(), REDIAL_MS).unref();
     });
   }
 
@@ -268,7 +269,7 @@ export class MeshBus implements Bus {
   // --- incoming messages ------------------------------------------------------------------------
 
   /** Returns false if the message is not valid in a mesh. */
-  #hear({ subject: name, payload }: LinkMessage, from: string, address: string): Taken {
+  #onMessage({ subject: name, payload }: LinkMessage, from: string, address: string): AcceptResult {
     if (this.#isClosed) return true;
     try {
       const { kind, id, subject } = readMeshName(name);
@@ -277,7 +278,7 @@ export class MeshBus implements Bus {
       else if (kind === MeshKind.answer) this.#requests.answered(id, payload);
       else if (kind === MeshKind.none) {
         this.#requests.failed(id, 'NO_RESPONDERS', 'no subscribers');
-      } else return this.#learn(from, address, payload);
+      } else return this.#onAnnouncement(from, address, payload);
       return true;
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
@@ -285,7 +286,7 @@ export class MeshBus implements Bus {
     }
   }
 
-  #learn(from: string, address: string, payload: Uint8Array): Taken {
+  #onAnnouncement(from: string, address: string, payload: Uint8Array): AcceptResult {
     const { process, endpoint, peers: announced, subjects } = decodeInterest(payload);
     const { peers } = this.#options;
     const known = this.#processes.get(from);
@@ -313,7 +314,7 @@ export class MeshBus implements Bus {
       isOpen = false;
     };
     if (this.#deliver(subject, payload, respond)) return;
-    this.#send(from, meshName(MeshKind.none, id), NOTHING);
+    this.#send(from, meshName(MeshKind.none, id), EMPTY);
   }
 
   /** Returns whether there was a subscriber. */

@@ -21,7 +21,7 @@ export class MeshPeers {
    * swap them forever.
    */
   readonly #reportedEndpoints = new Map<string, LinkEndpoint>();
-  readonly #gone = new Set<string>();
+  readonly #departed = new Set<string>();
   /** The time until which each process that has connected is kept, even if it has left. */
   readonly #visitsUntilMs = new Map<string, number>();
   readonly #listeners = new Set<() => void>();
@@ -41,7 +41,7 @@ export class MeshPeers {
 
   /** Records an address at which the process was reached. */
   learn(name: string, endpoint: LinkEndpoint): void {
-    if (!this.#gone.has(name)) this.#record(name, endpoint);
+    if (!this.#departed.has(name)) this.#record(name, endpoint);
   }
 
   /**
@@ -72,10 +72,10 @@ export class MeshPeers {
 
   /** The address to dial next: alternates between the known and the reported one. */
   nextEndpoint(name: string): LinkEndpoint | undefined {
-    const elsewhere = this.#reportedEndpoints.get(name);
-    if (elsewhere === undefined) return this.#endpoints.get(name);
+    const reported = this.#reportedEndpoints.get(name);
+    if (reported === undefined) return this.#endpoints.get(name);
     this.#triesReported = !this.#triesReported;
-    return this.#triesReported ? elsewhere : this.#endpoints.get(name);
+    return this.#triesReported ? reported : this.#endpoints.get(name);
   }
 
   /**
@@ -85,7 +85,7 @@ export class MeshPeers {
   leave(name: string, nowMs = performance.now()): void {
     if (nowMs < (this.#visitsUntilMs.get(name) ?? nowMs)) return;
     this.#visitsUntilMs.delete(name);
-    this.#gone.add(name);
+    this.#departed.add(name);
     this.#reportedEndpoints.delete(name);
     if (this.#endpoints.delete(name)) this.#notify();
   }

@@ -40,7 +40,7 @@ import {
   type NatsServerInfo,
   serverInfoOf,
   tlsFaultOf,
-  unfitness,
+  incompatibilityOf,
 } from './nats-connect.ts';
 import { Liveness } from './nats-liveness.ts';
 import { NatsProbe } from './nats-probe.ts';
@@ -125,7 +125,7 @@ export class NatsBus implements Bus {
   readonly #requests: NatsRequests;
   readonly #publisher: NatsPublisher;
   readonly #liveness: Liveness;
-  readonly #hasBeats: boolean;
+  readonly #hasHeartbeats: boolean;
   /** Subscriptions that the server refused. They are retried on the next connection. */
   readonly #forbidden = new Set<Subscribed>();
   #server: NatsServerInfo;
@@ -146,14 +146,14 @@ export class NatsBus implements Bus {
     this.#requests = new NatsRequests(createInbox(options.inboxPrefix));
     this.#publisher = new NatsPublisher(connection);
     this.#liveness = new Liveness(connection, () => this.reconnect());
-    this.#hasBeats = options.hasBeats ?? false;
+    this.#hasHeartbeats = options.hasBeats ?? false;
     this.#adopt(socket());
     this.#listen({
       subject: this.#requests.subject,
       take: (message) => this.#requests.answered(message),
       live: undefined,
     });
-    this.#follow().catch(crash);
+    this.#monitorStatus().catch(crash);
   }
 
   /** Rejects with `BusConnectError`. */
@@ -209,7 +209,7 @@ export class NatsBus implements Bus {
   reconnect(): void {
     const socket = this.#socket;
     if (socket === undefined) return;
-    this.#lost();
+    this.#onDisconnect();
     // Unsent data is dropped, and the library dials again.
     socket.destroy();
   }
@@ -240,7 +240,7 @@ export class NatsBus implements Bus {
     }
     this.#counters.published += 1;
     this.#publisher.publish(socket, subject, reply, payload);
-    if (!this.#hasBeats) {
+    if (!this.#hasHeartbeats) {
       this.probe();
       this.companion?.probe();
     }
@@ -288,12 +288,12 @@ export class NatsBus implements Bus {
     }
   }
 
-  async #follow(): Promise<void> {
+  async #monitorStatus(): Promise<void> {
     for await (const status of this.connection.status()) {
-      if (status.type === 'disconnect') this.#lost();
-      else if (status.type === 'reconnect') this.#found();
-      else if (status.type === 'reconnecting') this.#attempted();
-      else if (status.type === 'error') this.#failed(status.error);
+      if (status.type === 'disconnect') this.#onDisconnect();
+      else if (status.type === 'reconnect') this.#onReconnect();
+      else if (status.type === 'reconnecting') this.#onReconnectAttempt();
+      else if (status.type === 'error') this.#onError(status.error);
     }
     assert(this.#closing !== undefined, 'the NATS library never gives up by itself');
   }
@@ -304,7 +304,7 @@ export class NatsBus implements Bus {
     this.#liveness.watch(socket);
   }
 
-  #lost(): void {
+  #onDisconnect(): void {
     if (this.#socket === undefined) return;
     this.#socket = undefined;
     this.#slow = false;
@@ -315,29 +315,29 @@ export class NatsBus implements Bus {
     this.#onEvent({ kind: 'disconnected', server: this.#server.address });
   }
 
-  #attempted(): void {
+  #onReconnectAttempt(): void {
     const outage = this.#outage;
     outage.attempts += 1;
     const now = performance.now();
     if (now - outage.reportedMs < RECONNECTING_EVENT_MS) return;
     outage.reportedMs = now;
-    this.#tellOutage(outage.attempts, now - outage.sinceMs).catch(crash);
+    this.#reportOutage(outage.attempts, now - outage.sinceMs).catch(crash);
   }
 
-  async #tellOutage(attempts: number, forMs: number): Promise<void> {
+  async #reportOutage(attempts: number, forMs: number): Promise<void> {
     const isSecure = this.#options.tls !== undefined;
     const fault = isSecure ? await tlsFaultOf(this.#options) : undefined;
     if (this.#socket !== undefined || this.#closing !== undefined) return;
     this.#onEvent({ kind: 'reconnecting', attempts, forMs, fault });
   }
 
-  #found(): void {
+  #onReconnect(): void {
     const socket = this.#newestSocket();
     // Why: the library may report a reconnect twice, or late.
     if (this.#closing !== undefined || this.#socket !== undefined) return;
     if (!socket.writable) return;
     this.#server = serverInfoOf(this.connection);
-    const unfit = unfitness(this.#server);
+    const unfit = incompatibilityOf(this.#server);
     if (unfit !== undefined) {
       this.#onEvent({ kind: 'unfit', message: unfit.message });
       socket.destroy();
@@ -352,7 +352,7 @@ export class NatsBus implements Bus {
     this.#onEvent({ kind: 'connected', server: this.#server.address, afterMs });
   }
 
-  #failed(error: Error): void {
+  #onError(error: Error): void {
     if (error instanceof PermissionViolationError) {
       this.#counters.permissionErrors += 1;
       const { operation, subject } = error;

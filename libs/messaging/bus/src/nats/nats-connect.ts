@@ -94,7 +94,7 @@ const OWN_TRANSPORT: Omit<ConnectionOptions, 'servers'> = {
     // Set the factory before every dial, because it is global, and `connect` of the library
     // replaces it.
     setTransportFactory({ factory: () => new SocketTransport() });
-    return longestAgo(pool);
+    return leastRecentlyUsed(pool);
   },
   noAsyncTraces: true,
   // Why: the transport resolves names, and shares its look-ups with all other connections.
@@ -110,10 +110,10 @@ export async function connectNats(options: NatsConnectOptions): Promise<Connecte
   const { connection } = connected;
   // Why: the library forgets servers that did not answer at first.
   connection.setServers([...options.servers]);
-  const unfit = unfitness(serverInfoOf(connection));
-  if (unfit === undefined) return connected;
+  const incompatibility = incompatibilityOf(serverInfoOf(connection));
+  if (incompatibility === undefined) return connected;
   await connection.close();
-  throw unfit;
+  throw incompatibility;
 }
 
 /**
@@ -136,7 +136,7 @@ export function serverInfoOf(connection: NatsConnection): NatsServerInfo {
   };
 }
 
-export function unfitness(server: NatsServerInfo): BusConnectError | undefined {
+export function incompatibilityOf(server: NatsServerInfo): BusConnectError | undefined {
   if (compare(parseSemVer(server.version), parseSemVer(VERSION_MIN)) < 0) {
     return new BusConnectError(
       'SERVER_TOO_OLD',
@@ -169,17 +169,17 @@ async function dialUntil(options: NatsConnectOptions, deadline: number): Promise
   let cause: unknown;
   let refusal: BusConnectError | undefined;
   for (;;) {
-    const round = connect(options);
+    const attempt = connect(options);
     // At least 1 ms, because on a busy machine the pause before may have ended after the deadline.
     const leftMs = Math.max(1, deadline - performance.now());
     try {
-      return await within(round, leftMs);
+      return await withTimeout(attempt, leftMs);
     } catch (error) {
       const wasRefused = refusal !== undefined;
       cause = error;
       // A dial cut short by the deadline proves nothing, so the previous refusal is kept.
       refusal =
-        (await refusalOf(error, options)) ?? (error instanceof TimeIsUp ? refusal : undefined);
+        (await refusalOf(error, options)) ?? (error instanceof DialTimeout ? refusal : undefined);
       if (refusal !== undefined && wasRefused) break;
     }
     const wait = reconnectWait();
@@ -208,16 +208,16 @@ async function refusalOf(
   return fault && new BusConnectError(fault.code, fault.message, error);
 }
 
-class TimeIsUp extends Error {}
+class DialTimeout extends Error {}
 
 /** Rejects after the time-out. A connection that succeeds afterwards is closed. */
-function within(round: Promise<Connected>, timeoutMs: number): Promise<Connected> {
+function withTimeout(attempt: Promise<Connected>, timeoutMs: number): Promise<Connected> {
   return new Promise((resolve, reject) => {
     const timer = setTimeout(() => {
-      reject(new TimeIsUp('no answer in time'));
-      round.then((late) => late.connection.close()).catch(() => undefined);
+      reject(new DialTimeout('no answer in time'));
+      attempt.then((late) => late.connection.close()).catch(() => undefined);
     }, timeoutMs);
-    round.then(resolve, reject).finally(() => clearTimeout(timer));
+    attempt.then(resolve, reject).finally(() => clearTimeout(timer));
   });
 }
 
@@ -251,7 +251,7 @@ export function connectionOptions(options: NatsConnectOptions): TransportOptions
  * Picks the least recently used server. In the library's order, the first server may be the one
  * that was just lost and hangs.
  */
-function longestAgo(servers: readonly Server[]): Server {
+function leastRecentlyUsed(servers: readonly Server[]): Server {
   return servers.reduce((first, each) => (each.lastConnect < first.lastConnect ? each : first));
 }
 

@@ -94,7 +94,7 @@ export class Liveness {
   #arm(socket: Socket): void {
     clearTimeout(this.#timer);
     const tickMs = this.#isIdle ? IDLE_TICK_MS : TICK_MS;
-    this.#timer = setTimeout(() => this.#tick(socket), untilNextLook(performance.now(), tickMs));
+    this.#timer = setTimeout(() => this.#tick(socket), untilNextTick(performance.now(), tickMs));
   }
 
   #ping(socket: Socket): void {
@@ -116,6 +116,6 @@ export class Liveness {
  * Time until the next multiple of `tickMs`, and at least half of `tickMs`. So the checks of all
  * connections of a process happen together, and wake it only once.
  */
-function untilNextLook(nowMs: number, tickMs: number): number {
+function untilNextTick(nowMs: number, tickMs: number): number {
   return (Math.round(nowMs / tickMs) + 1) * tickMs - nowMs;
 }

@@ -11,7 +11,7 @@ import { createInbox, type NatsConnection } from 'nats';
 import { connectionOptions, connectOnce, type NatsConnectOptions } from './nats-connect.ts';
 import { addressOf } from './nats-tls.ts';
 
-const STEP_MS = 3_000;
+const TIMEOUT_MS = 3_000;
 
 export class NatsProbe {
   /** Host and port, for messages. */
@@ -49,12 +49,12 @@ export class NatsProbe {
         ...connectionOptions(this.#options),
         servers: [this.#server],
         certifiedServers: this.#options.servers,
-        timeout: STEP_MS,
-        onSocket: (socket) => this.#noteCertificate(socket),
+        timeout: TIMEOUT_MS,
+        onSocket: (socket) => this.#recordCertificate(socket),
       });
       connection.publish(this.#subject);
       // A disconnected bus receives nothing from any server, so do not blame the probed server.
-      if ((await this.#arrives()) || this.#bus.status !== 'connected') return undefined;
+      if ((await this.#awaitMessage()) || this.#bus.status !== 'connected') return undefined;
       return 'does not route messages to the server in use';
     } catch (error) {
       const { code, message } = error as NodeJS.ErrnoException;
@@ -64,9 +64,9 @@ export class NatsProbe {
     }
   }
 
-  #arrives(): Promise<boolean> {
+  #awaitMessage(): Promise<boolean> {
     return new Promise((resolve) => {
-      const timer = setTimeout(resolve, STEP_MS, false);
+      const timer = setTimeout(resolve, TIMEOUT_MS, false);
       this.#onArrival = () => {
         clearTimeout(timer);
         resolve(true);
@@ -74,7 +74,7 @@ export class NatsProbe {
     });
   }
 
-  #noteCertificate(socket: Socket): void {
+  #recordCertificate(socket: Socket): void {
     if (socket instanceof TLSSocket) this.certificate = socket.getPeerX509Certificate()?.toString();
   }
 }

@@ -20,8 +20,8 @@ import { PendingRequests } from '../pending-requests.ts';
 import { type Operation, PortChannel, type PortEnd } from './port-channel.ts';
 import { FAILURES, PortOperation } from './port-operation.ts';
 
-const NOTHING = new Uint8Array(0);
-const WHY: Readonly<Record<BusErrorCode, string>> = {
+const EMPTY = new Uint8Array(0);
+const FAILURE_MESSAGES: Readonly<Record<BusErrorCode, string>> = {
   NO_RESPONDERS: 'no subscribers',
   NOT_SENT: 'the bus did not accept the message',
   TIMEOUT: 'no answer in time',
@@ -42,7 +42,7 @@ export class PortBus implements Bus {
   #isClosed = false;
 
   constructor(end: PortEnd) {
-    this.#channel = new PortChannel(end, (operation) => this.#hear(operation));
+    this.#channel = new PortChannel(end, (operation) => this.#onOperation(operation));
   }
 
   get status(): BusStatus {
@@ -91,7 +91,7 @@ export class PortBus implements Bus {
   }
 
   #control(kind: PortOperation, id = 0, subject = ''): void {
-    this.#channel.send(kind, id, 0, subject, NOTHING);
+    this.#channel.send(kind, id, 0, subject, EMPTY);
   }
 
   #send(
@@ -105,12 +105,12 @@ export class PortBus implements Bus {
     return !this.#isClosed && this.#channel.send(kind, id, detail, subject, payload);
   }
 
-  #hear({ kind, id, detail, payload }: Operation): void {
+  #onOperation({ kind, id, detail, payload }: Operation): void {
     if (this.#isClosed) return;
     if (kind === PortOperation.answer) this.#requests.answered(id, payload);
     else if (kind === PortOperation.failure) {
       const code = FAILURES[detail] as BusErrorCode;
-      this.#requests.failed(id, code, WHY[code]);
+      this.#requests.failed(id, code, FAILURE_MESSAGES[code]);
     } else this.#deliver(id, detail, payload);
   }
 

@@ -35,7 +35,7 @@ const HEADER_BYTES = 14;
 /**
  * Slots in the shared memory: the bytes that each side has consumed, then the status of the bus.
  */
-const STATUS = 2;
+const STATUS_SLOT = 2;
 const STATUSES: readonly BusStatus[] = ['connected', 'disconnected', 'closed'];
 
 export function openPort(): readonly [PortEnd, PortEnd] {
@@ -63,16 +63,16 @@ export class PortChannel {
     this.#shared = new Int32Array(shared);
     this.#side = side;
     this.#onOperation = onOperation;
-    port.on('message', (bytes: ArrayBuffer) => this.#take(new Uint8Array(bytes)));
+    port.on('message', (bytes: ArrayBuffer) => this.#onMessage(new Uint8Array(bytes)));
   }
 
   /** The status of the bus behind the port, as last published by that side. */
   get status(): BusStatus {
-    return STATUSES[Atomics.load(this.#shared, STATUS)] as BusStatus;
+    return STATUSES[Atomics.load(this.#shared, STATUS_SLOT)] as BusStatus;
   }
 
   publishStatus(status: BusStatus): void {
-    Atomics.store(this.#shared, STATUS, STATUSES.indexOf(status));
+    Atomics.store(this.#shared, STATUS_SLOT, STATUSES.indexOf(status));
   }
 
   /** Bytes that the other thread has not consumed. */
@@ -113,7 +113,7 @@ export class PortChannel {
     this.#port.postMessage(buffer, [buffer]);
   }
 
-  #take(bytes: Uint8Array): void {
+  #onMessage(bytes: Uint8Array): void {
     Atomics.add(this.#shared, this.#side, bytes.length);
     const reader = new ByteReader(bytes);
     while (reader.remaining > 0) {

@@ -10,7 +10,7 @@ import { crash } from '@kvstore/std';
 import { type Operation, PortChannel, type PortEnd } from './port-channel.ts';
 import { FAILURES, PortOperation } from './port-operation.ts';
 
-const NOTHING = new Uint8Array(0);
+const EMPTY = new Uint8Array(0);
 /**
  * Limit on unanswered requests to the other side. Beyond it the oldest are dropped, as they timed
  * out long ago.
@@ -21,7 +21,7 @@ export class PortServer {
   readonly #bus: Bus;
   readonly #channel: PortChannel;
   readonly #subscriptions = new Map<number, BusSubscription>();
-  readonly #open = new Map<number, BusMessage>();
+  readonly #pendingRequests = new Map<number, BusMessage>();
   #lastToken = 0;
 
   /**
@@ -43,7 +43,7 @@ export class PortServer {
   close(): void {
     for (const each of this.#subscriptions.values()) each.unsubscribe();
     this.#subscriptions.clear();
-    this.#open.clear();
+    this.#pendingRequests.clear();
     this.#channel.publishStatus('closed');
     this.#channel.close();
   }
@@ -59,7 +59,7 @@ export class PortServer {
       case PortOperation.subscribe:
         this.#subscriptions.set(
           id,
-          this.#bus.subscribe(subject, (message) => this.#pass(id, message)),
+          this.#bus.subscribe(subject, (message) => this.#forward(id, message)),
         );
         return;
       case PortOperation.unsubscribe:
@@ -67,8 +67,8 @@ export class PortServer {
         this.#subscriptions.delete(id);
         return;
       case PortOperation.respond:
-        this.#open.get(id)?.respond(payload);
-        this.#open.delete(id);
+        this.#pendingRequests.get(id)?.respond(payload);
+        this.#pendingRequests.delete(id);
         return;
       case PortOperation.reconnect:
         this.#bus.reconnect();
@@ -90,13 +90,13 @@ export class PortServer {
     } catch (error) {
       if (!(error instanceof BusError)) throw error;
       const code = FAILURES.indexOf(error.code);
-      this.#channel.send(PortOperation.failure, id, code, '', NOTHING);
+      this.#channel.send(PortOperation.failure, id, code, '', EMPTY);
     }
   }
 
   /** A message that the other thread has no room for is dropped, as on any bus. */
-  #pass(subscription: number, message: BusMessage): void {
-    const token = message.isRequest ? this.#keep(message) : 0;
+  #forward(subscription: number, message: BusMessage): void {
+    const token = message.isRequest ? this.#trackRequest(message) : 0;
     this.#channel.send(
       PortOperation.message,
       subscription,
@@ -106,11 +106,11 @@ export class PortServer {
     );
   }
 
-  #keep(message: BusMessage): number {
+  #trackRequest(message: BusMessage): number {
     this.#lastToken = (this.#lastToken % 0xffff_ffff) + 1;
-    this.#open.set(this.#lastToken, message);
-    if (this.#open.size > OPEN_REQUESTS_MAX) {
-      this.#open.delete(this.#open.keys().next().value as number);
+    this.#pendingRequests.set(this.#lastToken, message);
+    if (this.#pendingRequests.size > OPEN_REQUESTS_MAX) {
+      this.#pendingRequests.delete(this.#pendingRequests.keys().next().value as number);
     }
     return this.#lastToken;
   }

@@ -13,7 +13,7 @@
  */
 import { revision, type Revision } from '@kvstore/std';
 import { rejected, RejectCode } from '../outcome.ts';
-import { onKeyBytesMax } from './wire-fields.ts';
+import { keyWriteBytesMax } from './wire-fields.ts';
 import type { WriteType } from './write-type.ts';
 import type { Write } from './write.ts';
 
@@ -26,12 +26,12 @@ export interface AdvanceRevisionCommand extends Write {
 /** Half of the safe integer range, which leaves the other half for later revisions. */
 export const ADVANCED_REVISION_MAX = 2 ** 52;
 const LEASED_KEYS_LEVEL = 8;
-const NOTHING = new Uint8Array(0);
+const NO_KEY = new Uint8Array(0);
 
 export const advanceRevision: WriteType<AdvanceRevisionCommand> = {
   number: 18,
   level: () => 6,
-  bytesMax: () => onKeyBytesMax(NOTHING, []),
+  bytesMax: () => keyWriteBytesMax(NO_KEY, []),
   encode: (writer, { to }) => void writer.u64(to),
   decode: (reader, origin) => ({
     kind: 'advance-revision',
@@ -42,15 +42,15 @@ export const advanceRevision: WriteType<AdvanceRevisionCommand> = {
   }),
   invalidReason: ({ to }) =>
     to > ADVANCED_REVISION_MAX ? 'a revision advances to 2^52 at most' : undefined,
-  apply({ retention, revision: present, keys: all, leases, features, featureLevel }, { to }) {
-    if (to <= present) {
-      const detail = `revision ${to} is not above the present one, ${present}`;
-      return rejected(RejectCode.invalidArgument, present, detail);
+  apply({ retention, revision: current, keys: totalKeys, leases, features, featureLevel }, { to }) {
+    if (to <= current) {
+      const detail = `revision ${to} is not above the present one, ${current}`;
+      return rejected(RejectCode.invalidArgument, current, detail);
     }
-    const keys = all - (featureLevel < LEASED_KEYS_LEVEL ? 0 : leases.countKeys());
+    const keys = totalKeys - (featureLevel < LEASED_KEYS_LEVEL ? 0 : leases.countKeys());
     // Expired keys count too, because their removal needs a revision of its own.
     if (keys > 0)
-      return rejected(RejectCode.notEmpty, present, `the store is not empty (keys: ${keys})`);
+      return rejected(RejectCode.notEmpty, current, `the store is not empty (keys: ${keys})`);
     retention.beginAt(to);
     features.startedOver('restore');
     return { kind: 'retained', ...retention.retained };

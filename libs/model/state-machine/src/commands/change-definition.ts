@@ -26,7 +26,7 @@ import {
 import { utf8Length } from '../fixed-fields.ts';
 import type { Keyspace } from '../keyspace.ts';
 import { type Outcome, RejectCode, rejected } from '../outcome.ts';
-import { onKeyBytesMax } from './wire-fields.ts';
+import { keyWriteBytesMax } from './wire-fields.ts';
 import type { WriteType } from './write-type.ts';
 import type { Write } from './write.ts';
 
@@ -57,13 +57,13 @@ const Action = { set: 1, delete: 2, claim: 3 } as const;
 const NAME_BYTES_MAX = 255;
 /** An upper bound on the encoded size of the id, a holder and the numeric fields. */
 const FIELDS_BYTES_MAX = 4 * 256 + 32;
-const NOTHING = new Uint8Array(0);
+const NO_BYTES = new Uint8Array(0);
 
 export const changeDefinition: WriteType<ChangeDefinitionCommand> = {
   number: 20,
   level: ({ level }) => level,
   bytesMax: ({ change }) =>
-    onKeyBytesMax(change.kind === 'set' ? change.body : NOTHING, []) + FIELDS_BYTES_MAX,
+    keyWriteBytesMax(change.kind === 'set' ? change.body : NO_BYTES, []) + FIELDS_BYTES_MAX,
   encode(writer, { id, ifVersion, change }) {
     writeDefinitionId(writer, id);
     if (ifVersion === undefined) writer.u8(0);
@@ -84,37 +84,37 @@ export const changeDefinition: WriteType<ChangeDefinitionCommand> = {
   apply(keyspace, { id, ifVersion, change }) {
     const { definitions, revision } = keyspace;
     const { effects } = keyspace.table(DefinitionKinds).of(id.kind);
-    const present = definitions.find(id);
-    const version = present?.version ?? 0;
-    const unmet = (detail: string): Outcome =>
+    const existing = definitions.find(id);
+    const version = existing?.version ?? 0;
+    const conditionFailed = (detail: string): Outcome =>
       rejected(RejectCode.conditionFailed, revision, detail, {
         modRevision: 0 as Revision,
         version,
       });
     const changed = (to: number): Outcome => {
-      return { kind: 'definition-changed', version: to, existed: present !== undefined };
+      return { kind: 'definition-changed', version: to, existed: existing !== undefined };
     };
     if (ifVersion !== undefined && ifVersion !== version) {
-      return unmet(`the definition has version ${version}, not ${ifVersion}`);
+      return conditionFailed(`the definition has version ${version}, not ${ifVersion}`);
     }
     switch (change.kind) {
       case 'set': {
-        const full = present === undefined ? fullReason(keyspace, id) : undefined;
+        const full = existing === undefined ? fullReason(keyspace, id) : undefined;
         if (full !== undefined) return rejected(RejectCode.definitionsFull, revision, full);
-        const next = definitions.set(id, change.body, present);
+        const next = definitions.set(id, change.body, existing);
         effects?.set(keyspace, id, change.body, next);
         return changed(next);
       }
       case 'delete':
-        if (present === undefined) return changed(0);
-        definitions.delete(present);
+        if (existing === undefined) return changed(0);
+        definitions.delete(existing);
         effects?.delete(keyspace, id);
         return changed(0);
       case 'claim':
-        if (present === undefined) return unmet('there is no such definition');
-        return definitions.isHeldByOther(present, change.holder)
-          ? unmet(`the definition is claimed by ${present.claim?.holder}`)
-          : changed(definitions.claim(present, change.holder, change.ttlMs));
+        if (existing === undefined) return conditionFailed('there is no such definition');
+        return definitions.isHeldByOther(existing, change.holder)
+          ? conditionFailed(`the definition is claimed by ${existing.claim?.holder}`)
+          : changed(definitions.claim(existing, change.holder, change.ttlMs));
       default:
         return assertNever(change);
     }

@@ -7,7 +7,7 @@
  */
 import { revision, type Revision } from '@kvstore/std';
 import { rejected, RejectCode } from '../outcome.ts';
-import { onKeyBytesMax } from './wire-fields.ts';
+import { keyWriteBytesMax } from './wire-fields.ts';
 import type { WriteType } from './write-type.ts';
 import type { Write } from './write.ts';
 
@@ -17,12 +17,12 @@ export interface CompactCommand extends Write {
   readonly revision: Revision;
 }
 
-const NOTHING = new Uint8Array(0);
+const NO_KEY = new Uint8Array(0);
 
 export const compact: WriteType<CompactCommand> = {
   number: 12,
   level: () => 3,
-  bytesMax: () => onKeyBytesMax(NOTHING, []),
+  bytesMax: () => keyWriteBytesMax(NO_KEY, []),
   encode: (writer, command) => void writer.u64(command.revision),
   decode: (reader, origin) => ({
     kind: 'compact',
@@ -32,10 +32,10 @@ export const compact: WriteType<CompactCommand> = {
     revision: revision(reader.u64()),
   }),
   invalidReason: () => undefined,
-  apply({ retention, revision: present }, command) {
-    if (command.revision > present) {
-      const detail = `revision ${command.revision} is above the present one, ${present}`;
-      return rejected(RejectCode.invalidArgument, present, detail);
+  apply({ retention, revision: current }, command) {
+    if (command.revision > current) {
+      const detail = `revision ${command.revision} is above the present one, ${current}`;
+      return rejected(RejectCode.invalidArgument, current, detail);
     }
     retention.compact(command.revision);
     return { kind: 'retained', ...retention.retained };

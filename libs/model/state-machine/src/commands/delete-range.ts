@@ -6,12 +6,17 @@
  *   u16+from · u16+to (empty: the end of the namespace) · idempotency key · u64 not after (0: no limit)
  */
 import { compareBytes, DecodeError, revision, type Revision } from '@kvstore/std';
-import type { KeyAtHand } from '../key-change.ts';
+import type { LoadedKey } from '../key-change.ts';
 import type { Keyspace } from '../keyspace.ts';
 import { changeWork } from '../work/change-work.ts';
 import { STEP_WORK } from '../work/work-meter.ts';
 import type { Write } from './write.ts';
-import { digestOf, onKeyBytesMax, readOnce, writeOnce } from './wire-fields.ts';
+import {
+  digestOf,
+  keyWriteBytesMax,
+  readIdempotencyKey,
+  writeIdempotencyKey,
+} from './wire-fields.ts';
 import type { WriteType } from './write-type.ts';
 
 const NUMBER = 6;
@@ -20,9 +25,9 @@ export const RANGE_KEYS_MAX = 1_000;
  * Limit for the keys that are examined, including removed ones: a range that was emptied before
  * must not delay other entries either.
  */
-const LOOKS_MAX = 10_000;
+const SCANNED_KEYS_MAX = 10_000;
 const RANGE_BYTES_MAX = 1_025;
-const NOTHING = new Uint8Array(0);
+const NO_KEY = new Uint8Array(0);
 
 export interface DeleteRangeCommand extends Write {
   readonly kind: 'delete-range';
@@ -37,17 +42,17 @@ export interface DeleteRangeCommand extends Write {
 export const deleteRange: WriteType<DeleteRangeCommand> = {
   number: NUMBER,
   level: () => 2,
-  bytesMax: ({ from, to = NOTHING }) => onKeyBytesMax(from, []) + to.length,
+  bytesMax: ({ from, to = NO_KEY }) => keyWriteBytesMax(from, []) + to.length,
   encode(writer, { from, to, idempotencyKey, notAfter }) {
-    writer.bytes16(from).bytes16(to ?? NOTHING);
-    writeOnce(writer, idempotencyKey);
+    writer.bytes16(from).bytes16(to ?? NO_KEY);
+    writeIdempotencyKey(writer, idempotencyKey);
     writer.u64(notAfter ?? 0);
   },
   decode(reader, { principal, namespace }) {
     const from = reader.bytes16();
     const to = reader.bytes16();
     if (Math.max(from.length, to.length) > RANGE_BYTES_MAX) throw new DecodeError('range length');
-    const idempotencyKey = readOnce(reader);
+    const idempotencyKey = readIdempotencyKey(reader);
     const start = reader.offset;
     const notAfter = reader.u64();
     const key = new Uint8Array(from.length + 1 + to.length);
@@ -81,7 +86,7 @@ export const deleteRange: WriteType<DeleteRangeCommand> = {
 };
 
 interface Step {
-  readonly doomed: KeyAtHand[];
+  readonly doomed: LoadedKey[];
   readonly next: Uint8Array | undefined;
 }
 
@@ -92,12 +97,12 @@ interface Step {
  */
 function planStep(keyspace: Keyspace, { namespace, from, to, notAfter }: DeleteRangeCommand): Step {
   const workMax = notAfter === undefined ? keyspace.work.limit.bytes : STEP_WORK;
-  const doomed: KeyAtHand[] = [];
+  const doomed: LoadedKey[] = [];
   let smallStep: Step | undefined;
-  let looks = 0;
+  let scanned = 0;
   let work = 0;
   for (const { key, modRevision, isLive, record } of keyspace.storedKeys(namespace, from, to)) {
-    if (looks++ === LOOKS_MAX || (isLive && doomed.length === RANGE_KEYS_MAX)) {
+    if (scanned++ === SCANNED_KEYS_MAX || (isLive && doomed.length === RANGE_KEYS_MAX)) {
       return smallStep ?? { doomed, next: key };
     }
     if (!isLive || (notAfter !== undefined && modRevision > notAfter)) continue;

@@ -3,38 +3,38 @@
  *
  *   u16+key · idempotency key · conditions
  */
-import type { OnKey } from './write.ts';
+import type { SingleKeyWrite } from './write.ts';
 import { invalidKey } from '../command-validity.ts';
-import { refusedBy } from '../conditions.ts';
+import { refusedByConditions } from '../conditions.ts';
 import {
   digestOf,
-  onKeyBytesMax,
+  keyWriteBytesMax,
   readConditions,
   readKey,
-  readOnce,
+  readIdempotencyKey,
   writeConditions,
-  writeOnce,
+  writeIdempotencyKey,
 } from './wire-fields.ts';
 import type { WriteType } from './write-type.ts';
 
 const NUMBER = 2;
 
-export interface DeleteCommand extends OnKey {
+export interface DeleteCommand extends SingleKeyWrite {
   readonly kind: 'delete';
 }
 
 export const del: WriteType<DeleteCommand> = {
   number: NUMBER,
   level: () => 1,
-  bytesMax: ({ key, conditions }) => onKeyBytesMax(key, conditions),
+  bytesMax: ({ key, conditions }) => keyWriteBytesMax(key, conditions),
   encode(writer, { key, idempotencyKey, conditions }) {
     writer.bytes16(key);
-    writeOnce(writer, idempotencyKey);
+    writeIdempotencyKey(writer, idempotencyKey);
     writeConditions(writer, conditions);
   },
   decode(reader, { principal, namespace }) {
     const key = readKey(reader);
-    const idempotencyKey = readOnce(reader);
+    const idempotencyKey = readIdempotencyKey(reader);
     const start = reader.offset;
     const conditions = readConditions(reader);
     const digest = digestOf(reader, start, NUMBER, { namespace, idempotencyKey, key });
@@ -43,6 +43,6 @@ export const del: WriteType<DeleteCommand> = {
   invalidReason: ({ key }) => invalidKey(key),
   apply(keyspace, command) {
     const at = keyspace.touch(command.namespace, command.key);
-    return refusedBy(keyspace, command.conditions, at) ?? keyspace.delete(at);
+    return refusedByConditions(keyspace, command.conditions, at) ?? keyspace.delete(at);
   },
 };

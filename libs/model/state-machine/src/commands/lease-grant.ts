@@ -9,7 +9,12 @@ import { leased } from '../leased-keys.ts';
 import { rejected, RejectCode } from '../outcome.ts';
 import { readWideId, writeWideId } from '../wide-ids.ts';
 import type { Write } from './write.ts';
-import { digestOf, onKeyBytesMax, readOnce, writeOnce } from './wire-fields.ts';
+import {
+  digestOf,
+  keyWriteBytesMax,
+  readIdempotencyKey,
+  writeIdempotencyKey,
+} from './wire-fields.ts';
 import type { WriteType } from './write-type.ts';
 
 const NUMBER = 9;
@@ -25,15 +30,15 @@ export interface LeaseGrantCommand extends Write {
 export const leaseGrant: WriteType<LeaseGrantCommand> = {
   number: NUMBER,
   level: ({ wide }) => (wide === undefined ? 3 : WIDE_LEASES_LEVEL),
-  bytesMax: () => onKeyBytesMax(NO_KEY, []),
+  bytesMax: () => keyWriteBytesMax(NO_KEY, []),
   encode(writer, { idempotencyKey, ttlMs, wide }, level) {
-    writeOnce(writer, idempotencyKey);
+    writeIdempotencyKey(writer, idempotencyKey);
     writer.u64(ttlMs);
     if (level >= WIDE_LEASES_LEVEL) writer.u8(wide === undefined ? 0 : 1);
     if (wide !== undefined) writeWideId(writer, wide.id);
   },
   decode(reader, { principal, namespace }, level) {
-    const idempotencyKey = readOnce(reader);
+    const idempotencyKey = readIdempotencyKey(reader);
     const start = reader.offset;
     const ttlMs = reader.u64();
     const wide = level >= WIDE_LEASES_LEVEL &&

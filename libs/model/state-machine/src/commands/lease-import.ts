@@ -10,7 +10,7 @@ import { LEASE_IMPORT_LEVEL } from '../feature-level.ts';
 import { leased } from '../leased-keys.ts';
 import { rejected, RejectCode } from '../outcome.ts';
 import { readWideId, writeWideId } from '../wide-ids.ts';
-import { onKeyBytesMax } from './wire-fields.ts';
+import { keyWriteBytesMax } from './wire-fields.ts';
 import type { WriteType } from './write-type.ts';
 import type { Write } from './write.ts';
 
@@ -28,7 +28,7 @@ const NO_KEY = new Uint8Array(0);
 export const leaseImport: WriteType<LeaseImportCommand> = {
   number: 32,
   level: () => LEASE_IMPORT_LEVEL,
-  bytesMax: () => onKeyBytesMax(NO_KEY, []),
+  bytesMax: () => keyWriteBytesMax(NO_KEY, []),
   encode(writer, { lease, ttlMs, remainingMs }) {
     writeWideId(writer, lease).u64(ttlMs).u64(remainingMs);
   },

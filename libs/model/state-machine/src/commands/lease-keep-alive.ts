@@ -7,7 +7,7 @@
 import { leased, leaseNotFound } from '../leased-keys.ts';
 import { type LeaseId, levelOfLeaseId, readLeaseId, writeLeaseId } from '../wide-ids.ts';
 import type { Write } from './write.ts';
-import { onKeyBytesMax } from './wire-fields.ts';
+import { keyWriteBytesMax } from './wire-fields.ts';
 import type { WriteType } from './write-type.ts';
 
 const NO_KEY = new Uint8Array(0);
@@ -21,7 +21,7 @@ export interface LeaseKeepAliveCommand extends Write {
 export const leaseKeepAlive: WriteType<LeaseKeepAliveCommand> = {
   number: 10,
   level: ({ lease }) => levelOfLeaseId(lease),
-  bytesMax: () => onKeyBytesMax(NO_KEY, []),
+  bytesMax: () => keyWriteBytesMax(NO_KEY, []),
   encode(writer, { lease }, level) {
     writeLeaseId(writer, lease, level);
   },

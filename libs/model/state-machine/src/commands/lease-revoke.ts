@@ -6,7 +6,12 @@
 import { endLease, leaseNotFound } from '../leased-keys.ts';
 import { type LeaseId, levelOfLeaseId, readLeaseId, writeLeaseId } from '../wide-ids.ts';
 import type { Write } from './write.ts';
-import { digestOf, onKeyBytesMax, readOnce, writeOnce } from './wire-fields.ts';
+import {
+  digestOf,
+  keyWriteBytesMax,
+  readIdempotencyKey,
+  writeIdempotencyKey,
+} from './wire-fields.ts';
 import type { WriteType } from './write-type.ts';
 
 const NUMBER = 11;
@@ -20,13 +25,13 @@ export interface LeaseRevokeCommand extends Write {
 export const leaseRevoke: WriteType<LeaseRevokeCommand> = {
   number: NUMBER,
   level: ({ lease }) => levelOfLeaseId(lease),
-  bytesMax: () => onKeyBytesMax(NO_KEY, []),
+  bytesMax: () => keyWriteBytesMax(NO_KEY, []),
   encode(writer, { idempotencyKey, lease }, level) {
-    writeOnce(writer, idempotencyKey);
+    writeIdempotencyKey(writer, idempotencyKey);
     writeLeaseId(writer, lease, level);
   },
   decode(reader, { principal, namespace }, level) {
-    const idempotencyKey = readOnce(reader);
+    const idempotencyKey = readIdempotencyKey(reader);
     const start = reader.offset;
     const lease = readLeaseId(reader, level);
     const digest = digestOf(reader, start, NUMBER, { namespace, idempotencyKey });

@@ -6,7 +6,7 @@
  */
 import { revision, type Revision } from '@kvstore/std';
 import { COMPACTION_MARKS_LEVEL } from '../feature-level.ts';
-import { onKeyBytesMax } from './wire-fields.ts';
+import { keyWriteBytesMax } from './wire-fields.ts';
 import type { WriteType } from './write-type.ts';
 import type { Write } from './write.ts';
 
@@ -17,12 +17,12 @@ export interface MarkCompactedCommand extends Write {
   readonly revision: Revision;
 }
 
-const NOTHING = new Uint8Array(0);
+const NO_KEY = new Uint8Array(0);
 
 export const markCompacted: WriteType<MarkCompactedCommand> = {
   number: 28,
   level: () => COMPACTION_MARKS_LEVEL,
-  bytesMax: () => onKeyBytesMax(NOTHING, []),
+  bytesMax: () => keyWriteBytesMax(NO_KEY, []),
   encode: (writer, command) => void writer.u64(command.revision),
   decode: (reader, origin) => ({
     kind: 'mark-compacted',
@@ -32,6 +32,6 @@ export const markCompacted: WriteType<MarkCompactedCommand> = {
     revision: revision(reader.u64()),
   }),
   invalidReason: () => undefined,
-  apply: ({ marks, revision: present }, { namespace, revision: at }) =>
-    marks.mark(namespace, at) ?? { kind: 'marked', revision: present },
+  apply: ({ marks, revision: current }, { namespace, revision: at }) =>
+    marks.mark(namespace, at) ?? { kind: 'marked', revision: current },
 };

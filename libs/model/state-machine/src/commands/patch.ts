@@ -6,7 +6,7 @@
  *   · u8 was validated · [1: u64 mod revision]
  */
 import { invalidKey, invalidTtl } from '../command-validity.ts';
-import { refusedBy } from '../conditions.ts';
+import { refusedByConditions } from '../conditions.ts';
 import { PATCH_LEVEL } from '../feature-level.ts';
 import { RejectCode, rejected } from '../outcome.ts';
 import { refusedByChecks } from '../write-checks.ts';
@@ -14,19 +14,19 @@ import type { Content } from './content.ts';
 import { invalidPatch, mergePatch } from './merge-patch.ts';
 import {
   digestOf,
-  onKeyBytesMax,
+  keyWriteBytesMax,
   readConditions,
   readKey,
-  readOnce,
+  readIdempotencyKey,
   writeConditions,
-  writeOnce,
+  writeIdempotencyKey,
 } from './wire-fields.ts';
 import type { WriteType } from './write-type.ts';
-import type { OnKey } from './write.ts';
+import type { SingleKeyWrite } from './write.ts';
 
 const NUMBER = 31;
 
-export interface PatchCommand extends OnKey, Pick<Content, 'ttlMs'> {
+export interface PatchCommand extends SingleKeyWrite, Pick<Content, 'ttlMs'> {
   readonly kind: 'patch';
   readonly patch: Uint8Array;
   /**
@@ -40,11 +40,12 @@ export interface PatchCommand extends OnKey, Pick<Content, 'ttlMs'> {
 export const patch: WriteType<PatchCommand> = {
   number: NUMBER,
   level: () => PATCH_LEVEL,
-  bytesMax: (request) => onKeyBytesMax(request.key, request.conditions) + request.patch.length + 22,
+  bytesMax: (request) =>
+    keyWriteBytesMax(request.key, request.conditions) + request.patch.length + 22,
   encode(writer, request) {
     const { ttlMs, validatedFor } = request;
     writer.bytes16(request.key);
-    writeOnce(writer, request.idempotencyKey);
+    writeIdempotencyKey(writer, request.idempotencyKey);
     writeConditions(writer, request.conditions);
     if (ttlMs === 'keep') writer.u8(1);
     else writer.u8(0).u64(ttlMs ?? 0);
@@ -54,7 +55,7 @@ export const patch: WriteType<PatchCommand> = {
   },
   decode(reader, { principal, namespace }) {
     const key = readKey(reader);
-    const idempotencyKey = readOnce(reader);
+    const idempotencyKey = readIdempotencyKey(reader);
     const start = reader.offset;
     return {
       kind: 'patch',
@@ -76,7 +77,7 @@ export const patch: WriteType<PatchCommand> = {
   apply(keyspace, command) {
     const { ttlMs, validatedFor } = command;
     const at = keyspace.touch(command.namespace, command.key);
-    const refusal = refusedBy(keyspace, command.conditions, at);
+    const refusal = refusedByConditions(keyspace, command.conditions, at);
     if (refusal !== undefined) return refusal;
     const { revision } = keyspace;
     const before = keyspace.recordOf(at);

@@ -7,7 +7,7 @@
  */
 import { assert } from '@kvstore/std';
 import { invalidContent, invalidKey } from '../command-validity.ts';
-import { refusedBy } from '../conditions.ts';
+import { refusedByConditions } from '../conditions.ts';
 import type { Keyspace } from '../keyspace.ts';
 import { RejectCode, rejected, type Rejected } from '../outcome.ts';
 import type { Chunks } from '../stored-record.ts';
@@ -19,23 +19,23 @@ import {
   contentBytesMax,
   contentLevel,
   digestOf,
-  onKeyBytesMax,
+  keyWriteBytesMax,
   readConditions,
   readContent,
   readKey,
-  readMore,
-  readOnce,
+  readExtras,
+  readIdempotencyKey,
   writeConditions,
   writeContent,
-  writeMore,
-  writeOnce,
+  writeExtras,
+  writeIdempotencyKey,
 } from './wire-fields.ts';
 import type { WriteType } from './write-type.ts';
-import type { OnKey } from './write.ts';
+import type { SingleKeyWrite } from './write.ts';
 
 const NUMBER = 16;
 
-export interface PutUploadCommand extends OnKey, Content {
+export interface PutUploadCommand extends SingleKeyWrite, Content {
   readonly kind: 'put-upload';
   /** The chunks that the upload must have, or the command is refused. */
   readonly chunks: Chunks;
@@ -47,22 +47,22 @@ export const putUpload: WriteType<PutUploadCommand> = {
   number: NUMBER,
   level: (request) => Math.max(5, contentLevel(request)),
   bytesMax: (request) =>
-    onKeyBytesMax(request.key, request.conditions) + contentBytesMax(request) + 24,
+    keyWriteBytesMax(request.key, request.conditions) + contentBytesMax(request) + 24,
   encode(writer, request) {
     writer.bytes16(request.key);
-    writeOnce(writer, request.idempotencyKey);
+    writeIdempotencyKey(writer, request.idempotencyKey);
     writeConditions(writer, request.conditions);
     writeContent(writer, request);
-    writeMore(writer, request);
+    writeExtras(writer, request);
     const { upload, count, bytes } = request.chunks;
     writer.u64(bytes).u32(request.checksum).u64(upload).u32(count);
   },
   decode(reader, { principal, namespace }, level) {
     const key = readKey(reader);
-    const idempotencyKey = readOnce(reader);
+    const idempotencyKey = readIdempotencyKey(reader);
     const start = reader.offset;
     const conditions = readConditions(reader);
-    const content = readMore(reader, readContent(reader), level);
+    const content = readExtras(reader, readContent(reader), level);
     const bytes = reader.u64();
     const checksum = reader.u32();
     // The digest excludes the upload id, because a client that retries the request uploads the
@@ -81,7 +81,7 @@ export const putUpload: WriteType<PutUploadCommand> = {
     const at = keyspace.touch(namespace, key);
     const upload = keyspace.uploads.find(namespace, chunks.upload);
     const refusal =
-      refusedBy(keyspace, conditions, at) ??
+      refusedByConditions(keyspace, conditions, at) ??
       refusedByChecks(keyspace, namespace, [{ at, lease, content: command }], {
         checkUpload: () => refusedByUpload(keyspace, upload, chunks),
         uploads: upload && { chargedBytes: chargeOf(upload) },

@@ -4,54 +4,55 @@
  *   u16+key · idempotency key · conditions · content · (from level 2 on) extras
  */
 import { invalidContent, invalidKey } from '../command-validity.ts';
-import { refusedBy } from '../conditions.ts';
+import { refusedByConditions } from '../conditions.ts';
 import { refusedByChecks } from '../write-checks.ts';
 import type { Content } from './content.ts';
 import {
   contentBytesMax,
   contentLevel,
   digestOf,
-  onKeyBytesMax,
+  keyWriteBytesMax,
   readConditions,
   readContent,
   readKey,
-  readMore,
-  readOnce,
+  readExtras,
+  readIdempotencyKey,
   writeConditions,
   writeContent,
-  writeMore,
-  writeOnce,
+  writeExtras,
+  writeIdempotencyKey,
 } from './wire-fields.ts';
 import type { WriteType } from './write-type.ts';
-import type { OnKey } from './write.ts';
+import type { SingleKeyWrite } from './write.ts';
 
 const NUMBER = 1;
 
-export interface PutCommand extends OnKey, Content {
+export interface PutCommand extends SingleKeyWrite, Content {
   readonly kind: 'put';
 }
 
 export const put: WriteType<PutCommand> = {
   number: NUMBER,
   level: contentLevel,
-  bytesMax: (request) => onKeyBytesMax(request.key, request.conditions) + contentBytesMax(request),
+  bytesMax: (request) =>
+    keyWriteBytesMax(request.key, request.conditions) + contentBytesMax(request),
   encode(writer, request, level) {
     writer.bytes16(request.key);
-    writeOnce(writer, request.idempotencyKey);
+    writeIdempotencyKey(writer, request.idempotencyKey);
     writeConditions(writer, request.conditions);
     writeContent(writer, request);
-    if (level > 1) writeMore(writer, request);
+    if (level > 1) writeExtras(writer, request);
   },
   decode(reader, { principal, namespace }, level) {
     const key = readKey(reader);
-    const idempotencyKey = readOnce(reader);
+    const idempotencyKey = readIdempotencyKey(reader);
     const start = reader.offset;
     const conditions = readConditions(reader);
     let content = readContent(reader);
     const digested = { namespace, idempotencyKey, key };
     let digest = digestOf(reader, start, NUMBER, digested);
     if (level > 1) {
-      content = readMore(reader, content, level);
+      content = readExtras(reader, content, level);
       // The digest covers the extras only if the content needs them: a retry may be encoded at
       // another level, and must get the same digest.
       if (contentLevel(content) > 1) digest = digestOf(reader, start, NUMBER, digested);
@@ -78,7 +79,7 @@ export const put: WriteType<PutCommand> = {
     const { namespace, lease } = command;
     const at = keyspace.touch(namespace, command.key);
     return (
-      refusedBy(keyspace, command.conditions, at) ??
+      refusedByConditions(keyspace, command.conditions, at) ??
       refusedByChecks(keyspace, namespace, [{ at, lease, content: command }]) ??
       keyspace.put(at, command)
     );

@@ -22,6 +22,6 @@ const KEY_WRITES: ReadonlySet<string> = new Set([
 ]);
 
 /** Whether a command of this kind must carry the schema digest of its namespace. */
-export function namesSchemas(kind: string): boolean {
+export function needsSchemaDigest(kind: string): boolean {
   return KEY_WRITES.has(kind);
 }

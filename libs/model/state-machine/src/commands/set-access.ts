@@ -8,7 +8,7 @@ import type { Revision } from '@kvstore/std';
 import { ACCESS_DOCUMENT_BYTES_MAX } from '../access-rules.ts';
 import { utf8Length } from '../fixed-fields.ts';
 import { rejected, RejectCode } from '../outcome.ts';
-import { onKeyBytesMax } from './wire-fields.ts';
+import { keyWriteBytesMax } from './wire-fields.ts';
 import type { WriteType } from './write-type.ts';
 import type { Write } from './write.ts';
 
@@ -19,12 +19,12 @@ export interface SetAccessCommand extends Write {
 }
 
 const PRINCIPAL_BYTES_MAX = 255;
-const NOTHING = new Uint8Array(0);
+const NO_KEY = new Uint8Array(0);
 
 export const setAccess: WriteType<SetAccessCommand> = {
   number: 19,
   level: () => 7,
-  bytesMax: ({ document }) => onKeyBytesMax(NOTHING, []) + document.length,
+  bytesMax: ({ document }) => keyWriteBytesMax(NO_KEY, []) + document.length,
   encode: (writer, { replaces, document }) => void writer.u64(replaces).bytes32(document),
   decode: (reader, origin) => ({
     kind: 'set-access',
@@ -41,10 +41,10 @@ export const setAccess: WriteType<SetAccessCommand> = {
       : undefined;
   },
   apply({ access, revision }, { replaces, document, principal }) {
-    const { revision: present } = access;
-    if (replaces !== present) {
-      const detail = `the access rules have revision ${present}, not ${replaces}`;
-      const actual = { modRevision: 0 as Revision, version: present };
+    const { revision: current } = access;
+    if (replaces !== current) {
+      const detail = `the access rules have revision ${current}, not ${replaces}`;
+      const actual = { modRevision: 0 as Revision, version: current };
       return rejected(RejectCode.conditionFailed, revision, detail, actual);
     }
     return { kind: 'access-set', access: access.replace(document, principal) };

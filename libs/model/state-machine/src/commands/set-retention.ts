@@ -5,7 +5,7 @@
  */
 import { isCount } from '@kvstore/std';
 import { HISTORY_AGE_MS_MIN, type RetentionRule } from '../retention.ts';
-import { onKeyBytesMax } from './wire-fields.ts';
+import { keyWriteBytesMax } from './wire-fields.ts';
 import type { WriteType } from './write-type.ts';
 import type { Write } from './write.ts';
 
@@ -13,12 +13,12 @@ export interface SetRetentionCommand extends Write, RetentionRule {
   readonly kind: 'set-retention';
 }
 
-const NOTHING = new Uint8Array(0);
+const NO_KEY = new Uint8Array(0);
 
 export const setRetention: WriteType<SetRetentionCommand> = {
   number: 13,
   level: () => 3,
-  bytesMax: () => onKeyBytesMax(NOTHING, []),
+  bytesMax: () => keyWriteBytesMax(NO_KEY, []),
   encode: (writer, { ageMs, revisions }) => void writer.u64(ageMs).u64(revisions),
   decode: (reader, origin) => ({
     kind: 'set-retention',

@@ -5,23 +5,23 @@
  *   u16+key · idempotency key · conditions · u64 ttl ms (0: it does not expire)
  */
 import { invalidKey, invalidTtl } from '../command-validity.ts';
-import { refusedBy } from '../conditions.ts';
-import type { OnKey } from './write.ts';
+import { refusedByConditions } from '../conditions.ts';
+import type { SingleKeyWrite } from './write.ts';
 import { rejected, RejectCode } from '../outcome.ts';
 import {
   digestOf,
-  onKeyBytesMax,
+  keyWriteBytesMax,
   readConditions,
   readKey,
-  readOnce,
+  readIdempotencyKey,
   writeConditions,
-  writeOnce,
+  writeIdempotencyKey,
 } from './wire-fields.ts';
 import type { WriteType } from './write-type.ts';
 
 const NUMBER = 5;
 
-export interface SetTtlCommand extends OnKey {
+export interface SetTtlCommand extends SingleKeyWrite {
   readonly kind: 'set-ttl';
   /** In ms from now, 1..2^53-1. Undefined means that the key does not expire. */
   readonly ttlMs: number | undefined;
@@ -30,16 +30,16 @@ export interface SetTtlCommand extends OnKey {
 export const setTtl: WriteType<SetTtlCommand> = {
   number: NUMBER,
   level: () => 2,
-  bytesMax: ({ key, conditions }) => onKeyBytesMax(key, conditions),
+  bytesMax: ({ key, conditions }) => keyWriteBytesMax(key, conditions),
   encode(writer, { key, idempotencyKey, conditions, ttlMs }) {
     writer.bytes16(key);
-    writeOnce(writer, idempotencyKey);
+    writeIdempotencyKey(writer, idempotencyKey);
     writeConditions(writer, conditions);
     writer.u64(ttlMs ?? 0);
   },
   decode(reader, { principal, namespace }) {
     const key = readKey(reader);
-    const idempotencyKey = readOnce(reader);
+    const idempotencyKey = readIdempotencyKey(reader);
     const start = reader.offset;
     const conditions = readConditions(reader);
     const ttlMs = reader.u64();
@@ -58,10 +58,10 @@ export const setTtl: WriteType<SetTtlCommand> = {
   invalidReason: ({ key, ttlMs }) => invalidKey(key) ?? invalidTtl(ttlMs),
   apply(keyspace, command) {
     const at = keyspace.touch(command.namespace, command.key);
-    const refusal = refusedBy(keyspace, command.conditions, at);
+    const refusal = refusedByConditions(keyspace, command.conditions, at);
     if (refusal !== undefined) return refusal;
     return (
-      keyspace.setEnd(at, command.ttlMs) ??
+      keyspace.setExpiry(at, command.ttlMs) ??
       rejected(RejectCode.keyNotFound, keyspace.revision, 'there is no such key')
     );
   },

@@ -12,7 +12,7 @@ import {
   type WorkLimit,
   writeWorkLimit,
 } from '../work/work-limit.ts';
-import { onKeyBytesMax } from './wire-fields.ts';
+import { keyWriteBytesMax } from './wire-fields.ts';
 import type { WriteType } from './write-type.ts';
 import type { Write } from './write.ts';
 
@@ -23,12 +23,12 @@ export interface SetWorkLimitCommand extends Write {
   readonly ifAutomatic: boolean;
 }
 
-const NOTHING = new Uint8Array(0);
+const NO_KEY = new Uint8Array(0);
 
 export const setWorkLimit: WriteType<SetWorkLimitCommand> = {
   number: 33,
   level: () => WORK_LIMIT_LEVEL,
-  bytesMax: () => onKeyBytesMax(NOTHING, []),
+  bytesMax: () => keyWriteBytesMax(NO_KEY, []),
   encode(writer, { limit, ifAutomatic }) {
     writeWorkLimit(writer, limit).u8(Number(ifAutomatic));
   },

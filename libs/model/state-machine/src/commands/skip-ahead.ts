@@ -11,7 +11,7 @@
 import { revision, type Revision } from '@kvstore/std';
 import { ID_BASE_LEVEL, ID_BASE_MAX } from '../ids.ts';
 import { ADVANCED_REVISION_MAX } from './advance-revision.ts';
-import { onKeyBytesMax } from './wire-fields.ts';
+import { keyWriteBytesMax } from './wire-fields.ts';
 import type { WriteType } from './write-type.ts';
 import type { Write } from './write.ts';
 
@@ -21,12 +21,12 @@ export interface SkipAheadCommand extends Write {
   readonly idBase: number;
 }
 
-const NOTHING = new Uint8Array(0);
+const NO_KEY = new Uint8Array(0);
 
 export const skipAhead: WriteType<SkipAheadCommand> = {
   number: 30,
   level: () => ID_BASE_LEVEL,
-  bytesMax: () => onKeyBytesMax(NOTHING, []),
+  bytesMax: () => keyWriteBytesMax(NO_KEY, []),
   encode: (writer, command) => void writer.u64(command.revision).u64(command.idBase),
   decode: (reader, origin) => ({
     kind: 'skip-ahead',

@@ -34,7 +34,13 @@ import {
   UploadReader,
   writeUploadIds,
 } from '../uploaded-values.ts';
-import { contentBytesMax, digestOf, onKeyBytesMax, readOnce, writeOnce } from './wire-fields.ts';
+import {
+  contentBytesMax,
+  digestOf,
+  keyWriteBytesMax,
+  readIdempotencyKey,
+  writeIdempotencyKey,
+} from './wire-fields.ts';
 import type { WriteType } from './write-type.ts';
 import type { Write } from './write.ts';
 
@@ -58,7 +64,7 @@ export const transaction: WriteType<TransactionCommand> = {
     return level;
   },
   bytesMax({ compares, success, failure }) {
-    let bytes = onKeyBytesMax(NO_KEY, []);
+    let bytes = keyWriteBytesMax(NO_KEY, []);
     for (const { key, operand } of compares) {
       const operandBytes = typeof operand === 'number' ? 0 : operand.length;
       bytes += Math.max(12 + key.length + operandBytes, FAILED_BYTES);
@@ -74,7 +80,7 @@ export const transaction: WriteType<TransactionCommand> = {
     return bytes + Math.min(recordsBytes, RECORDS_BYTES_MAX);
   },
   encode(writer, { idempotencyKey, compares, success, failure }, level) {
-    writeOnce(writer, idempotencyKey);
+    writeIdempotencyKey(writer, idempotencyKey);
     if (level >= TRANSACTION_UPLOADS_LEVEL)
       writeUploadIds(writer, uploadsOf(success, failure) ?? []);
     writer.u16(compares.length);
@@ -83,7 +89,7 @@ export const transaction: WriteType<TransactionCommand> = {
     writeOperations(writer, failure);
   },
   decode(reader, { principal, namespace }, level) {
-    const idempotencyKey = readOnce(reader);
+    const idempotencyKey = readIdempotencyKey(reader);
     const uploads = level >= TRANSACTION_UPLOADS_LEVEL ? new UploadReader(reader) : undefined;
     const start = reader.offset;
     const compares = reader.list(reader.u16(), () => readCompare(reader, level));
@@ -113,15 +119,15 @@ export const transaction: WriteType<TransactionCommand> = {
 
 function invalidOperations(operations: readonly Operation[]): string | undefined {
   const earlier = earlierWrites(operations);
-  for (let place = 0; place < operations.length; place++) {
-    const operation = operations[place] as Operation;
+  for (let index = 0; index < operations.length; index++) {
+    const operation = operations[index] as Operation;
     const invalid = invalidFields(operation) ?? invalidKey(operation.key);
-    if (invalid !== undefined) return `operation ${place}: ${invalid}`;
+    if (invalid !== undefined) return `operation ${index}: ${invalid}`;
     if (isUploaded(operation) && operation.value.length > 0) {
-      return `operation ${place} has a value and names an upload`;
+      return `operation ${index} has a value and names an upload`;
     }
-    if (operation.kind !== 'get' && earlier[place] !== -1) {
-      return `operation ${place} writes a key that another one writes`;
+    if (operation.kind !== 'get' && earlier[index] !== -1) {
+      return `operation ${index} writes a key that another one writes`;
     }
   }
   return undefined;

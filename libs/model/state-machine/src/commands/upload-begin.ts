@@ -8,14 +8,14 @@
  *   u16+key · conditions · u64 bytes of the value (0: not known yet)
  */
 import { invalidKey } from '../command-validity.ts';
-import { refusedBy } from '../conditions.ts';
+import { refusedByConditions } from '../conditions.ts';
 import { growthOf } from '../key-change.ts';
 import { UPLOAD_BYTES_MAX, uploadOutcome, uploadsFull } from '../uploads.ts';
-import { onKeyBytesMax, readConditions, readKey, writeConditions } from './wire-fields.ts';
+import { keyWriteBytesMax, readConditions, readKey, writeConditions } from './wire-fields.ts';
 import type { WriteType } from './write-type.ts';
-import type { OnKey } from './write.ts';
+import type { SingleKeyWrite } from './write.ts';
 
-export interface UploadBeginCommand extends OnKey {
+export interface UploadBeginCommand extends SingleKeyWrite {
   readonly kind: 'upload-begin';
   readonly idempotencyKey: undefined;
   readonly bytes: number;
@@ -24,7 +24,7 @@ export interface UploadBeginCommand extends OnKey {
 export const uploadBegin: WriteType<UploadBeginCommand> = {
   number: 14,
   level: () => 5,
-  bytesMax: ({ key, conditions }) => onKeyBytesMax(key, conditions),
+  bytesMax: ({ key, conditions }) => keyWriteBytesMax(key, conditions),
   encode(writer, { key, conditions, bytes }) {
     writer.bytes16(key);
     writeConditions(writer, conditions);
@@ -42,7 +42,7 @@ export const uploadBegin: WriteType<UploadBeginCommand> = {
   apply(keyspace, { namespace, key, conditions, bytes }) {
     const at = keyspace.touch(namespace, key);
     const refusal =
-      refusedBy(keyspace, conditions, at) ??
+      refusedByConditions(keyspace, conditions, at) ??
       keyspace.features.refuseGrowth(namespace, growthOf(at, bytes), 0);
     if (refusal !== undefined) return refusal;
     if (!keyspace.uploads.hasRoom(1, bytes)) return uploadsFull(keyspace);

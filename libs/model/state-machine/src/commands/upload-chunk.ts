@@ -6,7 +6,7 @@
  */
 import { chargeOf, CHUNK_BYTES_MAX, UPLOAD_CHUNKS_MAX } from '../upload-table.ts';
 import { uploadNotFound, uploadOutcome, uploadsFull } from '../uploads.ts';
-import { onKeyBytesMax } from './wire-fields.ts';
+import { keyWriteBytesMax } from './wire-fields.ts';
 import type { WriteType } from './write-type.ts';
 import type { Write } from './write.ts';
 
@@ -24,7 +24,7 @@ export interface UploadChunkCommand extends Write {
 export const uploadChunk: WriteType<UploadChunkCommand> = {
   number: 15,
   level: () => 5,
-  bytesMax: ({ bytes }) => onKeyBytesMax(NO_KEY, []) + bytes.length,
+  bytesMax: ({ bytes }) => keyWriteBytesMax(NO_KEY, []) + bytes.length,
   encode(writer, { upload, n, bytes }) {
     writer.u64(upload).u32(n).bytes32(bytes);
   },

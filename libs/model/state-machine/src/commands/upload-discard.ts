@@ -4,7 +4,7 @@
  *
  *   u64 upload
  */
-import { onKeyBytesMax } from './wire-fields.ts';
+import { keyWriteBytesMax } from './wire-fields.ts';
 import type { Write } from './write.ts';
 import type { WriteType } from './write-type.ts';
 
@@ -19,7 +19,7 @@ export interface UploadDiscardCommand extends Write {
 export const uploadDiscard: WriteType<UploadDiscardCommand> = {
   number: 17,
   level: () => 5,
-  bytesMax: () => onKeyBytesMax(NO_KEY, []),
+  bytesMax: () => keyWriteBytesMax(NO_KEY, []),
   encode: (writer, { upload }) => void writer.u64(upload),
   decode(reader, { principal, namespace }) {
     const write = { namespace, principal, idempotencyKey: undefined, digest: 0 };

@@ -37,7 +37,7 @@ const ConditionKind = {
   exists: 4,
   absent: 5,
 } as const;
-const MoreFlag = { keepsTtl: 1, contentEncoding: 2, lease: 4, restored: 8 } as const;
+const ExtraFlag = { keepsTtl: 1, contentEncoding: 2, lease: 4, restored: 8 } as const;
 
 const KEY_BYTES_MAX = 1024;
 const RESTORED_BYTES = 32;
@@ -47,11 +47,11 @@ const TAG_BYTES_MAX = 1 + 64 + 2 + 256;
 const COMMON_BYTES_MAX = 600;
 const NONE = new Uint8Array(0);
 
-export function writeOnce(writer: ByteWriter, idempotencyKey: string | undefined): void {
+export function writeIdempotencyKey(writer: ByteWriter, idempotencyKey: string | undefined): void {
   writer.bytes8(idempotencyKey === undefined ? NONE : encodeUtf8(idempotencyKey));
 }
 
-export function readOnce(reader: ByteReader): string | undefined {
+export function readIdempotencyKey(reader: ByteReader): string | undefined {
   const length = reader.u8();
   return length === 0 ? undefined : decodeUtf8(reader.raw(length));
 }
@@ -127,7 +127,7 @@ function readRevisions(reader: ByteReader): Revision[] {
 }
 
 /** Upper bound for the size of a write without its content. */
-export function onKeyBytesMax(key: Uint8Array, conditions: readonly Condition[]): number {
+export function keyWriteBytesMax(key: Uint8Array, conditions: readonly Condition[]): number {
   let bytes = COMMON_BYTES_MAX + key.length;
   for (const condition of conditions) {
     if ('revisions' in condition) bytes += 3 + 8 * condition.revisions.length;
@@ -180,12 +180,12 @@ export function contentLevel({ ttlMs, contentEncoding, lease, restored }: Conten
   return ttlMs === 'keep' || contentEncoding !== undefined ? 2 : 1;
 }
 
-export function writeMore(writer: ByteWriter, content: Content): void {
+export function writeExtras(writer: ByteWriter, content: Content): void {
   const { ttlMs, contentEncoding, lease, restored } = content;
-  const keeps = ttlMs === 'keep' ? MoreFlag.keepsTtl : 0;
-  const leased = lease === undefined ? 0 : MoreFlag.lease;
-  const encoded = contentEncoding === undefined ? 0 : MoreFlag.contentEncoding;
-  writer.u8(keeps | leased | encoded | (restored === undefined ? 0 : MoreFlag.restored));
+  const keeps = ttlMs === 'keep' ? ExtraFlag.keepsTtl : 0;
+  const leased = lease === undefined ? 0 : ExtraFlag.lease;
+  const encoded = contentEncoding === undefined ? 0 : ExtraFlag.contentEncoding;
+  writer.u8(keeps | leased | encoded | (restored === undefined ? 0 : ExtraFlag.restored));
   if (contentEncoding !== undefined) writer.bytes8(encodeName(contentEncoding));
   if (lease !== undefined) writer.u64(lease);
   if (restored === undefined) return;
@@ -194,22 +194,24 @@ export function writeMore(writer: ByteWriter, content: Content): void {
 }
 
 /** Reads the extras, and adds them to `content`. */
-export function readMore(reader: ByteReader, content: Content, level: number): Content {
+export function readExtras(reader: ByteReader, content: Content, level: number): Content {
   const flags = reader.u8();
   if (flags === 0) return content;
-  if (flags > moreFlagsMax(level)) throw new DecodeError('unknown flags of a content');
-  const keeps = (flags & MoreFlag.keepsTtl) !== 0;
+  if (flags > extraFlagsMax(level)) throw new DecodeError('unknown flags of a content');
+  const keeps = (flags & ExtraFlag.keepsTtl) !== 0;
   if (keeps && content.ttlMs !== undefined)
     throw new DecodeError('a time to live that stays and one that does not');
   const ttlMs = keeps ? 'keep' : content.ttlMs;
-  const contentEncoding = (flags & MoreFlag.contentEncoding) === 0 ? undefined : reader.name8();
-  const lease = (flags & MoreFlag.lease) === 0 ? undefined : reader.u64();
+  const contentEncoding = (flags & ExtraFlag.contentEncoding) === 0 ? undefined : reader.name8();
+  const lease = (flags & ExtraFlag.lease) === 0 ? undefined : reader.u64();
   const { value, contentType, tags } = content;
-  const more = { value, contentType, tags, ttlMs, contentEncoding, lease };
-  return (flags & MoreFlag.restored) === 0 ? more : { ...more, restored: readRestored(reader) };
+  const withExtras = { value, contentType, tags, ttlMs, contentEncoding, lease };
+  return (flags & ExtraFlag.restored) === 0
+    ? withExtras
+    : { ...withExtras, restored: readRestored(reader) };
 }
 
-function moreFlagsMax(level: number): number {
+function extraFlagsMax(level: number): number {
   if (level >= RESTORED_METADATA_LEVEL) return 15;
   return level < 3 ? 3 : 7;
 }

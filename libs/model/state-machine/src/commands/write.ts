@@ -45,7 +45,7 @@ export interface Write {
 }
 
 /** A write of one key. */
-export interface OnKey extends Write {
+export interface SingleKeyWrite extends Write {
   /** 1..1024 bytes. */
   readonly key: Uint8Array;
   readonly conditions: readonly Condition[];

@@ -19,7 +19,7 @@ import {
   revision,
   type Revision,
 } from '@kvstore/std';
-import { onKeyBytesMax } from '../commands/wire-fields.ts';
+import { keyWriteBytesMax } from '../commands/wire-fields.ts';
 import type { WriteType } from '../commands/write-type.ts';
 import type { Write } from '../commands/write.ts';
 import { REGION_CHECKS_LEVEL } from '../feature-level.ts';
@@ -71,7 +71,7 @@ export const activeActive: WriteType<ActiveActiveCommand> = {
   number: 27,
   level: ({ action }) => (action.kind === 'offer' ? REGION_CHECKS_LEVEL : ACTIVE_LEVEL),
   bytesMax: ({ action }) =>
-    onKeyBytesMax(FIELDS_MAX, []) +
+    keyWriteBytesMax(FIELDS_MAX, []) +
     (action.kind === 'merge' ? action.part.length : PROBLEM_BYTES_MAX),
   encode: (writer, { action }) => writeAction(writer, action),
   decode: (reader, origin) => ({

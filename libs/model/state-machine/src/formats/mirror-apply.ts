@@ -4,7 +4,7 @@
  *
  *   u64 turn · u64 step · u32+items
  */
-import { onKeyBytesMax } from '../commands/wire-fields.ts';
+import { keyWriteBytesMax } from '../commands/wire-fields.ts';
 import type { WriteType } from '../commands/write-type.ts';
 import type { Write } from '../commands/write.ts';
 import { MIRRORS_LEVEL } from './mirror-state.ts';
@@ -23,7 +23,7 @@ const LONGEST_KEY = new Uint8Array(1_024);
 export const mirrorApply: WriteType<MirrorApplyCommand> = {
   number: 21,
   level: () => MIRRORS_LEVEL,
-  bytesMax: ({ items }) => onKeyBytesMax(LONGEST_KEY, []) + items.length,
+  bytesMax: ({ items }) => keyWriteBytesMax(LONGEST_KEY, []) + items.length,
   encode: (writer, { turn, step, items }) => void writer.u64(turn).u64(step).bytes32(items),
   decode: (reader, origin) => ({
     kind: 'mirror-apply',

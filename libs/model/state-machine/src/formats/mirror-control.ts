@@ -20,7 +20,7 @@ import {
   type Revision,
 } from '@kvstore/std';
 import { isNamespace } from '../command-validity.ts';
-import { onKeyBytesMax } from '../commands/wire-fields.ts';
+import { keyWriteBytesMax } from '../commands/wire-fields.ts';
 import type { WriteType } from '../commands/write-type.ts';
 import type { Write } from '../commands/write.ts';
 import { REGION_CHECKS_LEVEL } from '../feature-level.ts';
@@ -84,7 +84,7 @@ const FIELDS_MAX = new Uint8Array(PREFIX_BYTES_MAX + 600);
 export const mirrorControl: WriteType<MirrorControlCommand> = {
   number: 22,
   level: ({ action }) => (action.kind === 'advance' ? REGION_CHECKS_LEVEL : MIRRORS_LEVEL),
-  bytesMax: () => onKeyBytesMax(FIELDS_MAX, []),
+  bytesMax: () => keyWriteBytesMax(FIELDS_MAX, []),
   encode: (writer, { action }) => writeAction(writer, action),
   decode: (reader, origin) => ({
     kind: 'mirror-control',

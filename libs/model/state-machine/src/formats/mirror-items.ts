@@ -33,9 +33,9 @@ import type { Content } from '../commands/content.ts';
 import {
   readContent,
   readKey,
-  readMore,
+  readExtras,
   writeContent,
-  writeMore,
+  writeExtras,
 } from '../commands/wire-fields.ts';
 import { type DefinitionId, readDefinitionId, writeDefinitionId } from '../definition-table.ts';
 import type { UserKey } from '../ordered-keys.ts';
@@ -121,7 +121,7 @@ export function writeMirrorItem(writer: ByteWriter, item: MirrorItem): void {
       const { value, contentType, tags, contentEncoding, expiresAt } = item.content;
       const content = { value, contentType, tags, contentEncoding, ttlMs: expiresAt };
       writeContent(writer.bytes8(encodeName(item.namespace)).bytes16(item.key), content);
-      writeMore(writer, content);
+      writeExtras(writer, content);
       if (item.kind !== 'put') writer.u64(item.bytes).u32(item.checksum);
       if (item.kind === 'put-upload') writer.u64(item.upload);
       return;
@@ -213,7 +213,7 @@ function readItem(reader: ByteReader): MirrorItem {
 }
 
 function readMirrored(reader: ByteReader): MirroredContent {
-  const content = readMore(reader, readContent(reader), MIRRORS_LEVEL);
+  const content = readExtras(reader, readContent(reader), MIRRORS_LEVEL);
   const { value, contentType, tags, contentEncoding, ttlMs: expiresAt, lease } = content;
   if (expiresAt === 'keep' || lease !== undefined) throw new DecodeError('a mirrored lease');
   return { value, contentType, tags, contentEncoding, expiresAt };

@@ -14,7 +14,7 @@ import { type ByteReader, type ByteWriter, DecodeError } from '@kvstore/std';
 import { readInteger, readKey, writeInteger } from '../commands/wire-fields.ts';
 import { RELATIONS } from '../compare.ts';
 import { type UploadReader, writeUploaded } from '../uploaded-values.ts';
-import { readWideId, someId, writeWideId } from '../wide-ids.ts';
+import { readWideId, nonZeroId, writeWideId } from '../wide-ids.ts';
 import {
   type Branch,
   NestedLimits,
@@ -113,7 +113,7 @@ function readPut(reader: ByteReader, uploads: UploadReader): NestedPut {
   const put: NestedPut = {
     kind: 'put',
     key,
-    lease: (flags & PutFlag.lease) === 0 ? 0n : someId(readWideId(reader)),
+    lease: (flags & PutFlag.lease) === 0 ? 0n : nonZeroId(readWideId(reader)),
     value: reader.bytes32(),
     keepsValue: (flags & PutFlag.keepsValue) !== 0,
     keepsLease: (flags & PutFlag.keepsLease) !== 0,

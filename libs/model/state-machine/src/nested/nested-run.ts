@@ -5,7 +5,7 @@
 import { compareBytes, type Revision } from '@kvstore/std';
 import {
   growthOf,
-  type KeyAtHand,
+  type LoadedKey,
   type KeyChange,
   type KeyChanges,
   type NewValue,
@@ -40,7 +40,7 @@ const CONTENT_TYPE = 'application/octet-stream';
 const NOT_LOOKED_UP = { live: undefined, stored: undefined, recordBytes: 0, derived: undefined };
 
 interface PutStep {
-  readonly at: KeyAtHand;
+  readonly at: LoadedKey;
   readonly lease: number | undefined;
   readonly ttlMs: 'keep' | undefined;
   readonly keepsValue: boolean;
@@ -177,7 +177,7 @@ export class NestedRun {
     return this.#refusalOfScanLimit();
   }
 
-  *#liveKeysOf(span: Span): Iterable<KeyAtHand> {
+  *#liveKeysOf(span: Span): Iterable<LoadedKey> {
     if (span.end === undefined) {
       const at = this.#keyspace.touch(this.#namespace, span.key);
       if (at.live !== undefined) yield at;
@@ -188,7 +188,7 @@ export class NestedRun {
     }
   }
 
-  #planDelete(keys: Uint8Array[], at: KeyAtHand): Rejected | undefined {
+  #planDelete(keys: Uint8Array[], at: LoadedKey): Rejected | undefined {
     const keyspace = this.#keyspace;
     if (this.#deletedKeys !== undefined) {
       const text = String.fromCharCode(...at.key);
@@ -235,7 +235,7 @@ export class NestedRun {
     for (const { kind } of this.#path) {
       if (kind === 'put') {
         const { at, lease, ttlMs, content } = this.#puts[puts++] as PutStep;
-        if (content === undefined) keyspace.setEnd(at, ttlMs, lease);
+        if (content === undefined) keyspace.setExpiry(at, ttlMs, lease);
         else keyspace.put(at, content);
       } else if (kind === 'delete') {
         for (const key of this.#deletes[deletes++] as DeleteStep) {

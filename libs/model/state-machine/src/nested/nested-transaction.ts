@@ -8,7 +8,12 @@
  *   idempotency key · uploads (`uploaded-values.ts`) · branch (`branch-codec.ts`)
  */
 import { invalidKey } from '../command-validity.ts';
-import { digestOf, onKeyBytesMax, readOnce, writeOnce } from '../commands/wire-fields.ts';
+import {
+  digestOf,
+  keyWriteBytesMax,
+  readIdempotencyKey,
+  writeIdempotencyKey,
+} from '../commands/wire-fields.ts';
 import type { WriteType } from '../commands/write-type.ts';
 import type { Write } from '../commands/write.ts';
 import { NESTED_TRANSACTIONS_LEVEL } from '../feature-level.ts';
@@ -37,7 +42,7 @@ export const nestedTransaction: WriteType<NestedTransactionCommand> = {
   bytesMax(request) {
     const { compares, leaves, branches } = partsOf(request);
     let bytes =
-      onKeyBytesMax(NO_KEY, []) + PART_BYTES * (1 + compares.length + leaves.length + branches);
+      keyWriteBytesMax(NO_KEY, []) + PART_BYTES * (1 + compares.length + leaves.length + branches);
     for (const { key, end = NO_KEY, operand } of compares) {
       bytes += key.length + end.length + (typeof operand === 'object' ? operand.length : 0);
     }
@@ -49,12 +54,12 @@ export const nestedTransaction: WriteType<NestedTransactionCommand> = {
     return bytes;
   },
   encode(writer, request) {
-    writeOnce(writer, request.idempotencyKey);
+    writeIdempotencyKey(writer, request.idempotencyKey);
     writeUploadIds(writer, uploadsOf(partsOf(request).leaves));
     writeBranch(writer, request);
   },
   decode(reader, { principal, namespace }) {
-    const idempotencyKey = readOnce(reader);
+    const idempotencyKey = readIdempotencyKey(reader);
     const uploads = new UploadReader(reader);
     const start = reader.offset;
     const { compares, success, failure } = readBranch(reader, uploads);

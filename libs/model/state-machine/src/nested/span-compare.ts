@@ -2,7 +2,7 @@
  * Evaluates a comparison of a nested transaction for one key. It differs from `holds` only in
  * comparing leases by their wide (64-bit etcd) ids.
  */
-import { type ComparedKey, fits, holds } from '../compare.ts';
+import { type ComparedKey, satisfiesRelation, holds } from '../compare.ts';
 import { wideLeaseId } from '../wide-ids.ts';
 import type { SpanCompare } from './branch.ts';
 
@@ -16,5 +16,5 @@ export function spanCompareHolds(
   valueOf: (length: number) => Uint8Array,
 ): boolean {
   if (compare.target !== 'lease') return holds(compare, subject, valueOf);
-  return fits(compare.relation, Number(wideLeaseId(subject ?? {}) - compare.operand));
+  return satisfiesRelation(compare.relation, Number(wideLeaseId(subject ?? {}) - compare.operand));
 }

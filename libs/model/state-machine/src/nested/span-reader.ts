@@ -13,8 +13,8 @@ import { NestedLimits, type Span, type SpanCompare } from './branch.ts';
 import { spanCompareHolds } from './span-compare.ts';
 
 /** Reading this many bytes counts as scanning one more key. */
-const BYTES_PER_LOOK = 4_096;
-const NOTHING = new Uint8Array(0);
+const BYTES_PER_SCANNED_KEY = 4_096;
+const EMPTY = new Uint8Array(0);
 
 interface LiveKey {
   readonly key: Uint8Array;
@@ -25,7 +25,7 @@ interface LiveKey {
 export class SpanReader {
   readonly #keyspace: Keyspace;
   readonly #namespace: string;
-  #looksLeft: number = NestedLimits.looksMax;
+  #scanBudget: number = NestedLimits.looksMax;
 
   constructor(keyspace: Keyspace, namespace: string) {
     this.#keyspace = keyspace;
@@ -34,7 +34,7 @@ export class SpanReader {
 
   /** Whether the limit is exceeded. All later results are incomplete. */
   get isSpent(): boolean {
-    return this.#looksLeft < 0;
+    return this.#scanBudget < 0;
   }
 
   holds(compare: SpanCompare): boolean {
@@ -42,7 +42,7 @@ export class SpanReader {
       const at = this.#keyspace.touch(this.#namespace, compare.key);
       const { live, stored } = at;
       const isNumber = compare.target !== 'value' && compare.target !== 'lease';
-      if (live === undefined || isNumber) return spanCompareHolds(compare, live, () => NOTHING);
+      if (live === undefined || isNumber) return spanCompareHolds(compare, live, () => EMPTY);
       return this.#holdsFor(compare, stored ? decodeRecord(stored) : this.#keyspace.recordOf(at));
     }
     let isEmpty = true;
@@ -50,11 +50,11 @@ export class SpanReader {
       if (!this.#holdsFor(compare, decodeRecord(record))) return false;
       isEmpty = false;
     }
-    return !isEmpty || spanCompareHolds(compare, undefined, () => NOTHING);
+    return !isEmpty || spanCompareHolds(compare, undefined, () => EMPTY);
   }
 
   /** Yields the unexpired keys of a range. The store must not be written during the iteration. */
-  *liveKeys({ key: from, end = NOTHING }: Span): Iterable<LiveKey> {
+  *liveKeys({ key: from, end = EMPTY }: Span): Iterable<LiveKey> {
     const to = end.length === 0 ? undefined : end;
     if (this.isSpent || (to !== undefined && compareBytes(from, to) >= 0)) return;
     for (const { key, isLive, record } of this.#keyspace.storedKeys(this.#namespace, from, to)) {
@@ -76,6 +76,6 @@ export class SpanReader {
   }
 
   #spend(bytes: number): void {
-    this.#looksLeft -= 1 + Math.floor(bytes / BYTES_PER_LOOK);
+    this.#scanBudget -= 1 + Math.floor(bytes / BYTES_PER_SCANNED_KEY);
   }
 }

@@ -35,7 +35,7 @@ interface Counted {
 
 export class CountCache {
   readonly #store: OrderedStore;
-  #blocks = [unknownFrom(new Uint8Array(0))];
+  #blocks = [uncountedBlock(new Uint8Array(0))];
   #bytes = 0;
 
   constructor(store: OrderedStore) {
@@ -44,24 +44,24 @@ export class CountCache {
 
   /** Called when a key is created or removed. */
   invalidate(versionKey: Uint8Array): void {
-    if (this.#bytes > 0) (this.#blocks[this.#placeOf(versionKey)] as Block).since = Infinity;
+    if (this.#bytes > 0) (this.#blocks[this.#blockIndexOf(versionKey)] as Block).since = Infinity;
   }
 
   /** Counts the live keys between two version keys. A key that has expired counts until it is removed. */
   count(from: Uint8Array, to: Uint8Array, revision: Revision, slice: Slice): Counted {
     if (compareBytes(from, to) >= 0) return { count: 0, ahead: undefined };
     if (this.#bytes > BYTES_MAX)
-      [this.#blocks, this.#bytes] = [[unknownFrom(new Uint8Array(0))], 0];
+      [this.#blocks, this.#bytes] = [[uncountedBlock(new Uint8Array(0))], 0];
     const blocks = this.#blocks;
     let count = 0;
-    const first = this.#placeOf(from);
-    for (let place = first, last = this.#placeOf(to); place <= last; place++) {
-      const block = blocks[place] as Block;
-      const start = place === first && compareBytes(from, block.from) > 0 ? from : block.from;
-      if (place < last && start === block.from && block.since <= revision) count += block.count;
+    const first = this.#blockIndexOf(from);
+    for (let index = first, last = this.#blockIndexOf(to); index <= last; index++) {
+      const block = blocks[index] as Block;
+      const start = index === first && compareBytes(from, block.from) > 0 ? from : block.from;
+      if (index < last && start === block.from && block.since <= revision) count += block.count;
       else if (compareBytes(start, to) < 0) {
         const { length } = blocks;
-        const end = place < last ? (blocks[place + 1] as Block).from : to;
+        const end = index < last ? (blocks[index + 1] as Block).from : to;
         const part = this.#walk(block, { from: start, to: end, reverse: false }, revision, slice);
         last += blocks.length - length;
         count += part.count;
@@ -84,13 +84,13 @@ export class CountCache {
       if (ahead !== undefined) {
         if (keys < BLOCK_KEYS) return { count, ahead };
         setRevision(ahead, ABOVE_ALL);
-        this.#cutAt(ahead);
+        this.#splitAt(ahead);
       }
       if (bounds.from === block.from && newest <= revision) {
         // Split here, because the same upper bound is likely to be queried again. Skip empty
         // blocks, so that they do not pile up.
-        if (ahead === undefined && keys > 0) this.#cutAt(bounds.to);
-        const next = this.#blocks[this.#placeOf(block.from) + 1];
+        if (ahead === undefined && keys > 0) this.#splitAt(bounds.to);
+        const next = this.#blocks[this.#blockIndexOf(block.from) + 1];
         const isWhole = next !== undefined && compareBytes(next.from, bounds.to) <= 0;
         if (isWhole) [block.count, block.since] = [count, revision];
       }
@@ -101,17 +101,17 @@ export class CountCache {
   }
 
   /** Splits a block so that a new one begins at `versionKey`. */
-  #cutAt(versionKey: Uint8Array): void {
-    const place = this.#placeOf(versionKey);
-    const before = this.#blocks[place] as Block;
+  #splitAt(versionKey: Uint8Array): void {
+    const index = this.#blockIndexOf(versionKey);
+    const before = this.#blocks[index] as Block;
     if (compareBytes(before.from, versionKey) === 0) return;
-    const block = unknownFrom(versionKey.slice());
+    const block = uncountedBlock(versionKey.slice());
     before.since = Infinity;
-    this.#blocks.splice(place + 1, 0, block);
+    this.#blocks.splice(index + 1, 0, block);
     this.#bytes += BLOCK_BYTES + versionKey.length;
   }
 
-  #placeOf(versionKey: Uint8Array): number {
+  #blockIndexOf(versionKey: Uint8Array): number {
     let [low, high] = [0, this.#blocks.length];
     while (high - low > 1) {
       const middle = (low + high) >>> 1;
@@ -122,6 +122,6 @@ export class CountCache {
   }
 }
 
-function unknownFrom(from: Uint8Array): Block {
+function uncountedBlock(from: Uint8Array): Block {
   return { from, count: 0, since: Infinity };
 }

@@ -8,7 +8,7 @@
  */
 import { compareBytes, type LogTimeMs, type Revision } from '@kvstore/std';
 import { isSameKey, revisionOf, setRevision, versionPrefixLength } from '../ordered-keys.ts';
-import type { OrderedStore, PairCursor, PlacedPair } from '../ordered-store.ts';
+import type { OrderedStore, PairCursor, PairView } from '../ordered-store.ts';
 import { isValueRecord, readExpiresAt } from '../stored-record.ts';
 import type { ReadPoint } from './read-point.ts';
 import type { Slice } from './slice.ts';
@@ -52,7 +52,7 @@ export class KeyWalk {
   readonly #bounds: WalkBounds;
   #cursor: PairCursor | undefined;
   /** The first pair of the next key. */
-  #ahead: PlacedPair | undefined;
+  #lookahead: PairView | undefined;
 
   constructor(store: OrderedStore, bounds: WalkBounds, at: ReadPoint, slice: Slice) {
     this.#store = store;
@@ -76,7 +76,7 @@ export class KeyWalk {
 
   /** A copy of a version key of the next key, live or not. Undefined at the end. */
   get ahead(): Uint8Array | undefined {
-    return this.#ahead?.key.slice(0, this.#ahead.keyLength);
+    return this.#lookahead?.key.slice(0, this.#lookahead.keyLength);
   }
 
   /**
@@ -90,9 +90,9 @@ export class KeyWalk {
 
   /** Moves to the next key, live or not. Returns false in the same cases as `next`. */
   nextStored(): boolean {
-    if (this.#ahead === undefined || this.#slice.isSpent) return false;
-    this.#takeKey(this.#ahead);
-    this.#pass(this.#ahead);
+    if (this.#lookahead === undefined || this.#slice.isSpent) return false;
+    this.#takeKey(this.#lookahead);
+    this.#consumeVersions(this.#lookahead);
     this.#slice.progress();
     this.isLive = this.#isLive();
     return true;
@@ -105,7 +105,11 @@ export class KeyWalk {
   count(): number {
     const isSimple = !this.#bounds.reverse && this.#logTime === undefined;
     let count = 0;
-    for (let pair = this.#ahead; pair !== undefined && !this.#slice.isSpent; pair = this.#ahead) {
+    for (
+      let pair = this.#lookahead;
+      pair !== undefined && !this.#slice.isSpent;
+      pair = this.#lookahead
+    ) {
       if (isSimple && revisionOf(pair.key, pair.keyLength) <= this.#revision) {
         if (isValueRecord(pair.bytes, pair.valueAt)) count += 1;
         this.#step(versionPrefixLength(pair.key, pair.keyLength));
@@ -128,7 +132,7 @@ export class KeyWalk {
     else this.#seek(versionKey, to);
   }
 
-  #takeKey({ key, keyLength }: PlacedPair): void {
+  #takeKey({ key, keyLength }: PairView): void {
     if (keyLength > this.key.length) this.key = new Uint8Array(2 * keyLength);
     const into = this.key;
     for (let at = 0; at < keyLength; at++) into[at] = key[at] as number;
@@ -140,16 +144,16 @@ export class KeyWalk {
    * Moves past all versions of the key whose first pair is `first`, and keeps the record that was
    * current at the read point.
    */
-  #pass(first: PlacedPair): void {
+  #consumeVersions(first: PairView): void {
     const { reverse } = this.#bounds;
-    let pair: PlacedPair | undefined = first;
-    let lacksRecord = false;
+    let pair: PairView | undefined = first;
+    let needsLookup = false;
     for (let steps = 0; steps < STEPS_MAX; steps++) {
       // Of the versions at or below the point, the newest comes first when ascending, and last
       // when descending.
       if (revisionOf(pair.key, pair.keyLength) <= this.#revision) {
-        lacksRecord = pair.isSeparated;
-        if (lacksRecord && !reverse) pair.load();
+        needsLookup = pair.isSeparated;
+        if (needsLookup && !reverse) pair.load();
         this.#takeRecord(pair.bytes, pair.valueAt, pair.valueLength);
         if (!reverse) {
           this.#step(versionPrefixLength(pair.key, pair.keyLength));
@@ -158,7 +162,7 @@ export class KeyWalk {
       }
       pair = this.#step(0);
       if (pair?.keyLength !== this.keyLength || !isSameKey(pair.key, this.key, this.keyLength)) {
-        if (lacksRecord) this.#lookUp();
+        if (needsLookup) this.#lookUp();
         return;
       }
     }
@@ -199,9 +203,9 @@ export class KeyWalk {
     this.#step(0);
   }
 
-  #step(sharing: number): PlacedPair | undefined {
-    this.#ahead = this.#cursor?.next(sharing);
-    if (this.#ahead !== undefined) this.#slice.spend(1);
-    return this.#ahead;
+  #step(skipPrefixLength: number): PairView | undefined {
+    this.#lookahead = this.#cursor?.next(skipPrefixLength);
+    if (this.#lookahead !== undefined) this.#slice.spend(1);
+    return this.#lookahead;
   }
 }

@@ -185,7 +185,7 @@ interface Results {
 }
 
 /** The result type of a query type. */
-export type ResultOf<Asked extends Query> = Results[Asked['kind']];
+export type ResultOf<Q extends Query> = Results[Q['kind']];
 
 const QueryKind = {
   range: 1,
@@ -416,24 +416,27 @@ function writeUnreadable(writer: ByteWriter, why: Unreadable): void {
 }
 
 /** Throws `DecodeError`. Byte strings are views. */
-export function decodeResult<Asked extends Query>(
-  kind: Asked['kind'],
+export function decodeResult<Q extends Query>(
+  kind: Q['kind'],
   bytes: Uint8Array,
-): ResultOf<Asked> | Unreadable {
+): ResultOf<Q> | Unreadable {
   const reader = new ByteReader(bytes);
   const result = readResult(kind, reader);
   reader.end();
-  return result as ResultOf<Asked> | Unreadable;
+  return result as ResultOf<Q> | Unreadable;
 }
 
-function readResult(asked: Query['kind'], reader: ByteReader): Results[Query['kind']] | Unreadable {
+function readResult(
+  queryKind: Query['kind'],
+  reader: ByteReader,
+): Results[Query['kind']] | Unreadable {
   const kind = reader.u8();
   if (kind === UnreadableKind.compacted) {
     return { kind: 'compacted', oldest: reader.u64() as Revision };
   }
   if (kind === UnreadableKind.future) return { kind: 'future' };
-  if (kind !== QueryKind[asked]) throw new DecodeError('the result of another query');
-  switch (asked) {
+  if (kind !== QueryKind[queryKind]) throw new DecodeError('the result of another query');
+  switch (queryKind) {
     case 'range':
       return new RangeResult(reader);
     case 'index':
@@ -469,6 +472,6 @@ function readResult(asked: Query['kind'], reader: ByteReader): Results[Query['ki
     case 'definitions':
       return readDefinitionsResult(reader);
     default:
-      return assertNever(asked);
+      return assertNever(queryKind);
   }
 }

@@ -55,7 +55,7 @@ export interface RangeQuery {
    * What is returned for each key: the whole entry, or its revision and version, or only the number
    * of keys. `attributes`: an entry with an empty value, and without content type and tags.
    */
-  readonly give: RangeGive;
+  readonly give: RangeProjection;
   /**
    * Keys that have the same bytes between `prefix` and the end of the next delimiter are returned
    * as one common prefix. If undefined or empty, every key is returned.
@@ -86,9 +86,9 @@ export interface RangeSource extends Source {
   readonly counts: CountCache;
 }
 
-export type RangeGive = 'entries' | 'keys' | 'count' | 'attributes';
+export type RangeProjection = 'entries' | 'keys' | 'count' | 'attributes';
 
-const GIVES: readonly RangeGive[] = ['entries', 'keys', 'count', 'attributes'];
+const PROJECTIONS: readonly RangeProjection[] = ['entries', 'keys', 'count', 'attributes'];
 /** The bytes that an item takes in addition to its key and record. */
 const ITEM_BYTES = 19;
 const COUNTS_REST = 0x80;
@@ -101,7 +101,7 @@ export function writeRangeQuery(writer: ByteWriter, query: RangeQuery): void {
     .bytes16(query.from)
     .bytes16(query.to ?? NONE)
     .u8(query.reverse ? 1 : 0)
-    .u8(GIVES.indexOf(query.give) | (query.countsRest === true ? COUNTS_REST : 0))
+    .u8(PROJECTIONS.indexOf(query.give) | (query.countsRest === true ? COUNTS_REST : 0))
     .bytes16(query.delimiter ?? NONE)
     .u32(query.limit)
     .u32(query.bytesMax);
@@ -118,7 +118,7 @@ export function readRangeQuery(reader: ByteReader): RangeQuery {
     from: reader.bytes16(),
     to: optional(reader.bytes16()),
     reverse: reader.flag(),
-    give: giveOf((give = reader.u8()) & ~COUNTS_REST),
+    give: projectionOf((give = reader.u8()) & ~COUNTS_REST),
     delimiter: optional(reader.bytes16()),
     limit: reader.u32(),
     bytesMax: reader.u32(),
@@ -128,8 +128,8 @@ export function readRangeQuery(reader: ByteReader): RangeQuery {
   return (give & COUNTS_REST) === 0 ? query : { ...query, countsRest: true };
 }
 
-function giveOf(place: number): RangeGive {
-  const give = GIVES[place];
+function projectionOf(place: number): RangeProjection {
+  const give = PROJECTIONS[place];
   if (give === undefined)
     throw new DecodeError('a range gives entries, keys, attributes or a count');
   return give;
@@ -152,8 +152,8 @@ export function runRange(
     // If no key has expired, drop the log time from the read point. Counting then skips the expiry
     // checks, on later pages too.
     const counts = query.give === 'count' || query.countsRest === true;
-    const isTimeless = counts && query.at === undefined && !mayHaveExpired(source);
-    const point = isTimeless ? { revision: at.revision, logTime: undefined } : at;
+    const skipsExpiry = counts && query.at === undefined && !mayHaveExpired(source);
+    const point = skipsExpiry ? { revision: at.revision, logTime: undefined } : at;
     new RangePage(query, writer, point).fill(source, new Slice(isTimeUp));
     return;
   }

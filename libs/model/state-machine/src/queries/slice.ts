@@ -6,12 +6,12 @@
 /** Versions that one page may examine. */
 const VERSIONS_MAX = 10_000;
 /** The number of versions examined between clock checks. */
-const VERSIONS_PER_LOOK = 64;
+const VERSIONS_PER_CLOCK_CHECK = 64;
 
 export class Slice {
   readonly #isTimeUp: () => boolean;
   #versionsLeft: number;
-  #looksLeft = VERSIONS_PER_LOOK;
+  #untilClockCheck = VERSIONS_PER_CLOCK_CHECK;
   #hasProgress = false;
   #isSpent = false;
 
@@ -33,10 +33,10 @@ export class Slice {
   /** Counts examined versions, or other work that takes as long. */
   spend(versions: number): void {
     this.#versionsLeft -= versions;
-    this.#looksLeft -= versions;
+    this.#untilClockCheck -= versions;
     if (this.#versionsLeft <= 0) this.#isSpent = true;
-    if (this.#looksLeft > 0) return;
-    this.#looksLeft = VERSIONS_PER_LOOK;
+    if (this.#untilClockCheck > 0) return;
+    this.#untilClockCheck = VERSIONS_PER_CLOCK_CHECK;
     this.#isSpent ||= this.#isTimeUp();
   }
 }

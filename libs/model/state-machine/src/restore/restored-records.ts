@@ -22,13 +22,7 @@ import {
   type Revision,
 } from '@kvstore/std';
 import { RESET_BY_RESTORE_KEY, RESTORED_KEY, revisionOf, Space } from '../ordered-keys.ts';
-import type {
-  KeyBounds,
-  KeyValue,
-  OrderedStore,
-  PairCursor,
-  PlacedPair,
-} from '../ordered-store.ts';
+import type { KeyBounds, KeyValue, OrderedStore, PairCursor, PairView } from '../ordered-store.ts';
 import { Slab } from '../slab.ts';
 import { asCreatedAt, isValueRecord, readModRevision } from '../stored-record.ts';
 
@@ -130,7 +124,7 @@ class RestoredRecords implements OrderedStore {
 }
 
 /** For a version from before the restore, the cursor returns itself as the pair. */
-class RestoredCursor implements PairCursor, PlacedPair {
+class RestoredCursor implements PairCursor, PairView {
   key: Uint8Array = NOTHING;
   keyLength = 0;
   bytes: Uint8Array = NOTHING;
@@ -139,31 +133,31 @@ class RestoredCursor implements PairCursor, PlacedPair {
   isSeparated = false;
   readonly #cursor: PairCursor;
   readonly #records: RestoredRecords;
-  #stored: PlacedPair | undefined;
+  #stored: PairView | undefined;
 
   constructor(cursor: PairCursor, records: RestoredRecords) {
     this.#cursor = cursor;
     this.#records = records;
   }
 
-  next(sharing: number): PlacedPair | undefined {
+  next(sharing: number): PairView | undefined {
     const pair = (this.#stored = this.#cursor.next(sharing));
     if (pair === undefined || !this.#records.isOld(pair.key, pair.keyLength)) return pair;
-    this.#show(pair);
+    this.#setCurrent(pair);
     return this;
   }
 
   load(): void {
     if (this.#stored?.isSeparated !== true) return;
     this.#stored.load();
-    this.#show(this.#stored);
+    this.#setCurrent(this.#stored);
   }
 
   close(): void {
     this.#cursor.close();
   }
 
-  #show({ key, keyLength, bytes, valueAt, valueLength, isSeparated }: PlacedPair): void {
+  #setCurrent({ key, keyLength, bytes, valueAt, valueLength, isSeparated }: PairView): void {
     const stored = bytes.subarray(valueAt, valueAt + valueLength);
     this.key = key;
     this.keyLength = keyLength;

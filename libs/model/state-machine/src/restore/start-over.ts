@@ -12,7 +12,7 @@ import { assert, logIndex, type LogTimeMs, type Revision } from '@kvstore/std';
 import type { ApplyFeature } from '../apply-feature.ts';
 import { decodeDefinition } from '../definition-table.ts';
 import { ExpiryIndex } from '../expiry-index.ts';
-import { decodeExpiryKey, ExpiryKind, ExpiryOf } from '../expiry-keys.ts';
+import { decodeExpiryKey, ExpiryKind, ExpiryTable } from '../expiry-keys.ts';
 import { FEATURE_LEVEL } from '../feature-level.ts';
 import { readU64 } from '../fixed-fields.ts';
 import { Keyspace } from '../keyspace.ts';
@@ -55,7 +55,7 @@ export function* startOver(
 ): Generator<void, StartedOver, void> {
   const state = SystemState.load(store);
   const expiry = new ExpiryIndex(store);
-  const leases = new LeaseTable(store, state, new ExpiryIndex(store, ExpiryOf.leases));
+  const leases = new LeaseTable(store, state, new ExpiryIndex(store, ExpiryTable.leases));
   const keyspace = new Keyspace(store, state, expiry, leases, (own) =>
     openFeatures(features, own, store, state),
   );

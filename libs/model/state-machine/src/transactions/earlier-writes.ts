@@ -1,7 +1,7 @@
 /** Finds the operations of a transaction whose key an earlier operation writes. */
 import { compareBytes } from '@kvstore/std';
 
-interface OnKey {
+interface KeyedOperation {
   readonly kind: string;
   readonly key: Uint8Array;
 }
@@ -10,11 +10,11 @@ interface OnKey {
 const PAIRWISE_MAX = 16;
 
 /** Returns, for each operation, the index of the first earlier operation that writes the same key, or -1. */
-export function earlierWrites(operations: readonly OnKey[]): readonly number[] {
+export function earlierWrites(operations: readonly KeyedOperation[]): readonly number[] {
   if (operations.length > PAIRWISE_MAX) return bySorting(operations);
   return operations.map(({ key }, place) => {
     for (let before = 0; before < place; before++) {
-      const other = operations[before] as OnKey;
+      const other = operations[before] as KeyedOperation;
       if (other.kind !== 'get' && isSame(other.key, key)) return before;
     }
     return -1;
@@ -22,7 +22,7 @@ export function earlierWrites(operations: readonly OnKey[]): readonly number[] {
 }
 
 /** The sort is stable, so the operations of one key stay in their order. */
-function bySorting(operations: readonly OnKey[]): readonly number[] {
+function bySorting(operations: readonly KeyedOperation[]): readonly number[] {
   const earlier = operations.map(() => -1);
   const sorted = [...operations.entries()].sort((a, b) => compareBytes(a[1].key, b[1].key));
   let written: { readonly place: number; readonly key: Uint8Array } | undefined;

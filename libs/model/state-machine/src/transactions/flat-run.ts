@@ -5,7 +5,7 @@
 import { encodeUtf8, type Revision } from '@kvstore/std';
 import type { Content } from '../commands/content.ts';
 import { type Compare, holds } from '../compare.ts';
-import type { KeyAtHand, NewValue } from '../key-change.ts';
+import type { LoadedKey, NewValue } from '../key-change.ts';
 import type { Keyspace } from '../keyspace.ts';
 import {
   type FailedCompare,
@@ -35,8 +35,8 @@ export function runFlatTransaction(
   const failed = failedCompares(keyspace, namespace, compares);
   const succeeded = failed.length === 0;
   const operations = succeeded ? success : failure;
-  const named = uploadsOf(success, failure);
-  const uploads = named && new UploadedValues(keyspace, namespace, named);
+  const referencedUploads = uploadsOf(success, failure);
+  const uploads = referencedUploads && new UploadedValues(keyspace, namespace, referencedUploads);
   // Look up all keys first: an expired key is removed here, with its own revision before that of
   // the transaction.
   const steps = operations.map((operation) => stepOf(keyspace, namespace, operation));
@@ -71,7 +71,7 @@ function failedCompares(
 /** An operation whose key was looked up. */
 interface Step {
   readonly operation: Operation;
-  readonly at: KeyAtHand;
+  readonly at: LoadedKey;
   readonly lease: number | undefined;
   readonly isRead: boolean;
   /** The record that a get has found before the transaction, if it is small. */

@@ -11,10 +11,10 @@ import {
   readContent,
   readInteger,
   readKey,
-  readMore,
+  readExtras,
   writeContent,
   writeInteger,
-  writeMore,
+  writeExtras,
 } from '../commands/wire-fields.ts';
 import { TRANSACTION_UPLOADS_LEVEL, PATCH_LEVEL } from '../feature-level.ts';
 import { STAMPS_LEVEL } from '../stamps.ts';
@@ -51,7 +51,7 @@ function writeOperation(writer: ByteWriter, operation: Operation): void {
   writer.u8(numberOf(operation)).bytes16(operation.key);
   if (operation.kind === 'put') {
     writeContent(writer, operation);
-    writeMore(writer, operation);
+    writeExtras(writer, operation);
     if (operation.uploaded !== undefined) writeUploaded(writer, operation.uploaded);
   } else if (operation.kind === 'add') {
     writeInteger(writer, operation.by);
@@ -74,10 +74,10 @@ export function readOperation(
   const kind = reader.u8();
   const key = readKey(reader);
   if (kind === OperationKind.stampedPut && level >= STAMPS_LEVEL) {
-    return { kind: 'put', key, ...readMore(reader, readContent(reader), level), isStamped: true };
+    return { kind: 'put', key, ...readExtras(reader, readContent(reader), level), isStamped: true };
   }
   if (kind === OperationKind.uploadedPut && uploads !== undefined) {
-    const content = readMore(reader, readContent(reader), level);
+    const content = readExtras(reader, readContent(reader), level);
     return { kind: 'put', key, ...content, uploaded: uploads.next() };
   }
   if (kind === OperationKind.expiringAdd && level >= PATCH_LEVEL) {
@@ -85,7 +85,7 @@ export function readOperation(
   }
   switch (kind) {
     case OperationKind.put:
-      return putOperation(key, readMore(reader, readContent(reader), level));
+      return putOperation(key, readExtras(reader, readContent(reader), level));
     case OperationKind.delete:
       return { kind: 'delete', key };
     case OperationKind.get:

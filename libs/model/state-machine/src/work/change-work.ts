@@ -1,5 +1,5 @@
 /** Predicts the work (the cost in bytes, see `prices.ts`) of changing a key, before anything is written. */
-import type { KeyAtHand, NewValue } from '../key-change.ts';
+import type { LoadedKey, NewValue } from '../key-change.ts';
 import type { KeyspaceHooks } from '../keyspace-hooks.ts';
 import { pairWork, readWork, valueWork } from './prices.ts';
 
@@ -13,29 +13,30 @@ const PAIRS_PER_CHANGE = 2;
 /** The work of storing `content`, or of deleting the key if that is undefined. */
 export function changeWork(
   keyspace: WithFeatures,
-  at: KeyAtHand,
+  at: LoadedKey,
   content: NewValue | undefined,
 ): number {
   const derived = at.derived && keyspace.features.derivedWork(at, content);
-  const getsEnd = (content?.ttlMs ?? content?.lease ?? content?.restored?.expiresAt) !== undefined;
-  return pairsWork(keyspace, at, getsEnd) + (content ? valueWork(content) : 0) + (derived ?? 0);
+  const getsExpiry =
+    (content?.ttlMs ?? content?.lease ?? content?.restored?.expiresAt) !== undefined;
+  return pairsWork(keyspace, at, getsExpiry) + (content ? valueWork(content) : 0) + (derived ?? 0);
 }
 
 /** The work of a new version that keeps the value: the record is copied. */
-export function copyWork(keyspace: WithFeatures, at: KeyAtHand): number {
+export function copyWork(keyspace: WithFeatures, at: LoadedKey): number {
   return pairsWork(keyspace, at, true) + at.recordBytes;
 }
 
 /** The work that a key adds to removing its lease. Without `content`, the key keeps its value. */
-export function leasedWork(keyspace: WithFeatures, at: KeyAtHand, content?: NewValue): number {
+export function leasedWork(keyspace: WithFeatures, at: LoadedKey, content?: NewValue): number {
   const derived = at.derived && keyspace.features.derivedRemovalWork(at, content);
   const read = readWork(content ? valueWork(content) : at.recordBytes);
   return (PAIRS_PER_CHANGE + 1) * pairWork(at) + read + (derived ?? 0);
 }
 
 /** A TTL or a lease costs one pair when it is set, and another when it is removed. */
-function pairsWork({ features }: WithFeatures, at: KeyAtHand, getsEnd: boolean): number {
-  const hadEnd = (at.live?.expiresAt ?? at.live?.lease) !== undefined;
-  const ofFeatures = features.pairsPerWrite(at.namespace) ?? 0;
-  return (PAIRS_PER_CHANGE + Number(hadEnd) + Number(getsEnd) + ofFeatures) * pairWork(at);
+function pairsWork({ features }: WithFeatures, at: LoadedKey, getsExpiry: boolean): number {
+  const hadExpiry = (at.live?.expiresAt ?? at.live?.lease) !== undefined;
+  const featurePairs = features.pairsPerWrite(at.namespace) ?? 0;
+  return (PAIRS_PER_CHANGE + Number(hadExpiry) + Number(getsExpiry) + featurePairs) * pairWork(at);
 }

@@ -27,7 +27,7 @@ export class EntryEstimate {
   readonly #keyspace: Keyspace;
   readonly #workMax: number;
   /** Ranges may overlap, so they share one bound, and each key counts once. */
-  #looksLeft: number = NestedLimits.looksMax;
+  #scanBudget: number = NestedLimits.looksMax;
   readonly #deletedHashes = new Set<number>();
 
   constructor(keyspace: Keyspace) {
@@ -91,7 +91,7 @@ export class EntryEstimate {
   #addRange({ namespace, key: from }: UserKey, to: Uint8Array | undefined, keysMax: number): void {
     let left = keysMax;
     for (const { key, isLive } of this.#keyspace.storedKeys(namespace, from, to)) {
-      if (this.#looksLeft-- <= 0 || left === 0) return;
+      if (this.#scanBudget-- <= 0 || left === 0) return;
       const hash = xxh32(key, 0);
       if (!isLive || this.#deletedHashes.has(hash)) continue;
       this.#deletedHashes.add(hash);
@@ -105,7 +105,7 @@ export class EntryEstimate {
     const keyspace = this.#keyspace;
     if (lease === undefined || this.work > this.#workMax) return;
     for (const identity of keyspace.leases.membersOf(lease)) {
-      if (this.#looksLeft-- <= 0) return;
+      if (this.#scanBudget-- <= 0) return;
       const { namespace, key } = decodeIdentity(identity);
       this.work += changeWork(keyspace, keyspace.peek(namespace, key), undefined);
     }

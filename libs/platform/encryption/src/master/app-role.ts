@@ -12,7 +12,7 @@
 import { backoffMs, type Clock } from '@kvstore/std';
 import { fieldOf, type JsonAnswer } from './request-json.ts';
 import { SecretIdNote } from './secret-id-note.ts';
-import { accepted, reasonOf } from './vault-answer.ts';
+import { successBodyOf, reasonOf } from './vault-answer.ts';
 
 export interface AppRoleSettings {
   readonly address: string;
@@ -34,7 +34,7 @@ const REFUSED_RETRY = { pauseMsMin: 3_600_000, pauseMsMax: 24 * 3_600_000 };
 const LOCKED_PAUSE_MS = 30_000;
 /** Vault's `Date` has whole seconds, and a login takes time to arrive. */
 const EXPIRY_MARGIN_MS = 2_000;
-const REPLACE = 'put a valid secret id into secret_id_file';
+const REPLACE_ADVICE = 'put a valid secret id into secret_id_file';
 
 export class AppRole {
   readonly #roleId: string;
@@ -100,7 +100,7 @@ export class AppRole {
     const { validUntilMs: untilMs = Infinity, refusal } = this.#note.read(secretId);
     if (clock.wallMs() >= untilMs) {
       const since = new Date(untilMs).toISOString();
-      throw this.#withheld(
+      throw this.#loginSkippedError(
         `the secret id has expired or was destroyed, as of ${since}`,
         'is not sent',
       );
@@ -108,17 +108,17 @@ export class AppRole {
     if (refusal === undefined || clock.wallMs() < refusal.atMs) return;
     const nextMs = refusal.atMs + backoffMs(REFUSED_RETRY, refusal.count - 1);
     if (clock.wallMs() >= nextMs) return;
-    throw this.#withheld(
+    throw this.#loginSkippedError(
       refusal.reason,
       `is not sent again before ${new Date(nextMs).toISOString()}`,
     );
   }
 
-  #withheld(cause: string, consequence: string): Error {
+  #loginSkippedError(cause: string, consequence: string): Error {
     const { path } = this.#note;
     const override = path === undefined ? '' : ` (if it is valid after all, remove ${path})`;
     return new Error(
-      `${cause}: ${REPLACE}; this one ${consequence}, because failed logins lock the role${override}`,
+      `${cause}: ${REPLACE_ADVICE}; this one ${consequence}, because failed logins lock the role${override}`,
     );
   }
 
@@ -140,7 +140,7 @@ export class AppRole {
       this.#locked = { secretId, untilMs: clock.monotonicMs() + LOCKED_PAUSE_MS, error };
       throw error;
     }
-    const body = accepted(answer);
+    const body = successBodyOf(answer);
     if (refusal !== undefined) this.#note.update(secretId, { refusal: undefined });
     return body;
   }

@@ -41,17 +41,17 @@ export class KmsMasterKey implements MasterKey {
 
   async wrap(secret: Uint8Array): Promise<Wrapping> {
     const body = { Plaintext: Buffer.from(secret).toString('base64') };
-    const { arn, bytes } = await this.#ask('Encrypt', this.#key, body, 'CiphertextBlob');
+    const { arn, bytes } = await this.#callKms('Encrypt', this.#key, body, 'CiphertextBlob');
     return { masterKey: `${this.prefix}${arn}`, wrapped: bytes };
   }
 
   async unwrap({ masterKey, wrapped }: Wrapping): Promise<Uint8Array> {
     const body = { CiphertextBlob: Buffer.from(wrapped).toString('base64') };
     const key = masterKey.slice(this.prefix.length);
-    return (await this.#ask('Decrypt', key, body, 'Plaintext')).bytes;
+    return (await this.#callKms('Decrypt', key, body, 'Plaintext')).bytes;
   }
 
-  async #ask(action: string, key: string, fields: object, field: string) {
+  async #callKms(action: string, key: string, fields: object, field: string) {
     const region = regionOfArn(key) ?? this.#settings.region;
     const service = this.#settings.serviceIn(region);
     try {
@@ -59,10 +59,10 @@ export class KmsMasterKey implements MasterKey {
       const headers = await this.#signedHeaders(service, region, action, request);
       const { status, body } = await requestJson(service, { path: '/', headers, body: request });
       if (status !== 200) {
-        const said = ['__type', 'message', 'Message']
+        const details = ['__type', 'message', 'Message']
           .map((name) => fieldOf(body, name))
           .filter((text) => typeof text === 'string');
-        throw new Error([`status ${status}`, ...said].join(', ').slice(0, 400));
+        throw new Error([`status ${status}`, ...details].join(', ').slice(0, 400));
       }
       const [arn, blob] = [String(fieldOf(body, 'KeyId')), fieldOf(body, field)];
       if (typeof blob !== 'string' || !BLOB.test(blob) || !ARN.test(arn)) {
@@ -96,11 +96,12 @@ export class KmsMasterKey implements MasterKey {
       { signingRegion },
     );
     // Why: credentials may come from a service that has no time limit.
-    const late = Promise.withResolvers<never>();
+    const timeout = Promise.withResolvers<never>();
     const timer = setTimeout(
-      () => late.reject(new Error(`no credentials within ${timeoutMs} ms`)),
+      () => timeout.reject(new Error(`no credentials within ${timeoutMs} ms`)),
       timeoutMs,
     );
-    return (await Promise.race([signed, late.promise]).finally(() => clearTimeout(timer))).headers;
+    return (await Promise.race([signed, timeout.promise]).finally(() => clearTimeout(timer)))
+      .headers;
   }
 }

@@ -82,7 +82,7 @@ async function attempt(
     answer = await client.send(next, request, read);
   }
   const dateMs = Date.parse(answer.headers.date ?? '') || undefined;
-  return { status: answer.status, body: parsed(answer.text), dateMs };
+  return { status: answer.status, body: tryParseJson(answer.text), dateMs };
 }
 
 /** KMS throttles with the status 400. */
@@ -98,7 +98,7 @@ export function fieldOf(document: unknown, ...path: readonly string[]): unknown 
   return path.reduce((value, name) => (value as Record<string, unknown> | null)?.[name], document);
 }
 
-function parsed(text: string): unknown {
+function tryParseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {

@@ -57,7 +57,7 @@ export class SecretIdNote {
       ...this.read(secretId),
       ...change,
     });
-    this.#unwritten = this.path !== undefined && replaced(this.path, text) ? undefined : text;
+    this.#unwritten = this.path !== undefined && tryReplaceFile(this.path, text) ? undefined : text;
   }
 
   /**
@@ -67,7 +67,7 @@ export class SecretIdNote {
   async exclusively<Result>(holdMsMax: number, work: () => Promise<Result>): Promise<Result> {
     if (this.path === undefined) return work();
     const lock = `${this.path}.lock`;
-    const isHeld = await acquired(lock, holdMsMax);
+    const isHeld = await tryAcquireLock(lock, holdMsMax);
     try {
       return await work();
     } finally {
@@ -89,7 +89,7 @@ export class SecretIdNote {
   }
 }
 
-function replaced(path: string, text: string): boolean {
+function tryReplaceFile(path: string, text: string): boolean {
   const temporary = `${path}.${randomUUID()}`;
   try {
     replaceFileSync(path, text, { mode: 0o600, flush: false, temporary });
@@ -100,7 +100,7 @@ function replaced(path: string, text: string): boolean {
   }
 }
 
-async function acquired(lock: string, holdMsMax: number): Promise<boolean> {
+async function tryAcquireLock(lock: string, holdMsMax: number): Promise<boolean> {
   const endMs = performance.now() + holdMsMax;
   while (performance.now() < endMs) {
     try {

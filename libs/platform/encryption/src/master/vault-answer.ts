@@ -2,7 +2,7 @@
 import { fieldOf, type JsonAnswer } from './request-json.ts';
 
 /** Returns the body of a successful response. Otherwise throws an error with the reason. */
-export function accepted(answer: JsonAnswer): unknown {
+export function successBodyOf(answer: JsonAnswer): unknown {
   if (answer.status === 200) return answer.body;
   throw new Error(reasonOf(answer));
 }

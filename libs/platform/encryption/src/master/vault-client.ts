@@ -5,7 +5,7 @@
  */
 import { AppRole, type AppRoleSettings } from './app-role.ts';
 import { fieldOf, type JsonAnswer, type KeyService, requestJson } from './request-json.ts';
-import { accepted, reasonOf } from './vault-answer.ts';
+import { successBodyOf, reasonOf } from './vault-answer.ts';
 
 export interface VaultSettings extends KeyService, AppRoleSettings {
   /** The AppRole's id. If set, `readSecret` returns the role's secret id, and otherwise a token. */
@@ -15,7 +15,7 @@ export interface VaultSettings extends KeyService, AppRoleSettings {
 }
 
 /** The part of its TTL after which a token is renewed. */
-const RENEW_SHARE = 1 / 3;
+const RENEW_FRACTION = 1 / 3;
 
 export class VaultClient {
   readonly #settings: VaultSettings;
@@ -49,7 +49,7 @@ export class VaultClient {
       const next = this.#token === token ? await this.#logInOnce(this.#role) : this.#token;
       answer = await this.#send(path, body, next);
     }
-    const data = fieldOf(accepted(answer), 'data');
+    const data = fieldOf(successBodyOf(answer), 'data');
     if (this.#role === undefined) await this.#reportExpiry(token);
     return data;
   }
@@ -63,7 +63,7 @@ export class VaultClient {
       // A refused renewal is not a failure: a token can be valid without being renewable.
       const { status, body } = await this.#send('auth/token/renew-self', {}, token);
       if (status === 200 || status === 400 || status === 403) {
-        this.#keep(token, body);
+        this.#storeToken(token, body);
         this.#renewalFault = renewalFaultOf({ status, body });
       }
       if (status === 200) await role?.lookUpSecretId(token);
@@ -78,10 +78,12 @@ export class VaultClient {
     const found = await this.#send('auth/token/lookup-self', undefined, token).catch(
       () => undefined,
     );
-    const end = fieldOf(found?.body, 'data', 'expire_time');
+    const expireTime = fieldOf(found?.body, 'data', 'expire_time');
     // A root token has no TTL, and needs no renewal.
-    if (end === null) return;
-    this.#settings.onExpiring(typeof end === 'string' ? `${fault}; it expires at ${end}` : fault);
+    if (expireTime === null) return;
+    this.#settings.onExpiring(
+      typeof expireTime === 'string' ? `${fault}; it expires at ${expireTime}` : fault,
+    );
   }
 
   /** Concurrent requests share one login. */
@@ -93,16 +95,18 @@ export class VaultClient {
     const body = await role.logIn();
     const token = fieldOf(body, 'auth', 'client_token');
     if (typeof token !== 'string') throw new Error('its login response has no token');
-    this.#keep(token, body);
+    this.#storeToken(token, body);
     await role.lookUpSecretId(token);
     return token;
   }
 
-  #keep(token: string, answer: unknown): void {
+  #storeToken(token: string, answer: unknown): void {
     const seconds = Number(fieldOf(answer, 'auth', 'lease_duration'));
     this.#token = token;
     this.#renewAtMs =
-      seconds > 0 ? this.#settings.clock.monotonicMs() + seconds * 1_000 * RENEW_SHARE : Infinity;
+      seconds > 0
+        ? this.#settings.clock.monotonicMs() + seconds * 1_000 * RENEW_FRACTION
+        : Infinity;
   }
 
   #send(path: string, body: object | undefined, token?: string): Promise<JsonAnswer> {

@@ -77,8 +77,8 @@ export class KvLogger implements EventLog {
 
   /** Nest's startup errors are logged at `debug`, because they are also rethrown and reported by `main`. */
   error(message: unknown, ...rest: unknown[]): void {
-    const thrownOn = START_CONTEXTS.has(String(rest.at(-1)));
-    this.#write(thrownOn ? 'debug' : 'error', message, rest);
+    const isRethrown = START_CONTEXTS.has(String(rest.at(-1)));
+    this.#write(isRethrown ? 'debug' : 'error', message, rest);
   }
 
   warn(message: unknown, ...rest: unknown[]): void {

@@ -1,17 +1,17 @@
-const TELL_EVERY_MS = 600_000;
+const INTERVAL_MS = 600_000;
 
 /**
- * Throttles `tell`: the first call runs immediately, then at most one every ten minutes. Meant for
+ * Throttles `callback`: the first call runs immediately, then at most one every ten minutes. Meant for
  * log lines that every connection could trigger.
  */
 export function rarely<Args extends unknown[]>(
-  tell: (...args: Args) => void,
+  callback: (...args: Args) => void,
 ): (...args: Args) => void {
-  let toldAtMs = Number.NEGATIVE_INFINITY;
+  let lastCallMs = Number.NEGATIVE_INFINITY;
   return (...args) => {
     const nowMs = performance.now();
-    if (nowMs - toldAtMs < TELL_EVERY_MS) return;
-    toldAtMs = nowMs;
-    tell(...args);
+    if (nowMs - lastCallMs < INTERVAL_MS) return;
+    lastCallMs = nowMs;
+    callback(...args);
   };
 }

@@ -41,7 +41,7 @@ const RETRY_AFTER_MS_MAX = 60_000;
 const GROWTH = 1.1;
 const REASON_LENGTH_MAX = 500;
 /** A server that stops reading a large body resets the connection, and its 413 may get lost. */
-const CUT_OFF: ReadonlySet<string | undefined> = new Set(['ECONNRESET', 'EPIPE']);
+const RESET_CODES: ReadonlySet<string | undefined> = new Set(['ECONNRESET', 'EPIPE']);
 const UNKNOWN_AUTHORITY =
   /self.signed certificate|unable to (verify the first|get .*issuer) certificate/;
 
@@ -61,7 +61,7 @@ export class BatchSender {
   async attempt(makeBatch: MakeBatch, stopped?: AbortSignal): Promise<Outcome> {
     const attempt = new AbortController();
     const abort = (): void => attempt.abort();
-    const late = this.#timers.after(SEND_MS_MAX, abort);
+    const timeout = this.#timers.after(SEND_MS_MAX, abort);
     stopped?.addEventListener('abort', abort);
     let batch: Batch | undefined;
     try {
@@ -71,30 +71,30 @@ export class BatchSender {
       this.#backoff.reset();
       return { kind: 'acknowledged', count: batch.count };
     } catch (error) {
-      const isLate = attempt.signal.aborted && !(error instanceof ProxyError);
-      return this.#onFailure(error, batch?.count ?? 0, isLate);
+      const hasTimedOut = attempt.signal.aborted && !(error instanceof ProxyError);
+      return this.#onFailure(error, batch?.count ?? 0, hasTimedOut);
     } finally {
-      late.cancel();
+      timeout.cancel();
       stopped?.removeEventListener('abort', abort);
     }
   }
 
   /** `count` is 0 if no batch was made. */
-  #onFailure(error: unknown, count: number, isLate: boolean): Outcome {
+  #onFailure(error: unknown, count: number, hasTimedOut: boolean): Outcome {
     // An `AggregateError` of `node:net` has only a code.
     const { message, code } = Object(error) as Partial<NodeJS.ErrnoException>;
     const isRefused = error instanceof RefusedError && count > 0;
-    const mayBeTooLarge = isRefused || isLate || CUT_OFF.has(code);
+    const mayBeTooLarge = isRefused || hasTimedOut || RESET_CODES.has(code);
     if (mayBeTooLarge && count > 1) this.#limit = Math.ceil(count / 2);
     if (isRefused && count > 1) return { kind: 'split' };
-    const askedMs =
+    const requestedPauseMs =
       error instanceof BusyError ? Math.min(error.retryAfterMs, RETRY_AFTER_MS_MAX) : 0;
     return {
       kind: 'failed',
-      reason: isLate
+      reason: hasTimedOut
         ? `no answer within ${SEND_MS_MAX / 1_000} s`
         : withRemedy(message || code || String(error)),
-      pauseMs: Math.max(this.#backoff.nextMs(), askedMs),
+      pauseMs: Math.max(this.#backoff.nextMs(), requestedPauseMs),
       refusal: isRefused ? error.code : undefined,
     };
   }

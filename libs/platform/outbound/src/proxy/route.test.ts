@@ -1,7 +1,7 @@
 /** Nothing here connects or asks a name server. */
 import { AddressRefused } from '../judged-lookup.ts';
 import { parseNoProxy } from './no-proxy.ts';
-import { passesProxy } from './route.ts';
+import { shouldUseProxy } from './route.ts';
 
 const NAMES: Readonly<Record<string, string>> = {
   'own.test': '127.0.1.1',
@@ -10,7 +10,7 @@ const NAMES: Readonly<Record<string, string>> = {
 };
 
 function passes(host: string, ...noProxy: readonly string[]): Promise<boolean> {
-  return passesProxy({ url: '', noProxy }, { host, port: 443 }, async (name) => {
+  return shouldUseProxy({ url: '', noProxy }, { host, port: 443 }, async (name) => {
     const address = NAMES[name];
     if (address === undefined) throw new Error('no such name');
     return [{ address, family: 4 }];

@@ -9,7 +9,7 @@
 import { isIP } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isLoopback } from '@kvstore/std';
-import { judgeHost } from '../judged-lookup.ts';
+import { checkHostAllowed } from '../judged-lookup.ts';
 import { resolveName } from '../resolve-name.ts';
 import type { Addresses } from '../shared-lookups.ts';
 import { parseNoProxy, type Server } from './no-proxy.ts';
@@ -20,7 +20,7 @@ const LOOKUP_MS_MAX = 1_000;
 const THIS_MACHINE = /^((.+\.)?localhost\.?|0\.0\.0\.0|::|::ffff:7f[\da-f]{2}:[\da-f]+)$/i;
 
 /** Rejects with `AddressRefused`. */
-export async function passesProxy(
+export async function shouldUseProxy(
   { noProxy }: ProxySettings,
   server: Server,
   resolve = (name: string): Promise<Addresses> => resolveName(name, 'all'),
@@ -35,6 +35,6 @@ export async function passesProxy(
           sleep(LOOKUP_MS_MAX, [], { ref: false }),
         ])
       : [];
-  await judgeHost(host, () => Promise.resolve(found));
+  await checkHostAllowed(host, () => Promise.resolve(found));
   return !found.some(({ address }) => isLoopback(address));
 }

@@ -9,7 +9,7 @@ import { dialOptions } from '../resolve-name.ts';
 import { USER_AGENT } from '../user-agent.ts';
 import type { Server } from './no-proxy.ts';
 import type { ProxySettings } from './proxy-settings.ts';
-import { passesProxy } from './route.ts';
+import { shouldUseProxy } from './route.ts';
 
 const TUNNEL_MS_MAX = 10_000;
 
@@ -35,7 +35,7 @@ export function routeThrough(proxy: ProxySettings, agent: Agent, protocol: strin
     ...to
   }: ClientRequestArgs & { tunnel?: TunnelProgress }): Promise<Duplex> => {
     const server = { host: String(to.host), port: Number(to.port) };
-    if (!(await passesProxy(proxy, server))) return connect(to);
+    if (!(await shouldUseProxy(proxy, server))) return connect(to);
     tunnel.unanswered = `the proxy ${proxy.url} has not answered CONNECT ${authorityOf(server)} in time`;
     const socket = await openTunnel(proxy, server).finally(() => (tunnel.unanswered = undefined));
     return protocol === 'https:' ? connect({ ...to, socket }) : socket;

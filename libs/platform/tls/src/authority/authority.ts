@@ -17,17 +17,17 @@ export interface CertificateFiles {
 }
 
 /** A certificate that expires within this time is renewed. */
-const RENEWED_MS = 30 * DAY_MS;
+const RENEW_BEFORE_MS = 30 * DAY_MS;
 
 export class Authority {
   readonly #folder: string;
   readonly #nowMs: number;
-  readonly #own: KeyPair;
+  readonly #keyPair: KeyPair;
 
   private constructor(folder: string, nowMs: number, own: KeyPair) {
     this.#folder = folder;
     this.#nowMs = nowMs;
-    this.#own = own;
+    this.#keyPair = own;
   }
 
   /**
@@ -60,7 +60,7 @@ export class Authority {
 
   /** The authority's certificate, in PEM. */
   get cert(): string {
-    return this.#own.cert;
+    return this.#keyPair.cert;
   }
 
   get caFile(): string {
@@ -68,7 +68,7 @@ export class Authority {
   }
 
   issue(subject: Subject): KeyPair {
-    return newCertificate(this.#own, subject, this.#nowMs);
+    return newCertificate(this.#keyPair, subject, this.#nowMs);
   }
 
   /**
@@ -79,19 +79,20 @@ export class Authority {
   keep(file: string, subject: Subject): CertificateFiles {
     const files = filesIn(this.#folder, file);
     const [cert, key] = [contentOf(files.certFile), contentOf(files.keyFile)];
-    const isKept = cert !== undefined && key !== undefined && this.#isGood({ cert, key }, subject);
+    const isKept =
+      cert !== undefined && key !== undefined && this.#isReusable({ cert, key }, subject);
     if (!isKept) save(this.#folder, file, this.issue(subject));
     return files;
   }
 
-  #isGood(pair: KeyPair, { name, hosts }: Subject): boolean {
+  #isReusable(pair: KeyPair, { name, hosts }: Subject): boolean {
     const certificate = certificateIn(pair);
     if (certificate === undefined || certificate.subject !== `CN=${name}`) return false;
     const isNamed = (host: string): boolean =>
       (isIP(host) === 0 ? certificate.checkHost(host) : certificate.checkIP(host)) !== undefined;
     return (
-      Date.parse(certificate.validTo) - this.#nowMs >= RENEWED_MS &&
-      certificate.verify(new X509Certificate(this.#own.cert).publicKey) &&
+      Date.parse(certificate.validTo) - this.#nowMs >= RENEW_BEFORE_MS &&
+      certificate.verify(new X509Certificate(this.#keyPair.cert).publicKey) &&
       hosts.every(isNamed)
     );
   }

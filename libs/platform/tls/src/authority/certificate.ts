@@ -64,7 +64,7 @@ const AUTHORITY_DAYS = 3_650;
 /** Browsers refuse certificates that are valid for more than 398 days. */
 const CERTIFICATE_DAYS = 365;
 /** Certificates are backdated by this much, because other machines' clocks may be behind. */
-const CLOCKS_MS = 3_600_000;
+const CLOCK_SKEW_MS = 3_600_000;
 const COMMON_NAME = '2.5.4.3';
 const ECDSA_WITH_SHA256 = '1.2.840.10045.4.3.2';
 const SERIAL_BYTES = 16;
@@ -73,11 +73,11 @@ export function newAuthority(name: string, nowMs: number): KeyPair {
   const { publicKey, privateKey } = newKey();
   const usages = KeyUsageFlags.keyCertSign | KeyUsageFlags.cRLSign;
   const subject = commonName(name);
-  const cert = signed(privateKey, {
+  const cert = signCertificate(privateKey, {
     subject,
     issuer: subject,
     publicKey,
-    fromMs: nowMs - CLOCKS_MS,
+    fromMs: nowMs - CLOCK_SKEW_MS,
     toMs: nowMs + AUTHORITY_DAYS * DAY_MS,
     extensions: [
       // The authority may sign leaf certificates, but no intermediate authorities.
@@ -103,12 +103,12 @@ export function newCertificate(
   );
   const isServer = hosts.length > 0;
   const purposes = [id_kp_clientAuth, ...(isServer ? [id_kp_serverAuth] : [])];
-  const keyIdentifier = keyIdOf(infoOf(issuer.publicKey));
-  const cert = signed(createPrivateKey(authority.key), {
+  const keyIdentifier = keyIdOf(publicKeyInfoOf(issuer.publicKey));
+  const cert = signCertificate(createPrivateKey(authority.key), {
     subject: commonName(name),
     issuer: AsnConvert.parse(issuer.raw, Certificate).tbsCertificate.subject,
     publicKey,
-    fromMs: nowMs - CLOCKS_MS,
+    fromMs: nowMs - CLOCK_SKEW_MS,
     toMs: Math.min(nowMs + CERTIFICATE_DAYS * DAY_MS, Date.parse(issuer.validTo)),
     extensions: [
       extension(id_ce_basicConstraints, new BasicConstraints()),
@@ -131,10 +131,10 @@ interface Content {
 }
 
 /** Returns the signed certificate in PEM. */
-function signed(key: KeyObject, content: Content): string {
+function signCertificate(key: KeyObject, content: Content): string {
   const { subject, issuer, publicKey, fromMs, toMs, extensions } = content;
   const algorithm = new AlgorithmIdentifier({ algorithm: ECDSA_WITH_SHA256 });
-  const subjectPublicKeyInfo = infoOf(publicKey);
+  const subjectPublicKeyInfo = publicKeyInfoOf(publicKey);
   const keyId = new SubjectKeyIdentifier(keyIdOf(subjectPublicKeyInfo));
   const tbsCertificate = new TBSCertificate({
     version: Version.v3,
@@ -153,7 +153,7 @@ function signed(key: KeyObject, content: Content): string {
   const certificate = new Certificate({
     tbsCertificate,
     signatureAlgorithm: algorithm,
-    signatureValue: alone(signature),
+    signatureValue: toArrayBuffer(signature),
   });
   return new X509Certificate(new Uint8Array(AsnConvert.serialize(certificate))).toString();
 }
@@ -167,14 +167,14 @@ function pem(key: KeyObject): string {
   return key.export({ type: 'pkcs8', format: 'pem' }) as string;
 }
 
-function infoOf(key: KeyObject): SubjectPublicKeyInfo {
+function publicKeyInfoOf(key: KeyObject): SubjectPublicKeyInfo {
   return AsnConvert.parse(key.export({ type: 'spki', format: 'der' }), SubjectPublicKeyInfo);
 }
 
 /** Computes the key identifier in the same way as OpenSSL. */
 function keyIdOf({ subjectPublicKey }: SubjectPublicKeyInfo): OctetString {
   const hash = createHash('sha1').update(new Uint8Array(subjectPublicKey)).digest();
-  return new OctetString(alone(hash));
+  return new OctetString(toArrayBuffer(hash));
 }
 
 function commonName(name: string): Name {
@@ -193,13 +193,13 @@ function extension(extnID: string, value: object, critical = true): Extension {
 function serialNumber(): ArrayBuffer {
   const bytes = randomBytes(SERIAL_BYTES);
   bytes[0] = ((bytes[0] as number) & 0x7f) | 0x40;
-  return alone(bytes);
+  return toArrayBuffer(bytes);
 }
 
 /**
  * Copies the bytes into their own `ArrayBuffer`, because a small Node.js buffer is a slice of a
  * shared pool.
  */
-function alone(bytes: Uint8Array): ArrayBuffer {
+function toArrayBuffer(bytes: Uint8Array): ArrayBuffer {
   return new Uint8Array(bytes).buffer;
 }

@@ -37,9 +37,9 @@ export class Deferrals {
       return NONE;
     }
     const deferred: PendingWrite[] = [];
-    for (const [place, write] of waiting.entries()) {
-      if (write === undefined || !isDeferred(outcomes[place] as Outcome)) continue;
-      waiting[place] = undefined;
+    for (const [index, write] of waiting.entries()) {
+      if (write === undefined || !isDeferred(outcomes[index] as Outcome)) continue;
+      waiting[index] = undefined;
       this.#batchOf.set(write, batchNo);
       deferred.push(write);
     }

@@ -36,13 +36,13 @@ export function flowOf(command: Encodable): Flow | undefined {
 export function othersFirst(queue: readonly PendingWrite[], flow: Flow): PendingWrite[] {
   const first: PendingWrite[] = [];
   const last: PendingWrite[] = [];
-  const held = new HeldKeys();
+  const held = new SpanSet();
   const goesLast = (command: Encodable): boolean => {
     if (!('principal' in command)) return false;
     if (command.principal !== flow.principal || command.namespace !== flow.namespace) return false;
     const spans = spansOf(command);
-    const isOfFlow = command.kind === flow.kind && command.partOf === flow.partOf;
-    if (!isOfFlow && !spans.some((span) => held.mayOverlap(span))) return false;
+    const isInFlow = command.kind === flow.kind && command.partOf === flow.partOf;
+    if (!isInFlow && !spans.some((span) => held.mayOverlap(span))) return false;
     for (const span of spans) held.add(span);
     return true;
   };
@@ -63,7 +63,7 @@ export function mayShareKey(
       if (write === undefined) return ALL_KEYS;
       return 'principal' in write.command ? spansOf(write.command) : [];
     });
-  const held = new HeldKeys();
+  const held = new SpanSet();
   for (const span of spansIn(a)) held.add(span);
   return spansIn(b).some((span) => held.mayOverlap(span));
 }
@@ -83,7 +83,7 @@ function spansOf(command: WriteRequest): readonly Span[] {
  * An approximate set of keys and ranges, with constant-time overlap tests. A false positive only
  * delays a write.
  */
-class HeldKeys {
+class SpanSet {
   readonly #hashes = new Set<number>();
   /** Two bounding spans: one over all ranges, and one over all keys and ranges. */
   #ranges: Span | undefined;
@@ -91,24 +91,24 @@ class HeldKeys {
 
   add(span: Span): void {
     if (span.end === undefined) this.#hashes.add(xxh32(span.key, 0));
-    else this.#ranges = cover(this.#ranges, span);
-    this.#all = cover(this.#all, span);
+    else this.#ranges = boundingSpan(this.#ranges, span);
+    this.#all = boundingSpan(this.#all, span);
   }
 
   mayOverlap(span: Span): boolean {
-    if (span.end !== undefined) return touches(this.#all, span);
-    return this.#hashes.has(xxh32(span.key, 0)) || touches(this.#ranges, span);
+    if (span.end !== undefined) return overlaps(this.#all, span);
+    return this.#hashes.has(xxh32(span.key, 0)) || overlaps(this.#ranges, span);
   }
 }
 
-function cover(a: Span | undefined, b: Span): Span {
+function boundingSpan(a: Span | undefined, b: Span): Span {
   if (a === undefined) return b;
   const key = compareBytes(a.key, b.key) < 0 ? a.key : b.key;
   const { end = b.key } = b;
   return { key, end: end.length > 0 && reaches(a, end) ? (a.end ?? a.key) : end };
 }
 
-function touches(a: Span | undefined, b: Span): boolean {
+function overlaps(a: Span | undefined, b: Span): boolean {
   return a !== undefined && reaches(a, b.key) && reaches(b, a.key);
 }
 

@@ -18,7 +18,7 @@ interface Group {
   readonly listeners: Set<Listener>;
 }
 
-interface Bounded {
+interface RangeGroup {
   readonly from: string;
   readonly to: string | undefined;
   readonly group: Group;
@@ -29,7 +29,7 @@ interface Groups {
   readonly ofKey: Map<string, Group>;
   /** Keyed by the length of the prefix, then the prefix. */
   readonly ofPrefix: Map<number, Map<string, Group>>;
-  readonly ofRange: Map<string, Bounded>;
+  readonly ofRange: Map<string, RangeGroup>;
 }
 
 /** Limits on the memory and the time for matching one revision with all ranges. */
@@ -66,8 +66,8 @@ export class Audience {
    */
   deliver(revision: Revision, changes: readonly Change[]): number {
     let delivered = 0;
-    for (const [group, heard] of this.#match(changes)) {
-      const watched = new WatchedRevision(revision, heard);
+    for (const [group, matched] of this.#match(changes)) {
+      const watched = new WatchedRevision(revision, matched);
       delivered += group.listeners.size;
       // Iterate over a copy, because a listener may leave when it is notified.
       for (const listener of Array.from(group.listeners)) listener.hear(watched);
@@ -87,7 +87,7 @@ export class Audience {
    * revision by themselves.
    */
   #match(changes: readonly Change[]): Map<Group, Change[]> {
-    const concerned = new Map<Group, Change[]>();
+    const changesByGroup = new Map<Group, Change[]>();
     let matches = 0;
     let comparisons = 0;
     for (const change of changes) {
@@ -99,18 +99,18 @@ export class Audience {
         return this.#match(changes);
       }
       for (const group of groupsOf(groups, mapKeyOf(change.key))) {
-        const heard = concerned.get(group);
-        if (heard === undefined) concerned.set(group, [change]);
-        else heard.push(change);
+        const matched = changesByGroup.get(group);
+        if (matched === undefined) changesByGroup.set(group, [change]);
+        else matched.push(change);
         matches += 1;
       }
     }
-    return concerned;
+    return changesByGroup;
   }
 
   #dismissRanges(): void {
     for (const [namespace, { ofKey, ofPrefix, ofRange }] of this.#namespaces) {
-      for (const alike of ofPrefix.values()) this.#dismissGroups(alike.values());
+      for (const sameLength of ofPrefix.values()) this.#dismissGroups(sameLength.values());
       this.#dismissGroups([...ofRange.values()].map(({ group }) => group));
       ofPrefix.clear();
       ofRange.clear();
@@ -137,8 +137,8 @@ export class Audience {
     if (range.kind === 'key') groups.ofKey.set(mapKeyOf(range.key), group);
     else if (range.kind === 'prefix') {
       const { length } = range.prefix;
-      const alike = groups.ofPrefix.get(length) ?? new Map<string, Group>();
-      groups.ofPrefix.set(length, alike.set(mapKeyOf(range.prefix), group));
+      const sameLength = groups.ofPrefix.get(length) ?? new Map<string, Group>();
+      groups.ofPrefix.set(length, sameLength.set(mapKeyOf(range.prefix), group));
     } else {
       const { from, to } = boundsOf(range);
       const bounds = { from: mapKeyOf(from), to: to && mapKeyOf(to), group };
@@ -151,8 +151,8 @@ export class Audience {
 function* groupsOf({ ofKey, ofPrefix, ofRange }: Groups, key: string): Generator<Group> {
   const exact = ofKey.get(key);
   if (exact !== undefined) yield exact;
-  for (const [length, alike] of ofPrefix) {
-    const group = length <= key.length ? alike.get(key.slice(0, length)) : undefined;
+  for (const [length, sameLength] of ofPrefix) {
+    const group = length <= key.length ? sameLength.get(key.slice(0, length)) : undefined;
     if (group !== undefined) yield group;
   }
   for (const { from, to, group } of ofRange.values()) {
@@ -170,8 +170,8 @@ function forget({ ofKey, ofPrefix, ofRange }: Groups, range: WatchRange): void {
   if (range.kind === 'key') ofKey.delete(mapKeyOf(range.key));
   else if (range.kind === 'range') ofRange.delete(rangeName(range));
   else {
-    const alike = ofPrefix.get(range.prefix.length);
-    alike?.delete(mapKeyOf(range.prefix));
-    if (alike?.size === 0) ofPrefix.delete(range.prefix.length);
+    const sameLength = ofPrefix.get(range.prefix.length);
+    sameLength?.delete(mapKeyOf(range.prefix));
+    if (sameLength?.size === 0) ofPrefix.delete(range.prefix.length);
   }
 }

@@ -19,7 +19,7 @@ interface Pending {
 
 export class LargeRevisions {
   readonly #read: Read;
-  readonly #turns = new Semaphore(1);
+  readonly #mutex = new Semaphore(1);
   readonly #pending = new Map<string, Pending>();
 
   constructor(read: Read) {
@@ -35,7 +35,7 @@ export class LargeRevisions {
       return pending.result;
     }
     const wanted = [isWanted];
-    const result = this.#turns
+    const result = this.#mutex
       .run(() => this.#assemble(range, revision, wanted))
       .finally(() => this.#pending.delete(key));
     this.#pending.set(key, { wanted, result });

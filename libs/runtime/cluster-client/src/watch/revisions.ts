@@ -6,24 +6,24 @@ export class Revisions {
    * The changes of a revision that is still incomplete. Bounded, because a revision comes from a
    * single command.
    */
-  #begun: Change[] = [];
+  #partial: Change[] = [];
 
   /** Returns the revisions that are now complete, in order. */
   take({ changes, next }: ChangesResult): (readonly Change[])[] {
-    const whole: (readonly Change[])[] = [];
+    const complete: (readonly Change[])[] = [];
     for (const change of changes) {
-      if (this.#begun[0] !== undefined && revisionOf(this.#begun[0]) !== revisionOf(change)) {
-        whole.push(this.#begun);
-        this.#begun = [];
+      if (this.#partial[0] !== undefined && revisionOf(this.#partial[0]) !== revisionOf(change)) {
+        complete.push(this.#partial);
+        this.#partial = [];
       }
-      this.#begun.push(change);
+      this.#partial.push(change);
     }
-    const [first] = this.#begun;
+    const [first] = this.#partial;
     if (first !== undefined && revisionOf(first) < next.revision) {
-      whole.push(this.#begun);
-      this.#begun = [];
+      complete.push(this.#partial);
+      this.#partial = [];
     }
-    return whole;
+    return complete;
   }
 }
 

@@ -64,7 +64,7 @@ const GATHER_MS_MAX = 10;
  */
 const SLICE_MS = 5;
 /** Limit on answers from storages that lag behind `delivered`. They may have a different history. */
-const DOUBTS_MAX = 10;
+const LAGGING_REPLIES_MAX = 10;
 /** A client that reads nothing for this long counts as gone. */
 export const STALLED_MS_MAX = 60_000;
 const SWEEP_MS = 5_000;
@@ -84,7 +84,7 @@ export class WatchHub {
    * True if the changes after `delivered` cannot be read and all watchers were dismissed. The next
    * watcher to join sets the position.
    */
-  #isLost = false;
+  #isPositionLost = false;
   #sweeper: Timer | undefined;
   #stopped: Failure | undefined;
 
@@ -179,8 +179,8 @@ export class WatchHub {
    * caught up with the hub.
    */
   join(range: WatchRange, listener: Listener, delivered: Revision): boolean {
-    if (!this.#isFollowing || this.#isLost) this.#delivered = delivered;
-    this.#isLost = false;
+    if (!this.#isFollowing || this.#isPositionLost) this.#delivered = delivered;
+    this.#isPositionLost = false;
     if (delivered < this.#delivered) return false;
     if (range.kind === 'prefix' && range.match)
       this.#live.add(range.prefix, range.match, listener, delivered);
@@ -200,25 +200,29 @@ export class WatchHub {
     const { source } = this.#options;
     let revisions = new Revisions();
     let at = positionAfter(this.#delivered);
-    let doubts = 0;
+    let laggingReplies = 0;
     while (this.#audience.size > 0 || !this.#live.isEmpty) {
       const askedMs = this.nowMs;
       const next = await source.nextChanges(at, WAIT_MS);
       if (next.kind === 'changes') {
-        doubts = 0;
-        const whole = revisions.take(next.result);
-        const most = await this.#deliverAll(whole);
+        laggingReplies = 0;
+        const complete = revisions.take(next.result);
+        const notifiedMax = await this.#deliverAll(complete);
         at = next.result.next;
         if (at.taken === 0) this.#delivered = (at.revision - 1) as Revision;
-        const gatherMs = Math.min(GATHER_MS_MAX, Math.floor((most || whole.length) * GATHER_MS));
+        const gatherMs = Math.min(
+          GATHER_MS_MAX,
+          Math.floor((notifiedMax || complete.length) * GATHER_MS),
+        );
         if (gatherMs > 0) await this.pause(gatherMs);
         continue;
       }
       // Drop any partial revision, because another storage may split it at a different point.
       revisions = new Revisions();
-      doubts = next.kind === 'none' && next.revision < this.#delivered ? doubts + 1 : 0;
-      if (next.kind === 'unreadable' || doubts === DOUBTS_MAX) {
-        this.#isLost = true;
+      laggingReplies =
+        next.kind === 'none' && next.revision < this.#delivered ? laggingReplies + 1 : 0;
+      if (next.kind === 'unreadable' || laggingReplies === LAGGING_REPLIES_MAX) {
+        this.#isPositionLost = true;
         this.#audience.dismiss();
         this.#live.dismiss();
       }
@@ -232,10 +236,11 @@ export class WatchHub {
   /** Returns the largest number of watchers notified for any one revision. */
   async #deliverAll(revisions: readonly (readonly Change[])[]): Promise<number> {
     if (!this.#live.isEmpty) await this.#live.prepare(revisions);
-    let most = 0;
-    for (const changes of revisions) most = Math.max(most, await this.#deliver(changes));
+    let notifiedMax = 0;
+    for (const changes of revisions)
+      notifiedMax = Math.max(notifiedMax, await this.#deliver(changes));
     this.#live.release();
-    return most;
+    return notifiedMax;
   }
 
   /** Returns the number of watchers notified. */
@@ -252,7 +257,7 @@ export class WatchHub {
   #sweep(): void {
     if (!this.#live.isEmpty) this.#run(() => this.#live.verify());
     for (const watcher of this.#watchers) {
-      if (watcher.hasRested(this.nowMs, STALLED_MS_MAX)) watcher.end(stalledReader());
+      if (watcher.isPausedFor(this.nowMs, STALLED_MS_MAX)) watcher.end(stalledReader());
     }
   }
 }

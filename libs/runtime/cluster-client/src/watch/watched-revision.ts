@@ -23,7 +23,7 @@ export class WatchedRevision {
   readonly snapshot: SnapshotMarks | undefined;
   /** The entry before each change, if the watch requested previous values. */
   readonly previous: readonly (Omit<ValueRecord, 'kind'> | undefined)[] | undefined;
-  readonly #shown = new Map<unknown, unknown>();
+  readonly #rendered = new Map<unknown, unknown>();
 
   constructor(
     revision: Revision,
@@ -37,13 +37,13 @@ export class WatchedRevision {
     this.previous = previous;
   }
 
-  /** Renders the revision with `show`, and caches the result for all watchers that use the same function. */
-  as<Shown>(show: (revision: WatchedRevision) => Shown): Shown {
-    let shown = this.#shown.get(show) as Shown | undefined;
-    if (shown === undefined) {
-      shown = show(this);
-      this.#shown.set(show, shown);
+  /** Renders the revision with `render`, and caches the result for all watchers that use the same function. */
+  as<Rendered>(render: (revision: WatchedRevision) => Rendered): Rendered {
+    let rendered = this.#rendered.get(render) as Rendered | undefined;
+    if (rendered === undefined) {
+      rendered = render(this);
+      this.#rendered.set(render, rendered);
     }
-    return shown;
+    return rendered;
   }
 }

@@ -32,7 +32,7 @@ export interface WatcherHub {
 /** The next read of a watcher: one page, or a revision that is larger than a page. */
 type Step = { readonly at: ChangePosition | undefined } | { readonly large: Revision };
 
-const SOON_MS = 5;
+const RETRY_MS = 5;
 
 export class Watcher implements Watch, Listener {
   readonly #hub: WatcherHub;
@@ -40,12 +40,12 @@ export class Watcher implements Watch, Listener {
   readonly #request: WatchRequest;
   #state: 'reading' | 'listening' | 'resting' | 'ended' = 'reading';
   #delivered: Revision | undefined;
-  #restsSinceMs = 0;
+  #pausedSinceMs = 0;
   /**
    * Whether the next read has to be linearizable, because the watcher's position may be compacted
    * or may never have existed.
    */
-  #hasDoubts = true;
+  #needsLinearizableRead = true;
 
   constructor(hub: WatcherHub, request: WatchRequest, sink: WatchSink) {
     this.#hub = hub;
@@ -68,7 +68,7 @@ export class Watcher implements Watch, Listener {
     if (this.#state !== 'listening') return;
     // The client may already have been notified of the hub's progress.
     this.#delivered = this.delivered;
-    this.#hasDoubts = true;
+    this.#needsLinearizableRead = true;
     this.#state = 'reading';
     this.#hub.resume(this);
   }
@@ -86,8 +86,8 @@ export class Watcher implements Watch, Listener {
   }
 
   /** Whether the sink has been paused for at least `ms`. */
-  hasRested(nowMs: number, ms: number): boolean {
-    return this.#state === 'resting' && nowMs - this.#restsSinceMs >= ms;
+  isPausedFor(nowMs: number, ms: number): boolean {
+    return this.#state === 'resting' && nowMs - this.#pausedSinceMs >= ms;
   }
 
   hear(revision: WatchedRevision): void {
@@ -101,7 +101,7 @@ export class Watcher implements Watch, Listener {
     const outcome = this.#sink.deliver(revision);
     if (outcome === true) return true;
     if (outcome === 'declined') this.#delivered = (revision.revision - 1) as Revision;
-    this.#restsSinceMs = this.#hub.nowMs;
+    this.#pausedSinceMs = this.#hub.nowMs;
     this.#leave('resting');
     return false;
   }
@@ -135,11 +135,11 @@ export class Watcher implements Watch, Listener {
     const { range, after, timeoutMs } = this.#request;
     const answer = await this.#hub.read(
       changesQuery(range, at),
-      this.#hasDoubts ? timeoutMs : undefined,
+      this.#needsLinearizableRead ? timeoutMs : undefined,
     );
     if (this.#state !== 'reading') return undefined;
     if (isFailure(answer)) return this.#retry(answer, { at });
-    this.#hasDoubts = false;
+    this.#needsLinearizableRead = false;
     const { next, changes } = answer.result;
     if (this.#delivered === undefined) this.#open(after ?? ((next.revision - 1) as Revision));
     // The sink may have closed the watch as it opened.
@@ -163,7 +163,7 @@ export class Watcher implements Watch, Listener {
     }
     // The hub has advanced meanwhile. Pause after an empty answer, because an immediate retry would
     // be empty too.
-    if (changes.length === 0) await this.#hub.pause(SOON_MS);
+    if (changes.length === 0) await this.#hub.pause(RETRY_MS);
     return { at: next };
   }
 

@@ -76,15 +76,15 @@ export class DataEncryption {
   }
 
   async #reseal(keyring: RotatingKeyring): Promise<void> {
-    const what = `the reseal of the ${this.#part}`;
+    const operation = `the reseal of the ${this.#part}`;
     this.#isResealing = true;
     this.#resealError = undefined;
     try {
       await keyring.reseal(this.#data);
-      this.#log.event('info', `${what} has finished`);
+      this.#log.event('info', `${operation} has finished`);
     } catch (error) {
       this.#resealError = error instanceof Error ? error.message : String(error);
-      this.#log.event('warn', `${what} has failed`, {
+      this.#log.event('warn', `${operation} has failed`, {
         cause: this.#resealError,
         remedy:
           error instanceof KeyUnavailableError

@@ -66,7 +66,7 @@ function currentMaster(config: Config, log: EventLog): MasterKey | Promise<Maste
   const { encryptionKeyFile: file, encryptionVaultKey: vault, encryptionKmsKey: kms } = config;
   const names = 'encryption.key_file, encryption.vault.key and encryption.kms.key';
   if ([file, vault, kms].filter((each) => each !== undefined).length > 1) {
-    throw refused(
+    throw configError(
       `more than one of ${names} is set`,
       'Keep one, and list an old key in encryption.previous.',
     );
@@ -74,14 +74,14 @@ function currentMaster(config: Config, log: EventLog): MasterKey | Promise<Maste
   if (file !== undefined) return currentFileKey(file, resolve(config.dataDir));
   if (vault !== undefined) return vaultKey(config, vault, log);
   if (kms !== undefined) return kmsKey(config, kms);
-  throw refused('encryption options are set, but no master key', `Set one of ${names}.`);
+  throw configError('encryption options are set, but no master key', `Set one of ${names}.`);
 }
 
 async function previousMaster(config: Config, key: string, log: EventLog): Promise<MasterKey> {
   if (key.startsWith('vault:')) return vaultKey(config, key.slice('vault:'.length), log);
   if (key.startsWith('kms:')) return kmsKey(config, key.slice('kms:'.length));
   const path = pathValue(key, 'encryption.previous', { env: process.env, exists: existsSync });
-  if (typeof path !== 'string') throw refused(path.message, path.remedy);
+  if (typeof path !== 'string') throw configError(path.message, path.remedy);
   return fileKey('encryption.previous', path, PUT_PREVIOUS_BACK, 'unwrap');
 }
 
@@ -125,20 +125,20 @@ function vaultKey(config: Config, key: string, log: EventLog): Promise<MasterKey
   const { encryptionVaultTokenFile: tokenFile, encryptionVaultSecretIdFile: idFile } = config;
   const { encryptionVaultCaFile: caFile, encryptionVaultNamespace: namespace } = config;
   if (!VAULT_PATH.test(key)) {
-    throw refused(
+    throw configError(
       `${JSON.stringify(key)} is not a valid Vault key name`,
       'Write NAME or MOUNT/NAME.',
     );
   }
   if (address === undefined) {
-    throw refused('the Vault address is not set', 'Set encryption.vault.address.');
+    throw configError('the Vault address is not set', 'Set encryption.vault.address.');
   }
   const [option, path, other] =
     roleId === undefined
       ? ['token_file', tokenFile, idFile]
       : ['secret_id_file', idFile, tokenFile];
   if (path === undefined || other !== undefined) {
-    throw refused(
+    throw configError(
       'Vault needs exactly one way to log in',
       'Set either encryption.vault.token_file, or role_id and secret_id_file.',
     );
@@ -194,10 +194,10 @@ function approleMountOf(config: Config): string | undefined {
   const option = 'encryption.vault.approle_mount';
   if (given === undefined) return undefined;
   if (roleId === undefined)
-    throw refused(`${option} has no effect without role_id`, 'Remove it, or use an AppRole.');
+    throw configError(`${option} has no effect without role_id`, 'Remove it, or use an AppRole.');
   const mount = given.replace(/^auth\/|\/$/g, '');
   if (VAULT_PATH.test(mount)) return mount;
-  throw refused(`${option} is not a path in Vault`, 'Write it as `vault auth list` shows it.');
+  throw configError(`${option} is not a path in Vault`, 'Write it as `vault auth list` shows it.');
 }
 
 function kmsKey(config: Config, key: string): Promise<MasterKey> {
@@ -205,11 +205,11 @@ function kmsKey(config: Config, key: string): Promise<MasterKey> {
   const region =
     config.encryptionKmsRegion ?? regionOfArn(key) ?? (AWS_REGION || AWS_DEFAULT_REGION);
   if (region === undefined || !/^[a-z\d-]+$/.test(region)) {
-    throw refused('KMS needs a region such as eu-west-1', 'Set encryption.kms.region.');
+    throw configError('KMS needs a region such as eu-west-1', 'Set encryption.kms.region.');
   }
   const endpoint = config.encryptionKmsEndpoint ?? (AWS_ENDPOINT_URL_KMS || AWS_ENDPOINT_URL);
-  const own = endpoint ? serviceAt('the KMS endpoint', endpoint) : undefined;
-  return kmsMasterKey({ region, serviceIn: (each) => own ?? amazonKms(each) }, key);
+  const customEndpoint = endpoint ? serviceAt('the KMS endpoint', endpoint) : undefined;
+  return kmsMasterKey({ region, serviceIn: (each) => customEndpoint ?? amazonKms(each) }, key);
 }
 
 function amazonKms(region: string) {
@@ -219,7 +219,7 @@ function amazonKms(region: string) {
 
 function serviceAt(what: string, address: string) {
   const why = refusedAddress(address, ['https', 'http']);
-  if (why !== undefined) throw refused(`${what} ${why}`, 'Write it as https://HOST:PORT.');
+  if (why !== undefined) throw configError(`${what} ${why}`, 'Write it as https://HOST:PORT.');
   const { origin, pathname } = new URL(address);
   return { address: origin + pathname.replace(/\/+$/, ''), timeoutMs: TIMEOUT_MS };
 }
@@ -254,9 +254,9 @@ function unreadable(
   error: unknown,
   remedy = 'Check that file.',
 ): StartError {
-  return refused(`${option} names ${path}, which ${whyUnreadable(error)}`, remedy);
+  return configError(`${option} names ${path}, which ${whyUnreadable(error)}`, remedy);
 }
 
-function refused(message: string, remedy: string): StartError {
+function configError(message: string, remedy: string): StartError {
   return new StartError('CONFIGURATION', message, remedy);
 }

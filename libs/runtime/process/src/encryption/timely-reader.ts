@@ -6,7 +6,7 @@ import { DecodeError } from '@kvstore/std';
 
 const READ_MS_MAX = 5_000;
 
-class LateRead extends Error {}
+class ReadTimeoutError extends Error {}
 
 /** Concurrent calls share one read, because every hanging read occupies a thread in libuv's pool. */
 export function timelyReader(path: string): () => Promise<Buffer> {
@@ -14,13 +14,14 @@ export function timelyReader(path: string): () => Promise<Buffer> {
   return async () => {
     reading ??= readFile(path).finally(() => (reading = undefined));
     const content = await Promise.race([reading, delay(READ_MS_MAX, undefined, { ref: false })]);
-    if (content === undefined) throw new LateRead(`cannot be read within ${READ_MS_MAX / 1_000} s`);
+    if (content === undefined)
+      throw new ReadTimeoutError(`cannot be read within ${READ_MS_MAX / 1_000} s`);
     return content;
   };
 }
 
 /** Describes a read error as a phrase to append to the file name. */
 export function whyUnreadable(error: unknown): string {
-  const hasWords = error instanceof DecodeError || error instanceof LateRead;
-  return hasWords ? error.message : `cannot be read (${errorCode(error)})`;
+  const hasOwnMessage = error instanceof DecodeError || error instanceof ReadTimeoutError;
+  return hasOwnMessage ? error.message : `cannot be read (${errorCode(error)})`;
 }

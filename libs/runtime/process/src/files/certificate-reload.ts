@@ -9,7 +9,7 @@ import {
   refusedReplacement,
   trustsItself,
 } from '@kvstore/outbound';
-import { followFiles, type FollowOptions } from './file-reload.ts';
+import { reloadOnChange, type FollowOptions } from './file-reload.ts';
 
 interface Options<Content> extends FollowOptions<Content> {
   /** The section of the configuration that names the files. */
@@ -32,7 +32,7 @@ export function followCertificates<Content>(options: Options<Content>): void {
     options.sharesAuthorities === true && trustsItself(inUse) && !trustsItself(next)
       ? `no authority of ${owner}.ca_file has signed the certificate`
       : refusedReplacement(inUse, next, Date.now());
-  const fault = followFiles({
+  const fault = reloadOnChange({
     ...options,
     async read() {
       const next = await options.read();

@@ -66,7 +66,7 @@ export interface DirectoryOwner extends Pick<
 
 type SecretField = 'clusterSecret' | 'clusterSecretAlso';
 
-const FORMAT_OF_RELEASE = 1;
+const FORMAT_FIRST_RELEASE = 1;
 const FORMAT_PLAIN = 2;
 const FORMAT_ENCRYPTED = 3;
 const IDENTITY = 'identity.json';
@@ -97,7 +97,7 @@ export class DataDirectory {
     expected: { readonly cluster: string; readonly node: NodeId },
   ): Promise<DataDirectory> {
     const stored = await readIdentity(disk, path);
-    if (stored !== undefined) refuseOthers(stored, path, expected);
+    if (stored !== undefined) checkOwner(stored, path, expected);
     const directory = new DataDirectory(disk, {
       ...expected,
       incarnation: (stored?.incarnation ?? 0) + 1,
@@ -107,7 +107,7 @@ export class DataDirectory {
       founders: stored?.founders,
       clusterTag: stored?.cluster_tag,
       yieldedTo: stored?.yielded_to,
-      format: stored?.format ?? FORMAT_OF_RELEASE,
+      format: stored?.format ?? FORMAT_FIRST_RELEASE,
     });
     await directory.#write();
     return directory;
@@ -120,7 +120,7 @@ export class DataDirectory {
   static async ownerOf(disk: Disk, path: string): Promise<DirectoryOwner | undefined> {
     const stored = await readIdentity(disk, path);
     if (stored === undefined) return undefined;
-    refuseNewer(stored, path);
+    checkFormat(stored, path);
     const { cluster, node, incarnation, established, cluster_id: clusterId, founders } = stored;
     return { cluster, node, incarnation, established, clusterId, founders };
   }
@@ -293,7 +293,7 @@ function checksumOf(identity: object): number {
   return crc32c(encodeUtf8(JSON.stringify(sorted)));
 }
 
-function refuseNewer({ format }: StoredIdentity, path: string): void {
+function checkFormat({ format }: StoredIdentity, path: string): void {
   if (format <= FORMAT_ENCRYPTED) return;
   throw new StartError(
     'DATA_DIR_OF_NEWER_VERSION',
@@ -302,12 +302,12 @@ function refuseNewer({ format }: StoredIdentity, path: string): void {
   );
 }
 
-function refuseOthers(
+function checkOwner(
   stored: StoredIdentity,
   path: string,
   expected: { readonly cluster: string; readonly node: NodeId },
 ): void {
-  refuseNewer(stored, path);
+  checkFormat(stored, path);
   if (stored.cluster === expected.cluster && stored.node === expected.node) return;
   throw new StartError(
     'DATA_DIR_OF_ANOTHER_CLUSTER',

@@ -14,7 +14,7 @@ import { errorCode } from '@kvstore/lifecycle';
 import type { NodeIdentity } from './data-directory.ts';
 
 type Check = () => Promise<DirectoryFault | undefined>;
-type Start = Pick<NodeIdentity, 'disk' | 'incarnation'>;
+type RunIdentity = Pick<NodeIdentity, 'disk' | 'incarnation'>;
 
 export class DirectoryCheck {
   readonly #checks: Check[];
@@ -22,7 +22,7 @@ export class DirectoryCheck {
   #isClosed = false;
 
   /** `folder` contains the `identity.json` that this process wrote at startup. */
-  constructor(folder: string, start: Start) {
+  constructor(folder: string, start: RunIdentity) {
     this.#checks = [identityCheck(join(folder, 'identity.json'), start)];
   }
 
@@ -30,13 +30,14 @@ export class DirectoryCheck {
   async pin(path: string): Promise<void> {
     const handle = await open(path, 'r');
     this.#pinned.push(handle);
-    let own = await handle.stat({ bigint: true });
+    let expected = await handle.stat({ bigint: true });
     this.#checks.push(async () => {
       const found = await statOf(path);
       if (found === undefined) return 'directory-missing';
       // Stat the handle again: some network file systems renumber their inodes.
-      if (!isSameFile(found, own) && !this.#isClosed) own = await handle.stat({ bigint: true });
-      return isSameFile(found, own) ? undefined : 'directory-replaced';
+      if (!isSameFile(found, expected) && !this.#isClosed)
+        expected = await handle.stat({ bigint: true });
+      return isSameFile(found, expected) ? undefined : 'directory-replaced';
     });
   }
 
@@ -66,22 +67,22 @@ export class DirectoryCheck {
  * Detects a directory that was overwritten in place with files from another disk or incarnation.
  * Rereads the identity file only if it has changed.
  */
-function identityCheck(path: string, own: Start): Check {
+function identityCheck(path: string, expected: RunIdentity): Check {
   let verifiedNs: bigint | undefined;
   return async () => {
     const found = await statOf(path);
     if (found === undefined) return 'directory-missing';
     if (found.ctimeNs === verifiedNs) return undefined;
-    if (!isIdentityOf(own, await readFile(path, 'utf8'))) return 'directory-replaced';
+    if (!isIdentityOf(expected, await readFile(path, 'utf8'))) return 'directory-replaced';
     verifiedNs = found.ctimeNs;
     return undefined;
   };
 }
 
-function isIdentityOf(own: Start, text: string): boolean {
+function isIdentityOf(expected: RunIdentity, text: string): boolean {
   try {
-    const { disk, incarnation } = JSON.parse(text) as Start;
-    return disk === own.disk && incarnation === own.incarnation;
+    const { disk, incarnation } = JSON.parse(text) as RunIdentity;
+    return disk === expected.disk && incarnation === expected.incarnation;
   } catch {
     return false;
   }

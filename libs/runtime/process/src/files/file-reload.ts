@@ -39,7 +39,7 @@ const POLL_MS = 1_000;
 const READ_MS_MAX = 5_000;
 
 /** Returns a function that says why the files cannot be used now. */
-export function followFiles<Content>(options: FollowOptions<Content>): () => string | undefined {
+export function reloadOnChange<Content>(options: FollowOptions<Content>): () => string | undefined {
   const { shutdown, lookMs = POLL_MS } = options;
   const reloader = new FileReloader(options);
   if ((options.thread?.index ?? 0) > 0) {
@@ -71,7 +71,7 @@ class FileReloader<Content> {
       `files ${options.paths.join()}`,
       (content, from) => {
         if (content === undefined) this.#threads?.post(from, this.#content);
-        else this.#take(content);
+        else this.#applyContent(content);
       },
     );
   }
@@ -101,7 +101,7 @@ class FileReloader<Content> {
         return;
       }
       const content = await this.#options.read();
-      if (this.#take(content)) {
+      if (this.#applyContent(content)) {
         await this.#threads?.askOthers(content);
         this.#options.onInForce?.(content);
       }
@@ -116,7 +116,7 @@ class FileReloader<Content> {
   }
 
   /** Returns whether the content is new. */
-  #take(content: Content): boolean {
+  #applyContent(content: Content): boolean {
     this.#fault = '';
     if (this.#options.isSame(content, this.#content)) return false;
     this.#content = content;

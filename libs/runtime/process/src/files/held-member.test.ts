@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { NodeDisk } from '@kvstore/disk';
 import { nodeId } from '@kvstore/std';
 import { DataDirectory } from './data-directory.ts';
-import { withHeldMember } from './held-member.ts';
+import { withStoredMember } from './held-member.ts';
 import { writePeers } from './peers-file.ts';
 
 const PEERS = ['node-1=kv-0:4300', 'node-2=kv-1:4300', 'node-3=kv-2:4300'];
@@ -27,7 +27,10 @@ async function hold(node: string, linkAddress?: string): Promise<void> {
 }
 
 const start = () =>
-  withHeldMember({ nodeId: 'node-1', peers: PEERS, linkAddress: 'kv-0', dataDir }, { event() {} });
+  withStoredMember(
+    { nodeId: 'node-1', peers: PEERS, linkAddress: 'kv-0', dataDir },
+    { event() {} },
+  );
 
 test.each([undefined, 'kv-0', 'kv-7'])(
   'a node runs as the member that it holds, which last ran at %s',

@@ -15,10 +15,10 @@ import type { EventLog } from '@kvstore/lifecycle/logs';
 import { DataDirectory } from './data-directory.ts';
 import { readPeers } from './peers-file.ts';
 
-type Named = Pick<Config, 'nodeId' | 'peers' | 'linkAddress' | 'dataDir'>;
+type MemberConfig = Pick<Config, 'nodeId' | 'peers' | 'linkAddress' | 'dataDir'>;
 
 /** Chooses the member for a configuration without `node_id`. Changes nothing on disk. Throws `StartError`. */
-export async function withHeldMember<Given extends Named>(
+export async function withStoredMember<Given extends MemberConfig>(
   config: Given,
   log: EventLog,
 ): Promise<Given> {
@@ -26,18 +26,18 @@ export async function withHeldMember<Given extends Named>(
   if (peers === undefined || linkAddress === undefined) return config;
   const dataDir = resolve(config.dataDir);
   if (await isMemberIn(dataDir, listed)) return config;
-  const held = await membersIn(dataDir);
-  for (const member of held) {
+  const storedMembers = await membersIn(dataDir);
+  for (const member of storedMembers) {
     if (!peers.some((peer) => peer.startsWith(`${member}=`))) continue;
     const last = await readPeers(new NodeDisk(join(dataDir, member)));
     if (last.linkAddress !== linkAddress) return config;
   }
-  const [member] = held;
+  const [member] = storedMembers;
   if (member === undefined) return config;
-  if (held.length > 1) {
+  if (storedMembers.length > 1) {
     throw new StartError(
       'CONFIGURATION',
-      `peers lists ${listed} at link_address ${linkAddress}, but ${dataDir} holds the members ${held.join(', ')}`,
+      `peers lists ${listed} at link_address ${linkAddress}, but ${dataDir} holds the members ${storedMembers.join(', ')}`,
       'Name the current member in peers, or set node_id.',
     );
   }

@@ -1,7 +1,7 @@
 import { MeshPeers } from '@kvstore/bus';
 import { eventually, MemoryDisk } from '@kvstore/testing';
 import { encodeUtf8 } from '@kvstore/std';
-import { keepPeers, readPeers } from './peers-file.ts';
+import { persistPeers, readPeers } from './peers-file.ts';
 
 const endpoint = { host: '10.0.0.2', port: 4300 };
 const log = { event: () => undefined };
@@ -12,7 +12,7 @@ test('the peers that a node learns are remembered at its next start', async () =
   expect(await readPeers(disk)).toEqual({ cluster: undefined, endpoints: new Map() });
   const peers = new MeshPeers('node-1');
   const own = { host: '0.0.0.0', port: 4_300 };
-  keepPeers({ cluster: 'dev', peers, own }, disk, log);
+  persistPeers({ cluster: 'dev', peers, own }, disk, log);
   peers.learn('node-2', endpoint);
   peers.learn('node-3', { host: '::1', port: 1 });
   await eventually('both are kept', async () => (await nodes()).size === 3);

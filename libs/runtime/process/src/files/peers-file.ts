@@ -30,7 +30,7 @@ export interface KnownPeers {
 }
 
 export async function readPeers(disk: Disk): Promise<KnownPeers> {
-  const { cluster, nodes, link_address: linkAddress } = await stored(disk);
+  const { cluster, nodes, link_address: linkAddress } = await readPeersJson(disk);
   const endpoints = new Map<string, LinkEndpoint>();
   for (const [name, text] of Object.entries(nodes ?? {})) {
     const endpoint = typeof text === 'string' ? parseHostPort(text) : undefined;
@@ -59,7 +59,7 @@ export async function writePeers(
   await new AtomicFile(disk, NAME).write(encodeUtf8(`${text}\n`));
 }
 
-export interface KeptPeers {
+export interface PersistPeersOptions {
   readonly cluster: string;
   readonly peers: MeshPeers;
   /** Where this node listens. */
@@ -68,8 +68,8 @@ export interface KeptPeers {
 }
 
 /** Writes the file now, and again after each change. */
-export function keepPeers(
-  { cluster, peers, own, linkAddress }: KeptPeers,
+export function persistPeers(
+  { cluster, peers, own, linkAddress }: PersistPeersOptions,
   disk: Disk,
   log: EventLog,
 ): void {
@@ -85,7 +85,7 @@ export function keepPeers(
     }
     isWriting = false;
   };
-  const keep = (): void => {
+  const save = (): void => {
     hasChanged = true;
     write().catch((error: unknown) => {
       isWriting = false;
@@ -95,11 +95,11 @@ export function keepPeers(
       });
     });
   };
-  peers.onChange(keep);
-  keep();
+  peers.onChange(save);
+  save();
 }
 
-async function stored(
+async function readPeersJson(
   disk: Disk,
 ): Promise<{ cluster?: unknown; nodes?: object; link_address?: unknown }> {
   try {

@@ -20,20 +20,21 @@ export function duplicateLines(
 ): (message: string, fields: LogFields) => boolean {
   // A slot is u32 hash · u8 thread · u24 second.
   const slots = new BigUint64Array(thread.shared('log-lines', SLOTS * 8));
-  const own = BigInt(thread.index);
+  const threadIndex = BigInt(thread.index);
   return (message, fields) => {
     if (fields.request_id !== undefined || fields.err !== undefined) return false;
     const hash = crc32c(encodeUtf8(JSON.stringify([message, fields]))) >>> 0;
     const now = BigInt.asUintN(24, BigInt(Math.floor(uptimeSeconds())));
-    const isOfSibling = (slot: bigint): boolean =>
+    const isOwnedBySibling = (slot: bigint): boolean =>
       slot >> 32n === BigInt(hash) &&
-      BigInt.asUintN(8, slot >> 24n) !== own &&
+      BigInt.asUintN(8, slot >> 24n) !== threadIndex &&
       // Add one second, because a sibling may have read the clock after this thread.
       BigInt.asUintN(24, now + 1n - slot) <= OWNED_SECONDS;
     const seen = Atomics.load(slots, hash % SLOTS);
-    const claim = (BigInt(hash) << 32n) | (own << 24n) | now;
+    const claim = (BigInt(hash) << 32n) | (threadIndex << 24n) | now;
     return (
-      isOfSibling(seen) || isOfSibling(Atomics.compareExchange(slots, hash % SLOTS, seen, claim))
+      isOwnedBySibling(seen) ||
+      isOwnedBySibling(Atomics.compareExchange(slots, hash % SLOTS, seen, claim))
     );
   };
 }

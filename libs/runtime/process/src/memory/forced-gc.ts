@@ -11,7 +11,7 @@
 import { type Clock, crash, type Timer, type Timers } from '@kvstore/std';
 import type { GcMonitor } from './gc-monitor.ts';
 
-const FREED_MS = 10;
+const RECHECK_MS = 10;
 const FOLLOW_UP_MS = 5_000;
 
 export interface Collector {
@@ -53,7 +53,7 @@ export function checkAfterScavenge(
     if (isNearLimit()) start();
     else {
       isBusy = true;
-      timers.after(FREED_MS, checkAgain);
+      timers.after(RECHECK_MS, checkAgain);
     }
   };
 }

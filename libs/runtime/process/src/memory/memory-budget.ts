@@ -2,7 +2,7 @@
  * Divides a process's memory limit among its buffers and caches. Pure: the limit and the operator's
  * settings in, sizes out.
  *
- * The baseline of a process without data is measured (`NEED_MIB`). The rest is divided by weight,
+ * The baseline of a process without data is measured (`BASELINE_MIB`). The rest is divided by weight,
  * and each size is capped at its default, so a large machine gets the defaults. Sizes that the
  * operator has set are kept, and the others share the remainder.
  */
@@ -98,7 +98,7 @@ const DEFAULTS = {
 } as const;
 
 /** Resident memory of a serving process without data. */
-const NEED_MIB = { process: 80, gateway: 10, consensus: 6, storage: 22 } as const;
+const BASELINE_MIB = { process: 80, gateway: 10, consensus: 6, storage: 22 } as const;
 /** The memory of a gateway in a thread of its own, with the young generation of its heap. */
 const GATEWAY_THREAD_BYTES = 64 * MIB;
 
@@ -122,14 +122,14 @@ const FLUSH_COPIES = 2;
  * A few large memtables produce fewer segments, so more memtables are used only if each can still
  * have this size.
  */
-const MEMTABLE_BYTES_GOOD = 16 * MIB;
+const MEMTABLE_BYTES_PREFERRED = 16 * MIB;
 const MEMTABLE_BYTES_MIN = 2 * MIB;
 /** The part of a pool that the block cache keeps when flushes are as far behind as they can be. */
 const POOL_CACHE_SHARE_MIN = 1 / 32;
 /** Copies of an in-flight write: request, batch, frames on the bus, log entry. */
 const SENT_COPIES = 6;
 /** The largest value must fit. */
-const PASSING_BYTES_MIN = MIB;
+const IN_FLIGHT_BYTES_MIN = MIB;
 /** The largest page must fit, with one of its values escaped as JSON. */
 const ANSWER_BYTES_MIN = 12 * MIB;
 /** The share of the limit that a storage needs to apply one log entry, beyond a full memtable. */
@@ -186,16 +186,16 @@ function pooled(fixed: MemoryBudget, set: Partial<MemorySettings>): MemoryBudget
 
 function fixedBudget(options: MemoryBudgetOptions): MemoryBudget {
   const { limitBytes, set, gatewayThreads = 1 } = options;
-  const garbageBytes = within(GARBAGE_BYTES_MIN, limitBytes * GARBAGE_SHARE, GARBAGE_BYTES_MAX);
+  const garbageBytes = clamp(GARBAGE_BYTES_MIN, limitBytes * GARBAGE_SHARE, GARBAGE_BYTES_MAX);
   const isShort = limitBytes * GARBAGE_SHARE < RELAXED_GARBAGE_BYTES * gatewayThreads;
   const usableBytes = limitBytes * (1 - KERNEL_SHARE);
   const workers = gatewayThreads > 1 ? gatewayThreads : 0;
-  const needBytes =
-    needOf(options) + garbageBytes + workers * (GATEWAY_THREAD_BYTES + garbageBytes);
+  const baselineBytes =
+    baselineOf(options) + garbageBytes + workers * (GATEWAY_THREAD_BYTES + garbageBytes);
   const setBytes = bytesOf(set);
-  const spareBytes = usableBytes - needBytes;
+  const spareBytes = usableBytes - baselineBytes;
   const entryBytes = options.parts.includes('storage') ? limitBytes * ENTRY_SHARE : 0;
-  const shares = shareOut(spareBytes - setBytes - entryBytes, openShares(options));
+  const shares = divideByWeight(spareBytes - setBytes - entryBytes, unsetShares(options));
   const memtables = memtablesWithin(shares.memtables, set);
   const { proposals } = shares;
   const requests = shares.requests / gatewayThreads;
@@ -206,38 +206,36 @@ function fixedBudget(options: MemoryBudgetOptions): MemoryBudget {
     limitBytes,
     gatewayThreads,
     autoThreads: options.parts.includes('gateway') ? autoThreads(options) : 1,
-    neededBytes: Math.ceil((needBytes + setBytes) / (1 - KERNEL_SHARE)),
+    neededBytes: Math.ceil((baselineBytes + setBytes) / (1 - KERNEL_SHARE)),
     poolBytes: 0,
     cacheSizedBy: set.blockCacheBytes === undefined ? cacheSizedBy : 'option',
     memtableLogBytes: Math.min(DEFAULTS.memtableLogBytes, memtables.memtableBytes),
-    blockCacheBytes:
-      set.blockCacheBytes ?? within(MIB, shares.blockCache, DEFAULTS.blockCacheBytes),
-    indexCacheBytes:
-      set.indexCacheBytes ?? within(MIB, shares.indexCache, DEFAULTS.indexCacheBytes),
+    blockCacheBytes: set.blockCacheBytes ?? clamp(MIB, shares.blockCache, DEFAULTS.blockCacheBytes),
+    indexCacheBytes: set.indexCacheBytes ?? clamp(MIB, shares.indexCache, DEFAULTS.indexCacheBytes),
     compactors: set.compactors ?? compactorsOf(options),
-    openSegmentBytes: within(4 * MIB, shares.segments, DEFAULTS.openSegmentBytes),
-    segmentBytes: within(4 * MIB, limitBytes * SEGMENT_SHARE, DEFAULTS.segmentBytes),
-    aheadBytes: within(MIB, shares.ahead, DEFAULTS.aheadBytes),
-    bodyBytes: within(2 * PASSING_BYTES_MIN, requests / 2, DEFAULTS.bodyBytes),
-    requestBytes: within(2 * PASSING_BYTES_MIN, requests / 2, DEFAULTS.requestBytes),
-    sentBytes: within(PASSING_BYTES_MIN, requests / 2 / SENT_COPIES, DEFAULTS.requestBytes),
-    answerBytes: within(ANSWER_BYTES_MIN, shares.answers, DEFAULTS.answerBytes),
-    proposalBytes: within(PASSING_BYTES_MIN, proposals / SENT_COPIES, DEFAULTS.proposalBytes),
+    openSegmentBytes: clamp(4 * MIB, shares.segments, DEFAULTS.openSegmentBytes),
+    segmentBytes: clamp(4 * MIB, limitBytes * SEGMENT_SHARE, DEFAULTS.segmentBytes),
+    aheadBytes: clamp(MIB, shares.ahead, DEFAULTS.aheadBytes),
+    bodyBytes: clamp(2 * IN_FLIGHT_BYTES_MIN, requests / 2, DEFAULTS.bodyBytes),
+    requestBytes: clamp(2 * IN_FLIGHT_BYTES_MIN, requests / 2, DEFAULTS.requestBytes),
+    sentBytes: clamp(IN_FLIGHT_BYTES_MIN, requests / 2 / SENT_COPIES, DEFAULTS.requestBytes),
+    answerBytes: clamp(ANSWER_BYTES_MIN, shares.answers, DEFAULTS.answerBytes),
+    proposalBytes: clamp(IN_FLIGHT_BYTES_MIN, proposals / SENT_COPIES, DEFAULTS.proposalBytes),
     garbageBytes,
     isShort,
     pauseAboveBytes: isShort ? Math.max(0, usableBytes - marginBytes) : undefined,
-    warning: spareBytes < setBytes ? warningOf(limitBytes, needBytes, setBytes) : undefined,
+    warning: spareBytes < setBytes ? warningOf(limitBytes, baselineBytes, setBytes) : undefined,
   };
 }
 
 function compactorsOf({ limitBytes, cores }: MemoryBudgetOptions): number {
   const affordable = Math.min(limitBytes / PER_COMPACTOR.bytes, cores / PER_COMPACTOR.cores);
-  return within(1, affordable, DEFAULTS.compactors);
+  return clamp(1, affordable, DEFAULTS.compactors);
 }
 
-function needOf({ parts }: MemoryBudgetOptions): number {
-  let mib: number = NEED_MIB.process;
-  for (const part of parts) mib += NEED_MIB[part];
+function baselineOf({ parts }: MemoryBudgetOptions): number {
+  let mib: number = BASELINE_MIB.process;
+  for (const part of parts) mib += BASELINE_MIB[part];
   return mib * MIB;
 }
 
@@ -251,27 +249,27 @@ function bytesOf({
   return blockCacheBytes + indexCacheBytes + memtableBytes * (numMemtables + FLUSH_COPIES);
 }
 
-function openShares({ parts, set }: MemoryBudgetOptions): readonly Share[] {
-  const open: Share[] = [];
-  if (parts.includes('gateway')) open.push('requests', 'answers');
+function unsetShares({ parts, set }: MemoryBudgetOptions): readonly Share[] {
+  const unset: Share[] = [];
+  if (parts.includes('gateway')) unset.push('requests', 'answers');
   // Proposals need no share if the process has a gateway: they are the same bytes that the gateway
   // has sent.
-  else if (parts.includes('consensus')) open.push('proposals');
-  if (!parts.includes('storage')) return open;
-  if (set.memtableBytes === undefined) open.push('memtables');
-  if (set.blockCacheBytes === undefined) open.push('blockCache');
-  if (set.indexCacheBytes === undefined) open.push('indexCache');
-  return [...open, 'segments', 'ahead'];
+  else if (parts.includes('consensus')) unset.push('proposals');
+  if (!parts.includes('storage')) return unset;
+  if (set.memtableBytes === undefined) unset.push('memtables');
+  if (set.blockCacheBytes === undefined) unset.push('blockCache');
+  if (set.indexCacheBytes === undefined) unset.push('indexCache');
+  return [...unset, 'segments', 'ahead'];
 }
 
 /**
- * Divides `bytes` among the `open` shares by weight. The others get Infinity, because their default
+ * Divides `bytes` among the `unset` shares by weight. The others get Infinity, because their default
  * or another limit bounds them.
  */
-function shareOut(bytes: number, open: readonly Share[]): Readonly<Record<Share, number>> {
-  const sum = open.reduce((total, share) => total + WEIGHTS[share], 0);
+function divideByWeight(bytes: number, unset: readonly Share[]): Readonly<Record<Share, number>> {
+  const sum = unset.reduce((total, share) => total + WEIGHTS[share], 0);
   const shareOf = (share: Share): number =>
-    open.includes(share) ? (bytes * WEIGHTS[share]) / sum : Number.POSITIVE_INFINITY;
+    unset.includes(share) ? (bytes * WEIGHTS[share]) / sum : Number.POSITIVE_INFINITY;
   return {
     memtables: shareOf('memtables'),
     blockCache: shareOf('blockCache'),
@@ -290,19 +288,19 @@ function memtablesWithin(
 ): Pick<MemorySettings, 'memtableBytes' | 'numMemtables'> {
   const sizeOf = (count: number): number =>
     set.memtableBytes ??
-    within(MEMTABLE_BYTES_MIN, bytes / (count + FLUSH_COPIES), DEFAULTS.memtableBytes);
+    clamp(MEMTABLE_BYTES_MIN, bytes / (count + FLUSH_COPIES), DEFAULTS.memtableBytes);
   const counts = set.numMemtables === undefined ? [DEFAULTS.numMemtables, 3] : [set.numMemtables];
-  const numMemtables = counts.find((count) => sizeOf(count) >= MEMTABLE_BYTES_GOOD) ?? 2;
+  const numMemtables = counts.find((count) => sizeOf(count) >= MEMTABLE_BYTES_PREFERRED) ?? 2;
   return { memtableBytes: sizeOf(numMemtables), numMemtables: set.numMemtables ?? numMemtables };
 }
 
-function within(least: number, bytes: number, most: number): number {
-  return Math.floor(Math.min(most, Math.max(least, bytes)));
+function clamp(min: number, bytes: number, max: number): number {
+  return Math.floor(Math.min(max, Math.max(min, bytes)));
 }
 
-function warningOf(limitBytes: number, needBytes: number, setBytes: number): string {
+function warningOf(limitBytes: number, baselineBytes: number, setBytes: number): string {
   const mib = (bytes: number): string => `${Math.ceil(bytes / MIB)} MiB`;
-  const need = `this process needs ${mib(needBytes / (1 - KERNEL_SHARE))} before it holds any data`;
+  const need = `this process needs ${mib(baselineBytes / (1 - KERNEL_SHARE))} before it holds any data`;
   const rest =
     setBytes === 0 ? '' : `, and the configured memtables and caches need ${mib(setBytes)}`;
   return `memory is limited to ${mib(limitBytes)}, but ${need}${rest}: it may be killed`;

@@ -20,7 +20,12 @@ export interface DiskProbeOptions {
 const ROUND_TICKS = 2;
 export const STALL_TICKS = 5;
 /** Errors of the disk itself. A lack of space or descriptors is reported by the writers that it affects. */
-const FAILURES: ReadonlySet<string | undefined> = new Set(['EIO', 'EROFS', 'ESTALE', 'ENOTCONN']);
+const DISK_ERROR_CODES: ReadonlySet<string | undefined> = new Set([
+  'EIO',
+  'EROFS',
+  'ESTALE',
+  'ENOTCONN',
+]);
 
 export class DiskProbe {
   readonly #options: DiskProbeOptions;
@@ -52,7 +57,7 @@ export class DiskProbe {
     const tick = this.#ticks++;
     this.wake();
     if (this.#calledAt !== undefined) this.#isStalled ||= tick + 1 - this.#calledAt >= STALL_TICKS;
-    else if (tick % ROUND_TICKS === 0) this.#round().catch(crash);
+    else if (tick % ROUND_TICKS === 0) this.#runRound().catch(crash);
   }
 
   /** Makes the callers of `untilInPlace` check again. */
@@ -75,25 +80,25 @@ export class DiskProbe {
   /** Checks again, because the directory may have been replaced since the last round. */
   async #isInPlace(): Promise<boolean> {
     // Ignore errors: the caller's own disk operation will report them.
-    await this.#locate().catch(() => undefined);
+    await this.#checkDirectory().catch(() => undefined);
     return this.#directoryFault === undefined;
   }
 
-  async #round(): Promise<void> {
+  async #runRound(): Promise<void> {
     try {
       this.#calledAt = this.#ticks;
-      await this.#locate();
+      await this.#checkDirectory();
       this.#calledAt = this.#ticks;
       if (this.#directoryFault === undefined) await this.#options.write();
       this.#error = undefined;
     } catch (error) {
-      this.#error = FAILURES.has(errorCode(error)) ? errorCode(error) : undefined;
+      this.#error = DISK_ERROR_CODES.has(errorCode(error)) ? errorCode(error) : undefined;
     }
     this.#calledAt = undefined;
     this.#isStalled = false;
   }
 
-  async #locate(): Promise<void> {
+  async #checkDirectory(): Promise<void> {
     this.#directoryFault = await this.#options.locate();
   }
 }

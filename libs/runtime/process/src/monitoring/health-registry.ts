@@ -19,7 +19,7 @@ export interface CheckResult {
 }
 
 /** A request for `/livez` or `/readyz`. */
-export type HealthQuestion =
+export type HealthQuery =
   | { readonly kind: 'live' }
   | { readonly kind: 'ready'; readonly inquires: boolean; readonly awaitsCatchUp: boolean };
 
@@ -89,7 +89,7 @@ export class HealthRegistry {
     this.#delegate = answer;
   }
 
-  async answer(question: HealthQuestion): Promise<readonly CheckResult[]> {
+  async answer(question: HealthQuery): Promise<readonly CheckResult[]> {
     if (this.#delegate !== undefined) return this.#delegate(question);
     if (question.kind === 'live') return this.liveness();
     const inquired = question.inquires ? await this.inquire() : [];

@@ -58,19 +58,19 @@ export class RefusalReport {
 
   /** Returns true if some refusals are still unlogged because of the rate limit. */
   check(refused: Readonly<Record<string, number>>, nowMs: number): boolean {
-    const since = Object.entries(refused)
+    const unlogged = Object.entries(refused)
       .map(([reason, count]) => [reason, count - (this.#logged[reason] ?? 0)] as const)
       // Entries archived before a change of the secret are not foreign frames.
       .filter(([reason, count]) => count > 0 && reason !== FrameRefusal.archiveMac);
-    if (since.length === 0) return false;
+    if (unlogged.length === 0) return false;
     if (nowMs < this.#quietUntilMs) return true;
     this.#logged = refused;
     this.#quietUntilMs = nowMs + LOG_INTERVAL_MS;
-    const remedy = since.some(([reason]) => reason === 'mac')
+    const remedy = unlogged.some(([reason]) => reason === 'mac')
       ? 'give every process of the cluster the same cluster_secret'
       : 'see who else publishes on the subjects of this cluster';
     this.#log.event('warn', 'refused frames that do not belong to this cluster', {
-      frames: Object.fromEntries(since),
+      frames: Object.fromEntries(unlogged),
       remedy,
     });
     return false;

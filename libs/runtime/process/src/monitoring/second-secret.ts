@@ -38,10 +38,10 @@ export function monitorSecondSecret(options: SecondSecretOptions): void {
 /** Decides when a log line is due. */
 export class SecondSecretReport {
   readonly #log: EventLog;
-  #seen: ReadonlyMap<string, number> = new Map();
+  #previousCounts: ReadonlyMap<string, number> = new Map();
   /** The senders seen since the last log line. */
-  readonly #heard = new Set<string>();
-  #heardAtMs: number | undefined;
+  readonly #recentSenders = new Set<string>();
+  #lastSeenMs: number | undefined;
   #quietUntilMs = Number.NEGATIVE_INFINITY;
 
   constructor(log: EventLog) {
@@ -50,19 +50,19 @@ export class SecondSecretReport {
 
   check(accepted: ReadonlyMap<string, number>, nowMs: number): void {
     for (const [from, count] of accepted) {
-      if (count === this.#seen.get(from)) continue;
-      this.#heard.add(from);
-      this.#heardAtMs = nowMs;
+      if (count === this.#previousCounts.get(from)) continue;
+      this.#recentSenders.add(from);
+      this.#lastSeenMs = nowMs;
     }
-    this.#seen = accepted;
-    if (this.#heard.size > 0 && nowMs >= this.#quietUntilMs) {
+    this.#previousCounts = accepted;
+    if (this.#recentSenders.size > 0 && nowMs >= this.#quietUntilMs) {
       this.#quietUntilMs = nowMs + LOG_INTERVAL_MS;
-      const from = [...this.#heard].sort().join(', ');
+      const from = [...this.#recentSenders].sort().join(', ');
       this.#log.event('info', 'cluster_secret_also is in use: keep it', { from });
-      this.#heard.clear();
+      this.#recentSenders.clear();
     }
-    if (this.#heardAtMs === undefined || nowMs < this.#heardAtMs + SILENCE_MS) return;
-    this.#heardAtMs = undefined;
+    if (this.#lastSeenMs === undefined || nowMs < this.#lastSeenMs + SILENCE_MS) return;
+    this.#lastSeenMs = undefined;
     this.#log.event('info', 'cluster_secret_also has not been in use for 60 s');
   }
 }

@@ -4,24 +4,25 @@ import type { Lanes } from '@kvstore/contract';
 import { type EventLog, rarely } from '@kvstore/lifecycle/logs';
 import { assertNever, hostPort } from '@kvstore/std';
 
-interface Explained {
+interface Diagnosis {
   readonly cause: string;
   readonly remedy: string;
 }
 
-const REACH = 'let the consensus processes reach each other at link_address and link_port';
-const NONE = 'none if it reconnects within seconds';
+const REMEDY_CONNECTIVITY =
+  'let the consensus processes reach each other at link_address and link_port';
+const REMEDY_NONE = 'none if it reconnects within seconds';
 
 /** Cause and remedy of each fault. */
-const EXPLAINED: Readonly<Record<LinkFault, Explained>> = {
-  unreachable: { cause: 'nothing answers there', remedy: REACH },
+const DIAGNOSES: Readonly<Record<LinkFault, Diagnosis>> = {
+  unreachable: { cause: 'nothing answers there', remedy: REMEDY_CONNECTIVITY },
   'hung-up': {
     cause: 'the other process has exited or closed the connection',
-    remedy: `${NONE}; otherwise see the log of the other process`,
+    remedy: `${REMEDY_NONE}; otherwise see the log of the other process`,
   },
   malformed: {
     cause: 'the peer violates the link protocol',
-    remedy: `see what else uses that port, or ${REACH}`,
+    remedy: `see what else uses that port, or ${REMEDY_CONNECTIVITY}`,
   },
   cluster: {
     cause: 'the peer belongs to another cluster',
@@ -56,7 +57,7 @@ const EXPLAINED: Readonly<Record<LinkFault, Explained>> = {
   },
   silent: {
     cause: 'the other process does not acknowledge messages',
-    remedy: `${NONE}; otherwise check its load and the network`,
+    remedy: `${REMEDY_NONE}; otherwise check its load and the network`,
   },
 };
 
@@ -70,14 +71,14 @@ export function logLinkEvent(log: EventLog, lane: keyof Lanes, event: LinkEvent)
       log.event('info', `direct link to ${peer} was closed: Raft messages go through NATS`, {
         lane,
         code: event.why,
-        ...EXPLAINED[event.why],
+        ...DIAGNOSES[event.why],
       });
       return;
     case 'failed':
       log.event(
         'warn',
         `no direct link to ${peer} at ${formatEndpoint(event)}: Raft messages go through NATS`,
-        { lane, code: event.why, ...EXPLAINED[event.why] },
+        { lane, code: event.why, ...DIAGNOSES[event.why] },
       );
       return;
     default:
@@ -95,7 +96,7 @@ export function logMeshEvent(log: EventLog, lane: keyof Lanes, event: LinkEvent)
     log.event(event.kind === 'failed' ? 'warn' : 'info', `not connected to ${peer}${where}`, {
       lane,
       code: event.why,
-      ...EXPLAINED[event.why],
+      ...DIAGNOSES[event.why],
       ...(event.kind === 'failed' &&
         event.why === 'unreachable' && {
           remedy: `start ${peer}, or open its port ${event.endpoint.port} in the firewall`,
@@ -110,8 +111,9 @@ export function refusalLogger(log: EventLog): (refusal: LinkRefusal) => void {
   const logRefusal = rarely(() => {
     if (latest === undefined) return;
     const { why, call, address = 'an unknown address' } = latest;
-    const explained = why === 'name' && call !== undefined ? calledHere(call) : EXPLAINED[why];
-    log.event('warn', `refused a direct link from ${address}`, { code: why, ...explained });
+    const diagnosis =
+      why === 'name' && call !== undefined ? wrongNodeDiagnosis(call) : DIAGNOSES[why];
+    log.event('warn', `refused a direct link from ${address}`, { code: why, ...diagnosis });
   });
   return (refusal) => {
     // Such a connection may be just a port probe.
@@ -121,10 +123,10 @@ export function refusalLogger(log: EventLog): (refusal: LinkRefusal) => void {
   };
 }
 
-function calledHere({ from, to }: LinkCall): Explained {
+function wrongNodeDiagnosis({ from, to }: LinkCall): Diagnosis {
   return {
     cause: `${from} expects ${to} at the address of this process`,
-    remedy: `if ${to} has lost its disk, run kvstore member remove ${to}, or let replace_member do that; otherwise ${EXPLAINED.name.remedy}`,
+    remedy: `if ${to} has lost its disk, run kvstore member remove ${to}, or let replace_member do that; otherwise ${DIAGNOSES.name.remedy}`,
   };
 }
 

@@ -37,8 +37,8 @@ import { PlainLinks } from './plain-links.ts';
 
 const PORTS_MAX = 100;
 const NAME_CONFLICT_MS = 5_000;
-const NAME_FORGOTTEN_MS = 15_000;
-const OF_ANOTHER_STORE = 'but belongs to another store or has a different cluster_secret';
+const NAME_CONFLICT_RESET_MS = 15_000;
+const OTHER_STORE_SUFFIX = 'but belongs to another store or has a different cluster_secret';
 
 export interface MeshConnection extends ClusterConnection {
   readonly lanes: Readonly<Record<keyof Lanes, MeshBus>> & { readonly tls: ReadTls | undefined };
@@ -73,33 +73,33 @@ export async function connectToMesh(
     ...(await readPeers(new NodeDisk(join(resolve(config.dataDir), node)))).endpoints,
     ...configuredEndpoints(config),
   ]);
-  const own = known.get(node);
-  const { linkHost: host = own?.host ?? config.host } = config;
+  const ownEndpoint = known.get(node);
+  const { linkHost: host = ownEndpoint?.host ?? config.host } = config;
   // With port 0, reuse the port that the others know.
-  const first = config.linkPort || own?.port || 0;
+  const firstPort = config.linkPort || ownEndpoint?.port || 0;
   // Another process may have taken the port of a node launched by `start`. The new port is
   // announced.
-  const isFixed = first === 0 || Boolean(config.linkPort) || !isStarted(process.env);
+  const isFixed = firstPort === 0 || Boolean(config.linkPort) || !isStarted(process.env);
   const plainLinks = await PlainLinks.open(config.dataDir, node);
   const alarm = OtherStoreAlarm.of(metrics, log);
   const calledHere = new Set<string>();
   const onRefused = ({ why, call, address = 'an unknown address' }: LinkRefusal): void => {
     if (call === undefined) return;
     if (why === 'name') calledHere.add(call.to);
-    else alarm.raise(`a node at ${address} is connecting to this node, ${OF_ANOTHER_STORE}`);
+    else alarm.raise(`a node at ${address} is connecting to this node, ${OTHER_STORE_SUFFIX}`);
   };
   const listener = await listen(
     { config, group, node, secret, localTag, tls, plainLinks, metrics, log, onRefused },
     host,
-    first,
-    isFixed ? first : first + PORTS_MAX,
+    firstPort,
+    isFixed ? firstPort : firstPort + PORTS_MAX,
   );
   const { port } = listener;
-  const advertised = config.linkAddress ?? own?.host ?? host;
+  const advertised = config.linkAddress ?? ownEndpoint?.host ?? host;
   // For a wildcard host, the others use the address that they see.
   const endpoint = { host: reachableHost(advertised, ''), port };
   const peers = new MeshPeers(node, known);
-  const names = new NameConflictMonitor(node, stopOn(log));
+  const nameConflicts = new NameConflictMonitor(node, stopOn(log));
   const meshLane = (lane: keyof Lanes): MeshBus =>
     new MeshBus({
       listener,
@@ -109,11 +109,11 @@ export async function connectToMesh(
       onStatus,
       onEvent: (event) => {
         logMeshEvent(log, lane, event);
-        if (event.kind === 'lost' && event.why === 'taken') names.refused();
+        if (event.kind === 'lost' && event.why === 'taken') nameConflicts.refused();
         if (event.kind === 'failed' && event.why === 'secret') {
           const address = hostPort(event.endpoint.host, event.endpoint.port);
           alarm.raise(
-            `a node answers at ${address} in place of ${event.peer}, ${OF_ANOTHER_STORE}`,
+            `a node answers at ${address} in place of ${event.peer}, ${OTHER_STORE_SUFFIX}`,
           );
         }
       },
@@ -157,7 +157,7 @@ class NameConflictMonitor {
 
   refused(): void {
     const nowMs = performance.now();
-    if (nowMs - this.#lastMs > NAME_FORGOTTEN_MS) this.#firstMs = nowMs;
+    if (nowMs - this.#lastMs > NAME_CONFLICT_RESET_MS) this.#firstMs = nowMs;
     this.#lastMs = nowMs;
     if (nowMs - this.#firstMs < NAME_CONFLICT_MS) return;
     this.#onFatal(

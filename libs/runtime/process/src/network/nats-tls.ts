@@ -12,7 +12,7 @@ import { followCertificates } from '../files/certificate-reload.ts';
 type NatsTlsConfig = Pick<Config, 'natsTlsCaFile' | 'natsTlsCertFile' | 'natsTlsKeyFile'> &
   Partial<Pick<Config, 'peers'>>;
 
-interface Parts {
+interface Dependencies {
   readonly log: EventLog;
   readonly shutdown: Shutdown;
   readonly lookMs?: number;
@@ -40,7 +40,7 @@ export async function openNatsTls(
     natsTlsKeyFile: keyFile,
     peers,
   }: NatsTlsConfig,
-  { log, shutdown, lookMs }: Parts,
+  { log, shutdown, lookMs }: Dependencies,
 ): Promise<ReadTls | undefined> {
   if (caFile === undefined && certFile === undefined && keyFile === undefined) return undefined;
   if (caFile === undefined) {

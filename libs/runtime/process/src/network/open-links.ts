@@ -60,7 +60,7 @@ const OPERATIONS: Readonly<Record<keyof Lanes, ConsensusOperation>> = {
   data: ConsensusOperation.raft,
   control: ConsensusOperation.vote,
 };
-const HELLO_MS = 500;
+const HELLO_TIMEOUT_MS = 500;
 /**
  * The sender name in `hello` requests. A process ignores requests under its own name, so this is a
  * name that no process has.
@@ -73,7 +73,10 @@ export async function openLinks(options: LinksOptions): Promise<LinkedLanes> {
   const { linkPort, linkHost: host = config.host, linkAddress } = config;
   if (linkPort === undefined) return { lanes, link: undefined };
   const listener = await listen(options, host, linkPort);
-  const [data, control] = [linked('data', options, listener), linked('control', options, listener)];
+  const [data, control] = [
+    linkedBus('data', options, listener),
+    linkedBus('control', options, listener),
+  ];
   shutdown.add('links', async () => {
     await Promise.all([data.close(), control.close()]);
     await listener.close();
@@ -132,7 +135,7 @@ export async function listen(
   }
 }
 
-function linked(lane: keyof Lanes, options: LinksOptions, listener: LinkListener): LinkedBus {
+function linkedBus(lane: keyof Lanes, options: LinksOptions, listener: LinkListener): LinkedBus {
   const { config, group, node, lanes, log } = options;
   const subjects = new Subjects(config.cluster, group);
   const own = subjects.consensus(node, OPERATIONS[lane]);
@@ -155,7 +158,13 @@ async function locate(
 ): Promise<Located> {
   if (!isNodeId(peer)) return 'none';
   const subject = subjects.control(SenderRole.consensus, peer, ControlOperation.hello);
-  const hello = await requestHello(lanes.control, frames, subject, REQUESTER_NAME, HELLO_MS);
+  const hello = await requestHello(
+    lanes.control,
+    frames,
+    subject,
+    REQUESTER_NAME,
+    HELLO_TIMEOUT_MS,
+  );
   if (hello === undefined) return undefined;
   return parseHostPort(hello.member?.link ?? '') ?? 'none';
 }

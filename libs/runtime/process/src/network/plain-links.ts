@@ -27,7 +27,7 @@ export class PlainLinks {
     // A directory that cannot be read is reported when the member opens it.
     const names = await disk
       .list('')
-      .catch((error: unknown) => orDiskError<readonly string[]>(error, []));
+      .catch((error: unknown) => fallbackOnDiskError<readonly string[]>(error, []));
     return new PlainLinks(disk, names.includes(FILE));
   }
 
@@ -43,12 +43,12 @@ export class PlainLinks {
       await (await this.#disk.create(FILE)).close();
       await this.#disk.syncDirectory('');
     } catch (error) {
-      this.#isRecorded = orDiskError(error, (error as DiskError).code === 'EXISTS');
+      this.#isRecorded = fallbackOnDiskError(error, (error as DiskError).code === 'EXISTS');
     }
   }
 }
 
-function orDiskError<T>(error: unknown, instead: T): T {
-  if (error instanceof DiskError) return instead;
+function fallbackOnDiskError<T>(error: unknown, fallback: T): T {
+  if (error instanceof DiskError) return fallback;
   throw error;
 }

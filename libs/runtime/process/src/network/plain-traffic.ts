@@ -22,20 +22,23 @@ export function plainAtGateway({ host }: Config, hasTls: boolean): readonly Plai
       ];
 }
 
-export function plainToAudit(places: readonly string[]): readonly PlainTraffic[] {
-  return places.map((place) => ({
-    what: `audit records to ${place}`,
+export function plainToAudit(destinations: readonly string[]): readonly PlainTraffic[] {
+  return destinations.map((destination) => ({
+    what: `audit records to ${destination}`,
     remedy: 'use a tls:// address',
   }));
 }
 
 export function plainToBackups(config: Config): readonly PlainTraffic[] {
   if (config.backupKey !== undefined) return [];
-  const to = (what: string, bucket?: string, endpoint = process.env['AWS_ENDPOINT_URL_S3']) =>
-    bucket === undefined ? [] : plainOverHttp(what, endpoint);
+  const trafficTo = (
+    what: string,
+    bucket?: string,
+    endpoint = process.env['AWS_ENDPOINT_URL_S3'],
+  ) => (bucket === undefined ? [] : plainOverHttp(what, endpoint));
   return [
-    ...to('backups', config.backupBucket, config.backupEndpoint),
-    ...to('copies of backups', config.backupCopyBucket, config.backupCopyEndpoint),
+    ...trafficTo('backups', config.backupBucket, config.backupEndpoint),
+    ...trafficTo('copies of backups', config.backupCopyBucket, config.backupCopyEndpoint),
   ];
 }
 

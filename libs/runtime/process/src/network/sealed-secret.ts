@@ -29,19 +29,23 @@ export interface SecretReceiver {
 
 export function secretReceiver(): SecretReceiver {
   const { publicKey, privateKey } = generateKeyPairSync('x25519');
-  const own = spkiOf(publicKey);
+  const ownPublicKey = spkiOf(publicKey);
   return {
-    publicKey: own.toString('base64'),
+    publicKey: ownPublicKey.toString('base64'),
     open(sealed) {
       const bytes = Buffer.from(sealed, 'base64');
       const sender = bytes.subarray(0, KEY_BYTES);
       const key = publicKeyOf(sender);
       if (key === undefined || bytes.length < KEY_BYTES + TAG_BYTES) return undefined;
-      const decipher = createDecipheriv(CIPHER, keyOf(privateKey, key, own, sender), NONCE);
+      const decipher = createDecipheriv(
+        CIPHER,
+        deriveKey(privateKey, key, ownPublicKey, sender),
+        NONCE,
+      );
       decipher.setAuthTag(bytes.subarray(-TAG_BYTES));
       try {
-        const text = bytes.subarray(KEY_BYTES, -TAG_BYTES);
-        return Buffer.concat([decipher.update(text), decipher.final()]);
+        const ciphertext = bytes.subarray(KEY_BYTES, -TAG_BYTES);
+        return Buffer.concat([decipher.update(ciphertext), decipher.final()]);
       } catch {
         return undefined;
       }
@@ -55,10 +59,14 @@ export function sealSecret(publicKey: string, secret: Uint8Array): string | unde
   const key = publicKeyOf(receiver);
   if (key === undefined) return undefined;
   const pair = generateKeyPairSync('x25519');
-  const own = spkiOf(pair.publicKey);
-  const cipher = createCipheriv(CIPHER, keyOf(pair.privateKey, key, receiver, own), NONCE);
-  const text = Buffer.concat([cipher.update(secret), cipher.final()]);
-  return Buffer.concat([own, text, cipher.getAuthTag()]).toString('base64');
+  const ownPublicKey = spkiOf(pair.publicKey);
+  const cipher = createCipheriv(
+    CIPHER,
+    deriveKey(pair.privateKey, key, receiver, ownPublicKey),
+    NONCE,
+  );
+  const ciphertext = Buffer.concat([cipher.update(secret), cipher.final()]);
+  return Buffer.concat([ownPublicKey, ciphertext, cipher.getAuthTag()]).toString('base64');
 }
 
 function spkiOf(key: KeyObject): Buffer {
@@ -74,7 +82,7 @@ function publicKeyOf(spki: Buffer): KeyObject | undefined {
   }
 }
 
-function keyOf(privateKey: KeyObject, publicKey: KeyObject, receiver: Buffer, sender: Buffer) {
+function deriveKey(privateKey: KeyObject, publicKey: KeyObject, receiver: Buffer, sender: Buffer) {
   const shared = diffieHellman({ privateKey, publicKey });
   const salt = Buffer.concat([receiver, sender]);
   return Buffer.from(hkdfSync('sha256', shared, salt, 'kvstore invitation', 32));

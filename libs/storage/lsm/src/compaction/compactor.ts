@@ -32,7 +32,7 @@ import type { Manifest, ManifestEdit } from '../version/manifest.ts';
 import { type MergePart, mergeParts } from './merge-parts.ts';
 import { type Compaction, pickCompaction, type PickerState } from './picker.ts';
 import type { RewrappedKeys } from './reseal.ts';
-import { unreferred } from './value-wear.ts';
+import { unreferencedFiles } from './value-wear.ts';
 
 /** From this urgency on, a compaction runs without pauses, because writers may soon have to wait for it. */
 const URGENT = 2;
@@ -196,7 +196,7 @@ export class Compactor {
       const inputs = this.#readersOf([...upper, ...lower]);
       const outputs = kind === 'drop' ? [] : await this.#merge(compaction, historyFrom);
       const added = outputs.map(({ metadata }) => metadata);
-      const replaced = [...inputs, ...this.#unreferred(inputs, added)];
+      const replaced = [...inputs, ...this.#unreferencedValueFiles(inputs, added)];
       const edit = { removed: replaced.map(({ metadata }) => metadata.id), added, historyFrom };
       try {
         await this.#commit(edit);
@@ -242,7 +242,7 @@ export class Compactor {
   }
 
   /** The value files to which nothing refers once `added` has replaced `inputs`. */
-  #unreferred(
+  #unreferencedValueFiles(
     inputs: readonly SegmentReader[],
     added: readonly SegmentMetadata[],
   ): readonly SegmentReader[] {
@@ -250,7 +250,9 @@ export class Compactor {
     const replaced = new Set(inputs);
     const kept = [...levels.all()].filter((segment) => !replaced.has(segment));
     const files = levels.valueFiles.map(({ metadata }) => metadata);
-    return this.#readersOf(unreferred(files, [...kept.map(({ metadata }) => metadata), ...added]));
+    return this.#readersOf(
+      unreferencedFiles(files, [...kept.map(({ metadata }) => metadata), ...added]),
+    );
   }
 
   async #merge(compaction: Compaction, watermark: number): Promise<readonly SegmentReader[]> {

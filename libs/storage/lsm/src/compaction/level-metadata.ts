@@ -63,7 +63,7 @@ export class LevelMetadata {
   /** Segments of `level` between the first and the last key of `segments`, up to a clean cut. */
   overlapped(level: number, segments: Segments): Segments {
     const others = this.#at(level);
-    const { first, last } = this.#hullOf(segments);
+    const { first, last } = this.#keyRangeOf(segments);
     const begin = countWhile(others, (other) => compareBytes(this.#stem(other.lastKey), first) < 0);
     const end = countWhile(others, (other) => compareBytes(this.#stem(other.firstKey), last) <= 0);
     return begin >= end ? [] : others.slice(begin, this.#cleanCut(others, end));
@@ -109,7 +109,7 @@ export class LevelMetadata {
     if (this.overlapped(level, segments).length > 0) return false;
     // Why: below level 0, change records must be in separate segments.
     if (segments.some((segment) => endsWithChanges(segment, this.#keys))) return false;
-    const ranges = segments.map((segment) => this.#hullOf([segment]));
+    const ranges = segments.map((segment) => this.#keyRangeOf([segment]));
     ranges.sort((a, b) => compareBytes(a.first, b.first));
     let last: Uint8Array | undefined;
     for (const range of ranges) {
@@ -134,7 +134,7 @@ export class LevelMetadata {
     return cut;
   }
 
-  #hullOf(segments: Segments): { readonly first: Uint8Array; readonly last: Uint8Array } {
+  #keyRangeOf(segments: Segments): { readonly first: Uint8Array; readonly last: Uint8Array } {
     const firsts = segments.map(({ firstKey }) => this.#stem(firstKey));
     const lasts = segments.map(({ lastKey }) => this.#stem(lastKey));
     return {

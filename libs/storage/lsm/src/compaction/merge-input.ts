@@ -29,7 +29,7 @@ export const DUPLICATE = 0;
 export const END = 0x3fff_ffff;
 const SHARED_MAX = KEY_BYTES_MAX + 1;
 const VALUE_BITS = 9;
-const NOTHING = new Uint8Array(0);
+const EMPTY_BYTES = new Uint8Array(0);
 
 /** `byte` is -1 if the key ends at that offset, which only happens for an empty key. */
 export function codeOf(shared: number, byte: number): number {
@@ -47,7 +47,7 @@ export class MergeInput implements PlacedEntry {
   readonly key = new Uint8Array(KEY_BYTES_MAX);
   /** -1: before the first entry. */
   keyLength = -1;
-  bytes: Uint8Array = NOTHING;
+  bytes: Uint8Array = EMPTY_BYTES;
   valueAt = 0;
   valueLength = 0;
   isSeparated = false;
@@ -234,7 +234,7 @@ export class MergeInput implements PlacedEntry {
   }
 
   #leaveBlock(): void {
-    this.bytes = NOTHING;
+    this.bytes = EMPTY_BYTES;
     this.#next = 0;
     this.#restartsAt = 0;
     this.#nextRestart = 0;

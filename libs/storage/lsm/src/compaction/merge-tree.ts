@@ -9,7 +9,7 @@
  */
 import { codeOf, DUPLICATE, END, sharedOf, type MergeInput } from './merge-input.ts';
 
-const NOTHING = new Uint8Array(0);
+const EMPTY_BYTES = new Uint8Array(0);
 
 export class MergeTree {
   readonly #runs: readonly MergeInput[];
@@ -21,7 +21,7 @@ export class MergeTree {
   constructor(runs: readonly MergeInput[], from: Uint8Array) {
     this.#runs = runs;
     this.#losers = [...runs];
-    this.top = this.#start(from, NOTHING);
+    this.top = this.#start(from, EMPTY_BYTES);
   }
 
   next(): void {

@@ -17,7 +17,7 @@ import type { LsmConfig } from '../lsm-config.ts';
 import type { SegmentMetadata } from '../segment/segment-metadata.ts';
 import { hasOnlyChanges, LevelMetadata, LOWEST_LEVEL, type Segments } from './level-metadata.ts';
 import { isPlain } from './reseal.ts';
-import { referredBytes, ValueWear } from './value-wear.ts';
+import { referencedBytes, ValueWear } from './value-wear.ts';
 
 export interface PickerState {
   /** Level 0 from the newest to the oldest, the others in key order. */
@@ -67,8 +67,8 @@ const LEVEL_ZERO_SHARE = 0.4;
 /** How much larger a level is than the one above it. */
 const LEVEL_RATIO = 5;
 /** The maximum input that one compaction takes from a level, in full-size segments. */
-const LEVEL_ZERO_TAKEN = 64;
-const LEVEL_TAKEN = 8;
+const LEVEL_ZERO_INPUTS_MAX = 64;
+const LEVEL_INPUTS_MAX = 8;
 /** A level smaller than this many full-size segments is not worth keeping. */
 const SMALL_LEVEL = 2;
 /** Segments are rewritten if that removes at least this fraction of the bytes processed. */
@@ -76,24 +76,24 @@ const WASTE_SHARE = 0.25;
 /** The level 0 sizes at which writes are slowed and stopped, in multiples of `levelZeroSegments`. */
 const SLOWED_AT = 2.4;
 const STOPPED_AT = 4;
-const WITHOUT_HURRY = 0.5;
+const LOW_URGENCY = 0.5;
 
 /** Returns undefined if there is nothing to do until a segment is added or the watermark moves. */
 export function pickCompaction(state: PickerState, config: LsmConfig): Compaction | undefined {
   const levels = new LevelMetadata(state.levels, state.keys);
   const wear = new ValueWear(state.valueFiles, state.levels.flat());
   const choice =
-    passedChanges(state) ??
-    mostUrgent([levelZero(levels, config), ...tooLarge(levels, state, config)]) ??
+    obsoleteChanges(state) ??
+    mostUrgent([levelZero(levels, config), ...oversizedLevels(levels, state, config)]) ??
     plainText(levels, state, config) ??
-    passedHistory(levels, state) ??
+    obsoleteHistory(levels, state) ??
     hiddenByTombstones(levels, state, config) ??
     wornValues(levels, wear);
   if (choice?.kind !== 'merge') return choice && { ...choice, worn: [] };
   const inputs = [...choice.upper, ...choice.lower];
   const worn = wear.filesOf(inputs, config.valueFileBytes);
   if (choice.from !== choice.to || state.rewritesPlain !== true) return { ...choice, worn };
-  const referred = referredBytes(inputs);
+  const referred = referencedBytes(inputs);
   const plain = state.valueFiles.filter((file) => isPlain(file) && referred.has(file.id));
   return { ...choice, worn: [...new Set([...worn, ...plain])] };
 }
@@ -103,16 +103,16 @@ export function pickCompaction(state: PickerState, config: LsmConfig): Compactio
  * never compacted may have hundreds of them when it is upgraded.
  */
 export function writeLimit(levelZero: Segments, { levelZeroSegments }: LsmConfig): WriteLimit {
-  const counted = levelZero.filter(knowsHistory).length;
+  const counted = levelZero.filter(hasHistoryMetadata).length;
   if (counted < SLOWED_AT * levelZeroSegments) return 'free';
   const isUpgraded = counted < levelZero.length;
   return counted < STOPPED_AT * levelZeroSegments || isUpgraded ? 'slowed' : 'stopped';
 }
 
-function passedChanges({ levels, watermark, keys }: PickerState): Choice | undefined {
+function obsoleteChanges({ levels, watermark, keys }: PickerState): Choice | undefined {
   for (const [level, segments] of levels.entries()) {
     const upper = segments.filter(
-      (segment) => hasOnlyChanges(segment, keys) && isPassed(segment, watermark),
+      (segment) => hasOnlyChanges(segment, keys) && isBelowWatermark(segment, watermark),
     );
     if (upper.length === 0) continue;
     return { kind: 'drop', from: level, to: level, upper, lower: [], isLowest: false, urgency: 1 };
@@ -133,21 +133,21 @@ function mostUrgent(compactions: readonly (Choice | undefined)[]): Choice | unde
 function levelZero(levels: LevelMetadata, config: LsmConfig): Choice | undefined {
   const segments = levels.all[0] ?? [];
   if (segments.length === 0) return undefined;
-  const counted = segments.filter(knowsHistory).length;
+  const counted = segments.filter(hasHistoryMetadata).length;
   const below = levels.bytesOf(levels.all.slice(1).flat());
   const isLarge = levels.bytesOf(segments) >= LEVEL_ZERO_SHARE * below;
   const urgency = Math.max(counted / config.levelZeroSegments, isLarge ? 1 : 0);
   if (urgency >= 1) return mergeLevelZero(levels, config, urgency);
-  return counted < segments.length ? mergeLevelZero(levels, config, WITHOUT_HURRY) : undefined;
+  return counted < segments.length ? mergeLevelZero(levels, config, LOW_URGENCY) : undefined;
 }
 
 /** Takes the oldest segments of level 0, up to a size limit. Usually all of them fit. */
 function mergeLevelZero(levels: LevelMetadata, config: LsmConfig, urgency: number): Choice {
   const segments = levels.all[0] ?? [];
-  const isTooMuch = (taken: number): boolean =>
-    levels.bytesOf(segments.slice(-taken)) > LEVEL_ZERO_TAKEN * config.segmentBytes;
+  const exceedsInputLimit = (taken: number): boolean =>
+    levels.bytesOf(segments.slice(-taken)) > LEVEL_ZERO_INPUTS_MAX * config.segmentBytes;
   let taken = segments.length;
-  while (taken > 1 && isTooMuch(taken)) taken -= 1;
+  while (taken > 1 && exceedsInputLimit(taken)) taken -= 1;
   const upper = segments.slice(-taken);
   return descend(levels, 0, levelBelowZero(levels, upper, config), upper, urgency, config);
 }
@@ -159,13 +159,13 @@ function mergeLevelZero(levels: LevelMetadata, config: LsmConfig, urgency: numbe
 function levelBelowZero(levels: LevelMetadata, upper: Segments, config: LsmConfig): number {
   const first = levels.nextInUse(0);
   const overlapped = levels.bytesOf(levels.overlapped(first, upper));
-  const isMuch =
+  const isOverlapLarge =
     overlapped > ratioOf(config) * levels.bytesOf(upper) &&
     overlapped > SMALL_LEVEL * config.segmentBytes;
-  return isMuch && first > 1 ? first - 1 : first;
+  return isOverlapLarge && first > 1 ? first - 1 : first;
 }
 
-function* tooLarge(
+function* oversizedLevels(
   levels: LevelMetadata,
   { cursors }: PickerState,
   config: LsmConfig,
@@ -178,7 +178,7 @@ function* tooLarge(
     // If the level's target size is this small, the level is not needed, so all of it counts as
     // excess.
     const excess = limit < SMALL_LEVEL * config.segmentBytes ? bytes : bytes - limit;
-    const wanted = Math.min(excess, LEVEL_TAKEN * config.segmentBytes);
+    const wanted = Math.min(excess, LEVEL_INPUTS_MAX * config.segmentBytes);
     const upper = cheapestRun(levels, from, to, wanted, cursors[from]);
     yield descend(levels, from, to, upper, limit === 0 ? 1 : bytes / limit, config);
   }
@@ -214,7 +214,7 @@ function descend(
   urgency: number,
   config: LsmConfig,
 ): Choice {
-  if (upper.every(knowsHistory) && levels.fit(to, upper)) {
+  if (upper.every(hasHistoryMetadata) && levels.fit(to, upper)) {
     return { kind: 'move', from, to, upper, lower: [], isLowest: false, urgency };
   }
   const overlapped = levels.overlapped(to, upper);
@@ -248,7 +248,7 @@ function plainText(
     .flat()
     .find((each) => isPlain(each) || each.values.some(({ file }) => plainValues.has(file)));
   if (segment === undefined) return undefined;
-  const [{ level }, urgency] = [segment, WITHOUT_HURRY];
+  const [{ level }, urgency] = [segment, LOW_URGENCY];
   if (level === 0) return mergeLevelZero(levels, config, urgency);
   const upper = [segment];
   return { kind: 'merge', from: level, to: level, upper, lower: [], isLowest: false, urgency };
@@ -258,22 +258,22 @@ function plainText(
  * Picks segments with history below the watermark, or with tombstones that hide nothing deeper.
  * They are rewritten without those entries, even if no more writes arrive.
  */
-function passedHistory(levels: LevelMetadata, { watermark }: PickerState): Choice | undefined {
+function obsoleteHistory(levels: LevelMetadata, { watermark }: PickerState): Choice | undefined {
   for (let level = LOWEST_LEVEL; level > 0; level--) {
     const isWasteful = (segment: SegmentMetadata): boolean => {
       const { historyBytes, tombstones, entries } = segment;
       const removed = level === LOWEST_LEVEL ? tombstones / entries : 0;
       const share = historyBytes / levels.dataOf([segment]) + removed;
-      return isPassed(segment, watermark) && share >= WASTE_SHARE;
+      return isBelowWatermark(segment, watermark) && share >= WASTE_SHARE;
     };
     const segments = levels.merged[level] ?? [];
     const begin = segments.findIndex(isWasteful);
     if (begin === -1) continue;
-    const others = segments.slice(begin, begin + LEVEL_ZERO_TAKEN);
+    const others = segments.slice(begin, begin + LEVEL_ZERO_INPUTS_MAX);
     const end = others.findIndex((segment) => !isWasteful(segment));
     const upper = levels.cleanRun(level, begin, begin + (end === -1 ? others.length : end));
     const isLowest = levels.isLowest(level, upper);
-    const urgency = WITHOUT_HURRY;
+    const urgency = LOW_URGENCY;
     return { kind: 'merge', from: level, to: level, upper, lower: [], isLowest, urgency };
   }
   return undefined;
@@ -295,7 +295,8 @@ function hiddenByTombstones(
       from === 0 ? [segments] : segments.map((_, n) => levels.cleanRun(from, n, n + 1));
     for (const upper of choices) {
       const tombstones = sumOf(upper, (segment) => segment.tombstones);
-      if (tombstones === 0 || !upper.every((segment) => isPassed(segment, watermark))) continue;
+      if (tombstones === 0 || !upper.every((segment) => isBelowWatermark(segment, watermark)))
+        continue;
       const lower = levels.overlapped(to, upper);
       const bytes = levels.dataOf(lower);
       const hidden =
@@ -305,7 +306,7 @@ function hiddenByTombstones(
           sumOf(lower, ({ entries }) => entries),
         );
       if (hidden < WASTE_SHARE * (bytes + levels.dataOf(upper))) continue;
-      return descend(levels, from, to, upper, WITHOUT_HURRY, config);
+      return descend(levels, from, to, upper, LOW_URGENCY, config);
     }
   }
   return undefined;
@@ -322,7 +323,7 @@ function wornValues(levels: LevelMetadata, wear: ValueWear): Choice | undefined 
     if (n === -1) continue;
     const upper = levels.cleanRun(level, n, n + 1);
     const isLowest = levels.isLowest(level, upper);
-    const urgency = WITHOUT_HURRY;
+    const urgency = LOW_URGENCY;
     return { kind: 'merge', from: level, to: level, upper, lower: [], isLowest, urgency };
   }
   return undefined;
@@ -336,11 +337,14 @@ function ratioOf({ levelSizeMultiplier }: LsmConfig): number {
   return Math.min(LEVEL_RATIO, levelSizeMultiplier);
 }
 
-function knowsHistory({ formatVersion }: SegmentMetadata): boolean {
+function hasHistoryMetadata({ formatVersion }: SegmentMetadata): boolean {
   return formatVersion >= 2;
 }
 
 /** Whether the watermark has passed all history in the segment. */
-function isPassed({ formatVersion, newestRevision }: SegmentMetadata, watermark: number): boolean {
+function isBelowWatermark(
+  { formatVersion, newestRevision }: SegmentMetadata,
+  watermark: number,
+): boolean {
   return formatVersion >= 2 && newestRevision <= watermark;
 }

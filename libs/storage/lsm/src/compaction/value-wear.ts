@@ -28,7 +28,7 @@ const SMALL = 1 / 8;
 const JOINED_MIN = 8;
 
 /** The number of bytes that `segments` refer to, by value file id. */
-export function referredBytes(segments: Iterable<SegmentMetadata>): ReadonlyMap<number, number> {
+export function referencedBytes(segments: Iterable<SegmentMetadata>): ReadonlyMap<number, number> {
   const sums = new Map<number, number>();
   for (const { level, values } of segments) {
     if (level === VALUE_LEVEL) continue;
@@ -43,9 +43,9 @@ export function valueBytesOf(file: SegmentMetadata): number {
 }
 
 /** The value files to which none of `segments` refers. */
-export function unreferred(files: Segments, segments: Iterable<SegmentMetadata>): Segments {
-  const referred = referredBytes(segments);
-  return files.filter(({ id }) => !referred.has(id));
+export function unreferencedFiles(files: Segments, segments: Iterable<SegmentMetadata>): Segments {
+  const referenced = referencedBytes(segments);
+  return files.filter(({ id }) => !referenced.has(id));
 }
 
 export class ValueWear {
@@ -55,10 +55,10 @@ export class ValueWear {
   readonly #worn: ReadonlyMap<number, { readonly file: SegmentMetadata; readonly needed: number }>;
 
   constructor(files: Segments, segments: Iterable<SegmentMetadata>) {
-    const referred = referredBytes(segments);
+    const referenced = referencedBytes(segments);
     this.#files = new Map(files.map((file) => [file.id, file]));
     const worn = files
-      .map((file) => ({ file, needed: referred.get(file.id) ?? 0 }))
+      .map((file) => ({ file, needed: referenced.get(file.id) ?? 0 }))
       .filter(({ file, needed }) => needed < WORN_SHARE * valueBytesOf(file))
       .toSorted((a, b) => a.needed / valueBytesOf(a.file) - b.needed / valueBytesOf(b.file));
     this.#worn = new Map(worn.map((each) => [each.file.id, each]));
@@ -69,12 +69,15 @@ export class ValueWear {
    * worn first, then small files if there are many.
    */
   filesOf(segments: Segments, valueFileBytes: number): Segments {
-    const referred = referredBytes(segments);
+    const referenced = referencedBytes(segments);
     const worn = [...this.#worn.values()].map(({ file }) => file);
     const files: SegmentMetadata[] = [];
     let rewritten = 0;
-    for (const file of new Set([...worn, ...this.#smallOf(referred, SMALL * valueFileBytes)])) {
-      const bytes = referred.get(file.id);
+    for (const file of new Set([
+      ...worn,
+      ...this.#smallFiles(referenced, SMALL * valueFileBytes),
+    ])) {
+      const bytes = referenced.get(file.id);
       if (bytes === undefined) continue;
       if (files.length > 0 && rewritten + bytes > REWRITTEN_MAX * valueFileBytes) break;
       rewritten += bytes;
@@ -83,9 +86,9 @@ export class ValueWear {
     return files;
   }
 
-  #smallOf(referred: ReadonlyMap<number, number>, bytesMax: number): Segments {
+  #smallFiles(referenced: ReadonlyMap<number, number>, bytesMax: number): Segments {
     const small: SegmentMetadata[] = [];
-    for (const id of referred.keys()) {
+    for (const id of referenced.keys()) {
       const file = this.#files.get(id);
       if (file !== undefined && valueBytesOf(file) <= bytesMax) small.push(file);
     }

@@ -9,7 +9,7 @@ import type { SegmentMetadata } from '../segment/segment-metadata.ts';
 import type { SegmentSource } from '../segment/segment-store.ts';
 import { MergeInput } from './merge-input.ts';
 
-const NOTHING = new Uint8Array(0);
+const EMPTY_BYTES = new Uint8Array(0);
 
 export class WornValues {
   readonly #files = new Map<number, MergeInput>();
@@ -31,7 +31,7 @@ export class WornValues {
     const { file, length } = readReference(entry.bytes, entry.valueAt, entry.valueLength);
     const values = this.#files.get(file);
     if (values === undefined) return entry;
-    values.seek(key.subarray(0, keyLength), NOTHING);
+    values.seek(key.subarray(0, keyLength), EMPTY_BYTES);
     if (!values.isAt(key.subarray(0, keyLength)) || values.valueLength !== length) {
       const detail = 'is missing a value that a segment refers to';
       throw new SegmentError('SEGMENT_CORRUPT', values.segment.file, detail);

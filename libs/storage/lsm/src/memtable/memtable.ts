@@ -198,7 +198,7 @@ export class Memtable implements Layer {
     const oldest = this.#word(node, OLDEST);
     const isWithin = oldest !== END && length <= this.filterPrefixLengthOf(node);
     let next = this.#link(isWithin ? oldest : node, 0);
-    while (next !== END && this.#begins(next, key, length)) next = this.#link(next, 0);
+    while (next !== END && this.#startsWith(next, key, length)) next = this.#link(next, 0);
     return next;
   }
 
@@ -261,7 +261,7 @@ export class Memtable implements Layer {
     if (found !== END && this.#compare(found) === 0) return found;
     const height = this.#randomHeight();
     const node = this.#create(key, filterPrefix, height);
-    this.#join(node, height, finger);
+    this.#linkAtFinger(node, height, finger);
     return node;
   }
 
@@ -279,7 +279,7 @@ export class Memtable implements Layer {
     } else {
       const finger = fingerOf(key);
       this.#descendTo(this.#fingers, finger);
-      this.#join(node, height, finger);
+      this.#linkAtFinger(node, height, finger);
     }
     return node;
   }
@@ -312,7 +312,7 @@ export class Memtable implements Layer {
   }
 
   /** Links `node` after the predecessors that the finger holds, and moves the finger to `node`. */
-  #join(node: number, height: number, finger: number): void {
+  #linkAtFinger(node: number, height: number, finger: number): void {
     if (height > this.#height) this.#height = height;
     for (let level = 0; level < height; level++) {
       let before = this.#fingers[finger + level] as number;
@@ -357,7 +357,7 @@ export class Memtable implements Layer {
    * The first node at or after the searched key, or 0. Afterwards the finger holds, for each level,
    * a node below the key. At level 0 this is the last such node, or the key's own node. If the key
    * comes right after the finger, two comparisons are enough. The finger's higher levels may then
-   * be too far back, and `#join` moves them on.
+   * be too far back, and `#linkAtFinger` moves them on.
    */
   #seekByFinger(finger: number): number {
     const before = this.#fingers[finger] as number;
@@ -468,7 +468,7 @@ export class Memtable implements Layer {
   }
 
   /** Whether the node's key begins with the first `length` bytes of `key`. */
-  #begins(node: number, key: Uint8Array, length: number): boolean {
+  #startsWith(node: number, key: Uint8Array, length: number): boolean {
     const shape = this.#word(node, SHAPE);
     if (shape >>> 4 < length) return false;
     const start = ((node & WORD_MASK) + LINKS + (shape & 0xf)) << 2;

@@ -26,13 +26,13 @@ export class PrefixIndex {
     return this.#complete;
   }
 
-  /** The first node with this hash for which `isIt` is true, or 0. */
-  find(hash: number, isIt: (node: number) => boolean): number {
+  /** The first node with this hash for which `matches` is true, or 0. */
+  find(hash: number, matches: (node: number) => boolean): number {
     for (let probe = 0; probe < PROBE_MAX; probe++) {
       const slot = ((hash + probe) & this.#mask) * SLOT_WORDS;
       const node = this.#slots[slot + 1] as number;
       if (node === 0) return 0;
-      if (this.#slots[slot] === hash && isIt(node)) return node;
+      if (this.#slots[slot] === hash && matches(node)) return node;
     }
     return 0;
   }

@@ -34,10 +34,10 @@ export class BlockIndex {
   constructor(bytes: Uint8Array) {
     const reader = new ByteReader(bytes);
     this.#bytes = bytes;
-    const announced = reader.u32();
+    const blockCount = reader.u32();
     // Cap the size: a damaged count must not allocate more than the bytes can hold.
-    this.#keysAt = new Uint32Array(2 * Math.min(announced, Math.ceil(bytes.length / 12)));
-    for (let block = 0; block < announced; block++) {
+    this.#keysAt = new Uint32Array(2 * Math.min(blockCount, Math.ceil(bytes.length / 12)));
+    for (let block = 0; block < blockCount; block++) {
       reader.raw(8);
       for (let side = 0; side < 2; side++) {
         const length = reader.u16();
@@ -46,7 +46,7 @@ export class BlockIndex {
       }
     }
     reader.end();
-    this.blocks = announced;
+    this.blocks = blockCount;
     this.byteLength = bytes.length + this.#keysAt.byteLength;
   }
 

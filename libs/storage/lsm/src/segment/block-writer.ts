@@ -22,14 +22,14 @@ const OVERHEAD_MAX = 3 * 5 + 4 + 4;
 const BLOCK_BYTES_MAX = 0x7fff_ffff;
 /** Up to this length a loop is faster than a view and `set`. */
 const LOOP_BYTES_MAX = 48;
-const NOTHING = new Uint8Array(0);
+const EMPTY_BYTES = new Uint8Array(0);
 
 export class BlockWriter {
   #bytes = new Uint8Array(CAPACITY);
   #length = 0;
   #restarts: number[] = [];
   #entries = 0;
-  #firstKey: Uint8Array = NOTHING;
+  #firstKey: Uint8Array = EMPTY_BYTES;
   /** The last key that was added, kept across `finish`. `#lastLength` is -1 before the first key. */
   readonly #last = new Uint8Array(KEY_BYTES_MAX);
   #lastLength = -1;

@@ -20,7 +20,7 @@ import { readReference, REFERENCE_BYTES } from './value-reference.ts';
 /** The offset that means "no such entry". */
 const NONE = -1;
 /** How many unwanted entries are skipped one by one before the restart points are used. */
-const PASSED_MAX = 2;
+const LINEAR_SKIPS_MAX = 2;
 /**
  * A skip of at least this many bytes is cached as a shortcut. A block has at most one shortcut per
  * this many bytes.
@@ -63,14 +63,14 @@ export class Block {
 
   /** The first entry at or after `from`, if it shares the first `prefixLength` bytes. */
   first(from: Uint8Array, prefixLength: number, entry: CursorEntry): CursorEntry | undefined {
-    const isFound = this.#seek(from) !== this.#restartsAt && this.#begins(from, prefixLength);
-    return isFound ? this.#describeFound(from, entry) : undefined;
+    const isFound = this.#seek(from) !== this.#restartsAt && this.#startsWith(from, prefixLength);
+    return isFound ? this.#fillFoundEntry(from, entry) : undefined;
   }
 
   /** The cursor writes each of its entries into `entry`. */
   ascend(from: Uint8Array, entry = new CursorEntry()): Cursor {
     if (this.#seek(from) === this.#restartsAt) return new BlockCursor(this, entry, NONE, false);
-    return new BlockCursor(this, this.#describeFound(from, entry), this.#next, false);
+    return new BlockCursor(this, this.#fillFoundEntry(from, entry), this.#next, false);
   }
 
   descend(before: Uint8Array | undefined, entry = new CursorEntry()): Cursor {
@@ -85,10 +85,10 @@ export class Block {
   step(end: number, entry: CursorEntry, sharing: number): number {
     const shortcut = this.#shortcuts?.get(end);
     const start = shortcut?.sharing === sharing ? shortcut.to : end;
-    const offset = this.#pass(start, entry.key, sharing);
-    if (offset - start >= SHORTCUT_BYTES_MIN) this.#remember(end, { sharing, to: offset });
+    const offset = this.#skipPrefix(start, entry.key, sharing);
+    if (offset - start >= SHORTCUT_BYTES_MIN) this.#cacheShortcut(end, { sharing, to: offset });
     if (offset === this.#restartsAt) return NONE;
-    this.#describe(entry);
+    this.#fillEntry(entry);
     return this.#next;
   }
 
@@ -105,7 +105,7 @@ export class Block {
     entry.keyLength = 0;
     for (let offset = this.#restart(restart), n = 0; n < RESTART_INTERVAL; n++) {
       this.#decode(offset);
-      this.#describe(entry);
+      this.#fillEntry(entry);
       if (this.#next === end) return offset;
       if (this.#next > end) throw new DecodeError('block entry');
       offset = this.#next;
@@ -117,12 +117,12 @@ export class Block {
    * Decodes the first entry from `start` on that does not begin with `key[0, length)`, and returns
    * its offset, or the end of the entries. A `length` of 0 skips nothing.
    */
-  #pass(start: number, key: Uint8Array, length: number): number {
+  #skipPrefix(start: number, key: Uint8Array, length: number): number {
     let offset = start;
-    for (let passed = 0; offset !== this.#restartsAt; passed++) {
-      if (passed === PASSED_MAX) offset = this.#passRestarts(offset, key, length);
+    for (let skipped = 0; offset !== this.#restartsAt; skipped++) {
+      if (skipped === LINEAR_SKIPS_MAX) offset = this.#skipRestarts(offset, key, length);
       this.#decode(offset);
-      if (length === 0 || !this.#begins(key, length)) break;
+      if (length === 0 || !this.#startsWith(key, length)) break;
       offset = this.#next;
     }
     return offset;
@@ -132,24 +132,24 @@ export class Block {
    * Caches a shortcut, up to a limit. Skips overlap if they are made at different revisions.
    * Without a limit, every entry could get a shortcut.
    */
-  #remember(from: number, shortcut: Shortcut): void {
+  #cacheShortcut(from: number, shortcut: Shortcut): void {
     const shortcuts = (this.#shortcuts ??= new Map<number, Shortcut>());
     if (shortcuts.size * SHORTCUT_BYTES_MIN >= this.bytes.length) shortcuts.clear();
     shortcuts.set(from, shortcut);
   }
 
   /** The last restart from `start` on whose key begins with `key[0, length)`. If none does, `start`. */
-  #passRestarts(start: number, key: Uint8Array, length: number): number {
-    let passed = start;
+  #skipRestarts(start: number, key: Uint8Array, length: number): number {
+    let skipped = start;
     for (let restart = this.#restartsBefore(start); restart < this.#restartCount; restart++) {
       const offset = this.#restart(restart);
-      if (offset < passed) throw new DecodeError('block restarts do not ascend');
+      if (offset < skipped) throw new DecodeError('block restarts do not ascend');
       this.#decode(offset);
       if (this.#shared !== 0) throw new DecodeError('block restart');
-      if (!this.#begins(key, length)) break;
-      passed = offset;
+      if (!this.#startsWith(key, length)) break;
+      skipped = offset;
     }
-    return passed;
+    return skipped;
   }
 
   /** The number of restarts before `offset`. */
@@ -208,7 +208,7 @@ export class Block {
    * Whether the decoded entry begins with the first `length` bytes of `key`. The entry before it
    * must do so.
    */
-  #begins(key: Uint8Array, length: number): boolean {
+  #startsWith(key: Uint8Array, length: number): boolean {
     const rest = this.#shared;
     if (rest + this.#keyLength < length) return false;
     // Compare backwards, because adjacent keys tend to share a prefix.
@@ -236,9 +236,9 @@ export class Block {
    * Fills `entry` with the result of `#seek(key)`. The prefix shared with the previous entry is
    * taken from `key`, which has it too.
    */
-  #describeFound(key: Uint8Array, entry: CursorEntry): CursorEntry {
+  #fillFoundEntry(key: Uint8Array, entry: CursorEntry): CursorEntry {
     entry.setKey(0, key, 0, Math.min(this.#shared, key.length));
-    this.#describe(entry);
+    this.#fillEntry(entry);
     return entry;
   }
 
@@ -246,7 +246,7 @@ export class Block {
    * Fills `entry` with the decoded entry. `entry` must already hold the key prefix shared with the
    * previous entry.
    */
-  #describe(entry: CursorEntry): void {
+  #fillEntry(entry: CursorEntry): void {
     if (this.#shared > entry.keyLength) throw new DecodeError('block key');
     entry.setKey(this.#shared, this.bytes, this.#keyAt, this.#keyLength);
     entry.bytes = this.bytes;

@@ -1,7 +1,7 @@
 /** An entry that is being copied into a segment, from a memtable or another segment. */
 import { type Stored, TOMBSTONE } from '../stored.ts';
 
-const NOTHING = new Uint8Array(0);
+const EMPTY_BYTES = new Uint8Array(0);
 
 /**
  * An entry described in place, by offsets into larger buffers. A flush and a merge write millions
@@ -27,7 +27,7 @@ export function placedEntry(key: Uint8Array, value: Stored): PlacedEntry {
   return {
     key,
     keyLength: key.length,
-    bytes: isTombstone ? NOTHING : value,
+    bytes: isTombstone ? EMPTY_BYTES : value,
     valueAt: 0,
     valueLength: isTombstone ? -1 : value.length,
     isSeparated: false,

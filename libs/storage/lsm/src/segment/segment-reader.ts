@@ -283,7 +283,7 @@ class SegmentCursor implements Cursor {
       if (!cursor.done) return;
       if (this.#reverse) this.#open(this.#number - 1, undefined);
       else if (sharing === 0) this.#open(this.#number + 1, undefined);
-      else this.#pass(sharing);
+      else this.#skipPrefix(sharing);
     } catch (error) {
       throw this.#segment.corruption(error, `block ${this.#number}`);
     }
@@ -293,7 +293,7 @@ class SegmentCursor implements Cursor {
    * Skips all keys that share the first `length` bytes of the last key, without opening blocks that
    * contain only such keys.
    */
-  #pass(length: number): void {
+  #skipPrefix(length: number): void {
     const end = prefixEnd(this.entry.key, length);
     if (end === undefined) this.#cursor = undefined;
     else this.#open(this.#segment.blockFrom(end), end);

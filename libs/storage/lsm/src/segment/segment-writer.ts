@@ -80,8 +80,8 @@ export class SegmentWriter {
   readonly #valueBytes = new Map<number, number>();
   #lastKeyLength = 0;
   /** The length of the last prefix added to the filter, and how many of its bytes the last key shares. */
-  #filtered = 0;
-  #filteredShared = 0;
+  #lastPrefixLength = 0;
+  #lastPrefixShared = 0;
 
   constructor(options: SegmentOptions, history: HistoryRules | undefined, sink: SegmentSink) {
     this.#options = options;
@@ -130,7 +130,7 @@ export class SegmentWriter {
     if (entry.valueLength < 0) this.#tombstones += 1;
     if (this.#history !== undefined) {
       const bytes = writer.byteLength - before + valueBytes;
-      this.#measure(this.#history, entry, this.isOlderVersion(entry, shared), bytes);
+      this.#trackHistory(this.#history, entry, this.isOlderVersion(entry, shared), bytes);
     }
     this.#addToFilter(entry.key, shared, filterPrefix);
     this.#lastKeyLength = entry.keyLength;
@@ -180,7 +180,7 @@ export class SegmentWriter {
   }
 
   /** `bytes` is the size of the entry in its block, and of its value in a value file. */
-  #measure(history: HistoryRules, entry: PlacedEntry, isOlder: boolean, bytes: number): void {
+  #trackHistory(history: HistoryRules, entry: PlacedEntry, isOlder: boolean, bytes: number): void {
     const { key, keyLength } = entry;
     const revision = revisionIn(history, key, keyLength);
     if (revision === NOT_HISTORY) return;
@@ -193,11 +193,12 @@ export class SegmentWriter {
    * once.
    */
   #addToFilter(key: Uint8Array, shared: number, prefix: number): void {
-    if (shared < this.#filteredShared) this.#filteredShared = shared;
-    if (prefix === 0 || (prefix === this.#filtered && prefix <= this.#filteredShared)) return;
+    if (shared < this.#lastPrefixShared) this.#lastPrefixShared = shared;
+    if (prefix === 0 || (prefix === this.#lastPrefixLength && prefix <= this.#lastPrefixShared))
+      return;
     this.#filter.add(hashPrefix(key, prefix));
-    this.#filtered = prefix;
-    this.#filteredShared = prefix;
+    this.#lastPrefixLength = prefix;
+    this.#lastPrefixShared = prefix;
   }
 
   #closeBlock(): void {

@@ -11,13 +11,13 @@ export class HeldSnapshot {
   readonly manifest: Uint8Array;
   readonly #state: ManifestState;
   readonly #segments: SegmentStore;
-  readonly #released: () => void;
+  readonly #onReleased: () => void;
   #isReleased = false;
 
-  constructor(state: ManifestState, segments: SegmentStore, released: () => void) {
+  constructor(state: ManifestState, segments: SegmentStore, onReleased: () => void) {
     this.#state = state;
     this.#segments = segments;
-    this.#released = released;
+    this.#onReleased = onReleased;
     this.manifest = encodeSnapshotManifest(state);
   }
 
@@ -49,6 +49,6 @@ export class HeldSnapshot {
   release(): void {
     if (this.#isReleased) return;
     this.#isReleased = true;
-    this.#released();
+    this.#onReleased();
   }
 }

@@ -48,9 +48,9 @@ export class ReceivedSnapshot {
    * must be received again.
    */
   async finish(file: number): Promise<boolean> {
-    const isSound = await this.#incoming.finish(this.#segment(file));
-    if (isSound) this.#finished.add(file);
-    return isSound;
+    const isValid = await this.#incoming.finish(this.#segment(file));
+    if (isValid) this.#finished.add(file);
+    return isValid;
   }
 
   /**

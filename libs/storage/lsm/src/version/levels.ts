@@ -71,7 +71,7 @@ function ordered(run: readonly SegmentReader[]): Run {
 }
 
 /** The index of the first segment whose last key is at or after `key`. */
-export function placeAtOrAfter(run: Run, key: Uint8Array): number {
+export function indexAtOrAfter(run: Run, key: Uint8Array): number {
   let low = 0;
   let high = run.length;
   while (low < high) {
@@ -84,11 +84,11 @@ export function placeAtOrAfter(run: Run, key: Uint8Array): number {
 }
 
 /** The index of the last segment whose first key is below `key`, or -1. */
-function placeBelow(run: Run, key: Uint8Array): number {
-  const place = placeAtOrAfter(run, key);
-  const segment = run[place];
+function indexBelow(run: Run, key: Uint8Array): number {
+  const index = indexAtOrAfter(run, key);
+  const segment = run[index];
   const begins = segment !== undefined && compareBytes(segment.metadata.firstKey, key) < 0;
-  return begins ? place : place - 1;
+  return begins ? index : index - 1;
 }
 
 export interface CursorBounds extends MergeBounds {
@@ -101,15 +101,15 @@ export class RunCursor implements Cursor {
   readonly entry = new CursorEntry();
   readonly #run: Run;
   readonly #bounds: CursorBounds;
-  #place: number;
+  #index: number;
   #cursor: Cursor | undefined;
 
   constructor(run: Run, bounds: CursorBounds) {
     const { from, to, reverse } = bounds;
     this.#run = run;
     this.#bounds = bounds;
-    if (!reverse) this.#place = placeAtOrAfter(run, from);
-    else this.#place = to === undefined ? run.length - 1 : placeBelow(run, to);
+    if (!reverse) this.#index = indexAtOrAfter(run, from);
+    else this.#index = to === undefined ? run.length - 1 : indexBelow(run, to);
     this.#open(from);
   }
 
@@ -123,12 +123,12 @@ export class RunCursor implements Cursor {
     if (!cursor.done) return;
     const { from, reverse } = this.#bounds;
     if (reverse || sharing === 0) {
-      this.#place += reverse ? -1 : 1;
+      this.#index += reverse ? -1 : 1;
       this.#open(from);
       return;
     }
     const end = prefixEnd(this.entry.key, sharing);
-    this.#place = end === undefined ? this.#run.length : placeAtOrAfter(this.#run, end);
+    this.#index = end === undefined ? this.#run.length : indexAtOrAfter(this.#run, end);
     this.#open(end ?? from);
   }
 
@@ -137,7 +137,7 @@ export class RunCursor implements Cursor {
     const { to, reverse, prefix } = this.#bounds;
     this.#cursor = undefined;
     for (;;) {
-      const segment = this.#run[this.#place];
+      const segment = this.#run[this.#index];
       if (segment === undefined || !segment.overlaps(from, to)) return;
       if (prefix === undefined || segment.mayContain(prefix)) {
         const cursor = reverse ? segment.descend(to, this.entry) : segment.ascend(from, this.entry);
@@ -146,7 +146,7 @@ export class RunCursor implements Cursor {
           return;
         }
       }
-      this.#place += reverse ? -1 : 1;
+      this.#index += reverse ? -1 : 1;
     }
   }
 }

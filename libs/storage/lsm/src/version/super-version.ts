@@ -12,7 +12,7 @@ import { MergeCursor } from '../merge-cursor.ts';
 import { hashPrefix, type PrefixHash } from '../segment/bloom-filter.ts';
 import type { SegmentReader } from '../segment/segment-reader.ts';
 import type { FilterPrefixLength, Stored } from '../stored.ts';
-import { type CursorBounds, type Levels, placeAtOrAfter, RunCursor } from './levels.ts';
+import { type CursorBounds, type Levels, indexAtOrAfter, RunCursor } from './levels.ts';
 
 export class SuperVersion {
   readonly active: Memtable;
@@ -58,7 +58,7 @@ export class SuperVersion {
       if (stored !== undefined) return stored;
     }
     for (const run of this.levels.runs) {
-      const segment = run[placeAtOrAfter(run, key)];
+      const segment = run[indexAtOrAfter(run, key)];
       const stored = segment && findIn(segment, key, prefix);
       if (stored !== undefined) return stored;
     }
@@ -86,7 +86,7 @@ export class SuperVersion {
     }
     for (const run of this.levels.runs) {
       // The last key of this segment is at or after `from`, so no later one can have an earlier key.
-      const segment = run[placeAtOrAfter(run, from)];
+      const segment = run[indexAtOrAfter(run, from)];
       const stored = segment && firstIn(segment, from, prefixLength, prefix);
       if (stored !== undefined) return stored;
     }

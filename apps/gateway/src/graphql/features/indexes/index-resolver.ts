@@ -1,13 +1,13 @@
 /** Resolves `index` and `findOne`. */
 import { refuse } from '@kvstore/contract';
-import { type IndexPage, presentIndexCursor } from '@kvstore/features/indexes/api';
+import { type IndexPage, unpinIndexCursor } from '@kvstore/features/indexes/api';
 import { Args, Context, Info, Query, Resolver } from '@nestjs/graphql';
 import type { FieldInfo } from '../../execution/plan.ts';
 import type { GraphqlContext } from '../../graphql-context.ts';
 import { requestOf } from '../../messages.ts';
 import { askedFields, needsOnlyCount } from '../../resolvers/asked-fields.ts';
 import { connectionOf, type ListedEntry } from '../../resolvers/connection.ts';
-import { pageArguments, pastMarker, presentOfKeys } from '../../resolvers/later-pages.ts';
+import { pageArguments, pastMarker, currentVersionsOfKeys } from '../../resolvers/later-pages.ts';
 
 type Arguments = Readonly<Record<string, unknown>>;
 
@@ -19,19 +19,19 @@ export class IndexResolver {
     @Context() context: GraphqlContext,
     @Info() info: FieldInfo,
   ): Promise<object> {
-    const asked = pageArguments(args, (given) =>
-      presentIndexCursor(requestOf('IndexQuery', given)),
+    const pageArgs = pageArguments(args, (given) =>
+      unpinIndexCursor(requestOf('IndexQuery', given)),
     );
-    const { own: ofPage, ofEntries } = askedFields(info);
+    const { own: pageFields, ofEntries } = askedFields(info);
     const countAt = (revision: unknown) =>
       context.run('IndexQuery', { ...args, revision, countOnly: true });
-    if (ofPage.includes('totalCount') && needsOnlyCount(ofPage) && !args['after']) {
+    if (pageFields.includes('totalCount') && needsOnlyCount(pageFields) && !args['after']) {
       const { count, revision } = await countAt(args['revision']);
       return { totalCount: count, revision };
     }
-    const page = (await context.run('IndexQuery', asked)) as IndexPage;
+    const page = (await context.run('IndexQuery', pageArgs)) as IndexPage;
     const markPast = await pastMarker(page, args, ofEntries, (keys) =>
-      presentOfKeys(keys, args, context),
+      currentVersionsOfKeys(keys, args, context),
     );
     const { next_cursor: next, revision } = page;
     const connection = connectionOf(
@@ -40,7 +40,7 @@ export class IndexResolver {
         next,
         endsAtLastEntry: args['present'] === true,
       },
-      requestOf('IndexQuery', asked),
+      requestOf('IndexQuery', pageArgs),
       ({ key }) => page.cursorAfter(key ?? ''),
     );
     return {

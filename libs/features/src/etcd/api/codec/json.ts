@@ -33,7 +33,7 @@ export function decodeJson(layout: Layout, text: string): Message {
 }
 
 export function encodeJson(layout: Layout, message: object): string {
-  return JSON.stringify(shown(layout, message as Message));
+  return JSON.stringify(toJsonObject(layout, message as Message));
 }
 
 export function jsonPieces(layout: Layout, message: Message): Piece[] {
@@ -50,7 +50,7 @@ function fieldPieces(message: Message, slot: Slot): Piece[] | undefined {
   const { name, of, isList } = slot;
   const value = message[name];
   if (of === undefined)
-    return value ? [Buffer.from(JSON.stringify(shownValue(slot, value)))] : undefined;
+    return value ? [Buffer.from(JSON.stringify(toJsonValue(slot, value)))] : undefined;
   const rows = pagedRowsOf(message, slot);
   if (rows !== undefined) {
     const encode = (page: readonly object[], isFirst: boolean) =>
@@ -98,12 +98,12 @@ function keepDigits(_name: string, value: unknown, context?: { source?: string }
   return typeof value === 'number' && !Number.isSafeInteger(value) ? context?.source : value;
 }
 
-function read(layout: Layout, given: unknown, limit: NestingLimit, depth: number): Message {
+function read(layout: Layout, input: unknown, limit: NestingLimit, depth: number): Message {
   limit.count(depth);
-  if (typeof given !== 'object' || given === null || Array.isArray(given))
+  if (typeof input !== 'object' || input === null || Array.isArray(input))
     refuse('A message is not a JSON object.');
   const message = { ...layout.blank };
-  for (const [name, value] of Object.entries(given)) {
+  for (const [name, value] of Object.entries(input)) {
     const slot = layout.byName.get(name);
     if (slot === undefined || value === null) continue;
     if (slot.isList !== Array.isArray(value))
@@ -136,20 +136,20 @@ function expectedOf({ kind, names }: Slot): string {
   return kind === 'enum' || kind === 'message' ? `one of ${names.join(', ')}` : EXPECTED[kind];
 }
 
-function shown({ slots }: Layout, message: Message): Message {
+function toJsonObject({ slots }: Layout, message: Message): Message {
   const json: Message = {};
   for (const slot of slots) {
     const value = message[slot.name];
     if (!value || (value as { length?: number }).length === 0) continue;
     json[slot.name] = slot.isList
-      ? (value as unknown[]).map((item) => shownValue(slot, item))
-      : shownValue(slot, value);
+      ? (value as unknown[]).map((item) => toJsonValue(slot, item))
+      : toJsonValue(slot, value);
   }
   return json;
 }
 
-function shownValue({ kind, names, of }: Slot, value: unknown): unknown {
-  if (of !== undefined) return shown(of, value as Message);
+function toJsonValue({ kind, names, of }: Slot, value: unknown): unknown {
+  if (of !== undefined) return toJsonObject(of, value as Message);
   if (kind === 'enum') return names[value as number] ?? value;
   if (kind !== 'bytes') return kind === 'bool' ? value : String(value);
   const { buffer, byteOffset, length } = value as Uint8Array;

@@ -93,8 +93,8 @@ function announce(
   memory: WatchMemory,
 ): Announced {
   const { header, kv } = holder;
-  const told = { revision: header?.revision ?? 0, key: kv && Uint8Array.from(kv.key) };
-  if (kv === undefined || stream.send(holder)) return { ...told, drained: undefined };
+  const announced = { revision: header?.revision ?? 0, key: kv && Uint8Array.from(kv.key) };
+  if (kv === undefined || stream.send(holder)) return { ...announced, drained: undefined };
   memory.countUnsent(stream.connection);
-  return { ...told, drained: new Promise((resolve) => (stream.onDrain = resolve)) };
+  return { ...announced, drained: new Promise((resolve) => (stream.onDrain = resolve)) };
 }

@@ -64,8 +64,8 @@ export class Queue {
   }
 
   /** Joins the queue and waits to be first. The result has no `kv` if the caller's key was removed meanwhile. */
-  async acquire(given: bigint, value: Uint8Array, signal: AbortSignal): Promise<Holder> {
-    const lease = given || (await this.#grant());
+  async acquire(requestedLease: bigint, value: Uint8Array, signal: AbortSignal): Promise<Holder> {
+    const lease = requestedLease || (await this.#grant());
     const key = suffixed(this.#oldestFirst.key, lease.toString(16));
     const request_put = { ...blank(m.PutRequest), key, value, lease };
     const request_range = { ...this.#oldestFirst, keys_only: true };
@@ -76,10 +76,11 @@ export class Queue {
     try {
       for (;;) {
         const kv = kvs?.find((each) => hasKey(each, key));
-        const ahead = kv && kvs?.findLast((each) => each.create_revision < kv.create_revision);
-        if (ahead === undefined) return { header, kv };
+        const predecessor =
+          kv && kvs?.findLast((each) => each.create_revision < kv.create_revision);
+        if (predecessor === undefined) return { header, kv };
         const isRelevant = (change: Change): boolean =>
-          isRemoval(change) && (hasKey(change, ahead.key) || hasKey(change, key));
+          isRemoval(change) && (hasKey(change, predecessor.key) || hasKey(change, key));
         await this.nextChange(header?.revision ?? 0, isRelevant, signal);
         ({ header, kvs } = await this.#kv.range(request_range, this.#context));
       }
@@ -96,8 +97,8 @@ export class Queue {
     signal: AbortSignal,
   ): Promise<number> {
     const { client, timeoutMs } = this.#context;
-    const whyAborted = (): Failure => client.caller.revoked ?? CANCELLED;
-    if (signal.aborted) throw new FailureException(whyAborted());
+    const abortReason = (): Failure => client.caller.revoked ?? CANCELLED;
+    if (signal.aborted) throw new FailureException(abortReason());
     const { namespace } = this.#keyspace;
     const range = { namespace, kind: 'prefix', prefix: this.#oldestFirst.key } as const;
     const { promise, resolve } = Promise.withResolvers<number | Failure>();
@@ -112,7 +113,7 @@ export class Queue {
         end: resolve,
       },
     );
-    const cancel = (): void => resolve(whyAborted());
+    const cancel = (): void => resolve(abortReason());
     signal.addEventListener('abort', cancel);
     const result = await promise;
     signal.removeEventListener('abort', cancel);
@@ -123,7 +124,11 @@ export class Queue {
 
   async #grant(): Promise<bigint> {
     const { kv, timeoutMs } = this.#context;
-    const write = { ...this.#keyspace.writeBy(this.#context), ttlMs: TTL_MS, wide: { id: 0n } };
+    const write = {
+      ...this.#keyspace.commandFields(this.#context),
+      ttlMs: TTL_MS,
+      wide: { id: 0n },
+    };
     const { lease, wide } = orThrow(await kv.write({ kind: 'lease-grant', ...write }, timeoutMs));
     return wide?.id ?? BigInt(lease);
   }

@@ -9,7 +9,7 @@ import type { Branch, Leaf, NestedOperation } from '@kvstore/state-machine';
 import { compareBytes } from '@kvstore/std';
 import { EtcdErrors } from '../errors.ts';
 
-interface Written {
+interface WriteMasks {
   readonly put: bigint;
   readonly deleted: bigint;
 }
@@ -26,13 +26,13 @@ export function checkDuplicates(root: Branch, writes: readonly Leaf[]): void {
   if (hasDeletes || repeatsKey) writtenBy({ kind: 'branch', ...root }, keys);
 }
 
-function writtenBy(operation: NestedOperation, keys: readonly Uint8Array[]): Written {
+function writtenBy(operation: NestedOperation, keys: readonly Uint8Array[]): WriteMasks {
   if (operation.kind === 'range') return { put: 0n, deleted: 0n };
   if (operation.kind === 'branch')
     return union(writtenByAll(operation.success, keys), writtenByAll(operation.failure, keys));
   const end = operation.kind === 'put' ? undefined : operation.end;
-  const before = leading(keys, (key) => compareBytes(key, operation.key) < 0);
-  const upToEnd = leading(keys, (key) => {
+  const before = leadingMask(keys, (key) => compareBytes(key, operation.key) < 0);
+  const upToEnd = leadingMask(keys, (key) => {
     if (end === undefined) return compareBytes(key, operation.key) <= 0;
     return end.length === 0 || compareBytes(key, end) < 0;
   });
@@ -43,7 +43,7 @@ function writtenBy(operation: NestedOperation, keys: readonly Uint8Array[]): Wri
 function writtenByAll(
   operations: readonly NestedOperation[],
   keys: readonly Uint8Array[],
-): Written {
+): WriteMasks {
   let all = { put: 0n, deleted: 0n };
   for (const operation of operations) {
     const next = writtenBy(operation, keys);
@@ -55,16 +55,16 @@ function writtenByAll(
   return all;
 }
 
-function union(a: Written, b: Written): Written {
+function union(a: WriteMasks, b: WriteMasks): WriteMasks {
   return { put: a.put | b.put, deleted: a.deleted | b.deleted };
 }
 
-/** Returns the mask of the leading keys for which `holds` is true, by binary search. */
-function leading(keys: readonly Uint8Array[], holds: (key: Uint8Array) => boolean): bigint {
+/** Returns the mask of the leading keys for which `predicate` is true, by binary search. */
+function leadingMask(keys: readonly Uint8Array[], predicate: (key: Uint8Array) => boolean): bigint {
   let [low, high] = [0, keys.length];
   while (low < high) {
     const middle = (low + high) >>> 1;
-    if (holds(keys[middle] as Uint8Array)) low = middle + 1;
+    if (predicate(keys[middle] as Uint8Array)) low = middle + 1;
     else high = middle;
   }
   return (1n << BigInt(low)) - 1n;

@@ -20,7 +20,9 @@ import type { Decision } from './txn-answer.ts';
 const NO_TAGS = [] as const;
 
 /** Returns undefined if the Txn needs a nested transaction. */
-export function flatOf(root: Branch): Pick<TransactionCommand, keyof Branch> | undefined {
+export function toFlatTransaction(
+  root: Branch,
+): Pick<TransactionCommand, keyof Branch> | undefined {
   const { compares } = root;
   const parts = compares.length + root.success.length + root.failure.length;
   if (parts > Limits.transactionOperationsMax || !compares.every(isFlat)) return undefined;

@@ -2,7 +2,7 @@
 import { LINEARIZABLE, type QueryOptions } from '@kvstore/cluster-client';
 import { FailureException, Limits, orThrow } from '@kvstore/contract';
 import {
-  appliedUnread,
+  readFailedAfterCommit,
   checkKey,
   DEFAULT_CONTENT_TYPE,
   type OperationContext,
@@ -12,14 +12,14 @@ import type { Branch } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
 import { EtcdErrors } from '../errors.ts';
 import type { EtcdKeyspace } from '../keyspace.ts';
-import { ifCurrent } from '../region-fence.ts';
-import { decisionOf, flatOf } from './flat-txn.ts';
+import { ifRegionIsCurrent } from '../region-fence.ts';
+import { decisionOf, toFlatTransaction } from './flat-txn.ts';
 import { checkReadable, historyOf } from './history.ts';
 import { checkRange, readRange } from './range.ts';
 import { decide, isSerializable } from './read-only-txn.ts';
 import { type Delivery, Reads } from './reads.ts';
 import { TxnAnswer } from './txn-answer.ts';
-import { commandOf, safe } from './txn-command.ts';
+import { commandOf, clampToSafeInteger } from './txn-command.ts';
 import type * as m from '../messages.ts';
 
 const NONE = [] as const;
@@ -35,7 +35,7 @@ export class KvService {
 
   range(request: m.RangeRequest, context: OperationContext): Promise<m.RangeResponse> {
     const read = this.#range(request, context);
-    return request.serializable ? read : ifCurrent(context, read);
+    return request.serializable ? read : ifRegionIsCurrent(context, read);
   }
 
   async #range(request: m.RangeRequest, context: OperationContext): Promise<m.RangeResponse> {
@@ -59,7 +59,10 @@ export class KvService {
 
   async put(request: m.PutRequest, context: OperationContext): Promise<m.PutResponse> {
     if (!isPlain(request)) {
-      const { header, responses } = await this.txn(only({ request_put: request }), context);
+      const { header, responses } = await this.txn(
+        singleOperationTxn({ request_put: request }),
+        context,
+      );
       return { ...responses?.[0]?.response_put, header };
     }
     const put = plainPut(this.#keyspace.namespace, context.principal, request.key, request.value);
@@ -71,7 +74,10 @@ export class KvService {
     request: m.DeleteRangeRequest,
     context: OperationContext,
   ): Promise<m.DeleteRangeResponse> {
-    const { header, responses } = await this.txn(only({ request_delete_range: request }), context);
+    const { header, responses } = await this.txn(
+      singleOperationTxn({ request_delete_range: request }),
+      context,
+    );
     return { ...responses?.[0]?.response_delete_range, header };
   }
 
@@ -79,11 +85,11 @@ export class KvService {
     const { root, isWrite } = commandOf(request);
     if (!isWrite) {
       const read = this.#readOnly(request, root, context);
-      return isSerializable(request) ? read : ifCurrent(context, read);
+      return isSerializable(request) ? read : ifRegionIsCurrent(context, read);
     }
     const { namespace } = this.#keyspace;
     const { kv, principal, timeoutMs } = context;
-    const flat = flatOf(root);
+    const flat = toFlatTransaction(root);
     const command: TransactionRequest = flat
       ? { kind: 'transaction', namespace, principal, idempotencyKey: undefined, ...flat }
       : { kind: 'nested-transaction', namespace, principal, idempotencyKey: undefined, ...root };
@@ -91,13 +97,14 @@ export class KvService {
     const decision = outcome.kind === 'nested' ? outcome : decisionOf(outcome);
     const { before, revision } = decision;
     const reads = this.#reads(context, LINEARIZABLE);
-    if (revision !== before.revision) reads.lateFailureOf = (why) => appliedUnread(revision, why);
+    if (revision !== before.revision)
+      reads.lateFailureOf = (why) => readFailedAfterCommit(revision, why);
     try {
       reads.follow(revision);
       return await new TxnAnswer(decision, reads).to(request, this.#keyspace.header(revision));
     } catch (error) {
       if (!(error instanceof FailureException) || revision === before.revision) throw error;
-      throw new FailureException(appliedUnread(revision, error.failure));
+      throw new FailureException(readFailedAfterCommit(revision, error.failure));
     } finally {
       reads.close();
     }
@@ -106,8 +113,12 @@ export class KvService {
   /** Marks revisions as compacted, without deleting history: see `compaction-marks.ts` of the state machine. */
   async compact(request: m.CompactionRequest, context: OperationContext): Promise<m.HeaderOnly> {
     if (request.revision < 0) throw new FailureException(EtcdErrors.compacted);
-    const revision = safe(request.revision) as Revision;
-    const mark = { kind: 'mark-compacted', ...this.#keyspace.writeBy(context), revision } as const;
+    const revision = clampToSafeInteger(request.revision) as Revision;
+    const mark = {
+      kind: 'mark-compacted',
+      ...this.#keyspace.commandFields(context),
+      revision,
+    } as const;
     const marked = orThrow(await context.kv.write(mark, context.timeoutMs));
     return { header: this.#keyspace.header(marked.revision) };
   }
@@ -158,6 +169,6 @@ function isPlain(put: m.PutRequest): boolean {
   );
 }
 
-function only(operation: m.RequestOp): m.TxnRequest {
+function singleOperationTxn(operation: m.RequestOp): m.TxnRequest {
   return { compare: NONE, success: [operation], failure: NONE };
 }

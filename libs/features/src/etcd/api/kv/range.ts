@@ -74,7 +74,7 @@ async function pagedByKey(
     count = 0;
     passed = 0;
     for await (const page of reads.pages(spanOf(request), at, scanOf(request))) {
-      const passing = page.rows.filter((row) => passes(request, row));
+      const passing = page.rows.filter((row) => matchesFilters(request, row));
       const rows = passing.slice(0, Math.max(0, limit - passed));
       count += page.count;
       passed += passing.length;
@@ -94,7 +94,7 @@ async function pagedByAttribute(
   reads: Reads,
 ): Promise<RangeResponse & MaybePaged> {
   const keys = await reads.scan(spanOf(request), at, { ...scanOf(request), give: 'attributes' });
-  const { kvs = [], more, count } = selection(request, keys, header);
+  const { kvs = [], more, count } = selectRows(request, keys, header);
   const paged = await reads.paged(() => (request.keys_only ? [kvs] : reads.batches(kvs, at)));
   return { header, paged, more, count };
 }
@@ -113,7 +113,7 @@ async function pagedByValue(
   const found = await reads.scanIfSmall(span, at, scan, reads.sortedBytesMax);
   if ('rows' in found) return rangeResponse(request, found, header, reads);
   const { rows, count } = await reads.scan(span, at, { ...scan, give: 'attributes' });
-  const passing = rows.filter((row) => passes(request, row));
+  const passing = rows.filter((row) => matchesFilters(request, row));
   await reads.reserve(passing.length * RANK_BYTES);
   async function* valuesOf(keys: readonly Row[]): AsyncGenerator<Uint8Array> {
     for await (const batch of reads.batches(keys, at)) {
@@ -140,7 +140,7 @@ export async function rangeResponse(
   const hasChunks = rows.some((row) => row.chunked);
   const sortsChunks = hasChunks && request.sort_target === SortTarget.VALUE;
   const sortable = sortsChunks ? { rows: await reads.whole(rows), count } : scanned;
-  const response = selection(request, sortable, header);
+  const response = selectRows(request, sortable, header);
   const { kvs } = response;
   if (kvs === undefined || kvs.length === 0) return response;
   if (!reads.admitWhole(kvs))
@@ -149,7 +149,7 @@ export async function rangeResponse(
 }
 
 /** Applies the filters, the order and the limit. Keys that sort as equal stay in ascending order. */
-export function selection(
+export function selectRows(
   request: RangeRequest,
   { rows, count }: Scanned,
   header: ResponseHeader,
@@ -157,7 +157,7 @@ export function selection(
   if (request.count_only) return { header, kvs: undefined, more: false, count };
   const { sort_order: order, sort_target: target } = request;
   const limit = limitOf(request);
-  let kvs = hasFilter(request) ? rows.filter((row) => passes(request, row)) : rows;
+  let kvs = hasFilter(request) ? rows.filter((row) => matchesFilters(request, row)) : rows;
   const more = (kvs === rows ? count : kvs.length) > limit;
   if (target !== SortTarget.KEY) {
     const ascending = ORDERS[target] as Order;
@@ -186,7 +186,7 @@ function hasFilter(request: RangeRequest): boolean {
   return (min_mod_revision || max_mod_revision || min_create_revision || max_create_revision) !== 0;
 }
 
-function passes(request: RangeRequest, row: Row): boolean {
+function matchesFilters(request: RangeRequest, row: Row): boolean {
   return (
     row.mod_revision >= request.min_mod_revision &&
     row.mod_revision <= (request.max_mod_revision || Infinity) &&

@@ -38,7 +38,7 @@ const RESPONSE_TOO_LARGE = failure(
   'VALUE_TOO_LARGE',
   'The response would exceed 2 GiB, which is the limit. Read the range in pages, with a limit.',
 );
-const TOO_LATE = failure(
+const TIMED_OUT = failure(
   'DEADLINE_EXCEEDED',
   'The request timed out before all of its keys were read.',
 );
@@ -177,7 +177,7 @@ export class Reads {
 
   /** Reserves memory until the response is sent. */
   async reserve(bytes: number): Promise<void> {
-    orThrow(await this.#memory.reserve(bytes, this.#leftMs));
+    orThrow(await this.#memory.reserve(bytes, this.#remainingMs));
   }
 
   /** Runs `read` now to measure its rows, and again while they are sent. It must yield the same rows. */
@@ -185,7 +185,7 @@ export class Reads {
     this.#isLarge = true;
     let protobufBytes = 0;
     for await (const rows of read()) {
-      if (this.#isClosed) throw new FailureException(TOO_LATE);
+      if (this.#isClosed) throw new FailureException(TIMED_OUT);
       const bytes = sentBytesOf(rows);
       protobufBytes += bytes;
       this.#pagedBytes += bytes;
@@ -294,7 +294,7 @@ export class Reads {
       };
       return this.#context.client.get(request, timeoutMs);
     };
-    const found = orThrow(await this.#memory.read(get, foundBytesOf, this.#leftMs));
+    const found = orThrow(await this.#memory.read(get, foundBytesOf, this.#remainingMs));
     if (point === undefined) this.revision = found.revision;
     const at = point ?? { revision: found.revision, logTime: undefined };
     const bytes = foundBytesOf(found);
@@ -323,7 +323,7 @@ export class Reads {
       result.release();
       return { rows, count, at, bytes, resumeAt };
     };
-    return orThrow(await this.#memory.read(read, ({ bytes }) => bytes, this.#leftMs));
+    return orThrow(await this.#memory.read(read, ({ bytes }) => bytes, this.#remainingMs));
   }
 
   async *#rangePages(
@@ -366,20 +366,20 @@ export class Reads {
     }
   }
 
-  get #leftMs(): number {
+  get #remainingMs(): number {
     const { call, timeoutMs } = this.#context;
     if (this.#isLarge) {
-      if (call.hasLeft()) throw new FailureException(TOO_LATE);
+      if (call.hasLeft()) throw new FailureException(TIMED_OUT);
       // Wait as long as possible while sending, because a timeout would truncate the response.
       return this.#isSending ? Limits.timeoutMsMax : timeoutMs;
     }
     const { ms } = this.#time;
-    if (ms < 1) throw new FailureException(TOO_LATE);
+    if (ms < 1) throw new FailureException(TIMED_OUT);
     return ms;
   }
 
   #valueOf(entry: KvEntry): Promise<Uint8Array> {
-    return wholeValue(entry, { ...this.#context, timeoutMs: this.#leftMs });
+    return wholeValue(entry, { ...this.#context, timeoutMs: this.#remainingMs });
   }
 
   async *#chunksOf(entry: KvEntry): AsyncGenerator<Uint8Array> {

@@ -5,8 +5,11 @@ import { compareBytes } from '@kvstore/std';
 export const NO_BYTES: Uint8Array = new Uint8Array(0);
 
 export function spanOf({ key, range_end: end }: Record<'key' | 'range_end', Uint8Array>): Span {
-  if (end.length === 0) return { key: cut(key), end: undefined };
-  return { key: cut(key), end: end.length === 1 && end[0] === 0 ? NO_BYTES : cut(end) };
+  if (end.length === 0) return { key: truncateBound(key), end: undefined };
+  return {
+    key: truncateBound(key),
+    end: end.length === 1 && end[0] === 0 ? NO_BYTES : truncateBound(end),
+  };
 }
 
 export function contains({ key: from, end }: Span, key: Uint8Array): boolean {
@@ -24,7 +27,7 @@ export function byKey(a: Pick<Span, 'key'>, b: Pick<Span, 'key'>): number {
   return compareBytes(a.key, b.key);
 }
 
-function cut(bound: Uint8Array): Uint8Array {
+function truncateBound(bound: Uint8Array): Uint8Array {
   const { boundBytesMax } = NestedLimits;
   return bound.length > boundBytesMax ? bound.subarray(0, boundBytesMax) : bound;
 }

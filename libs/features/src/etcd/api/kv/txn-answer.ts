@@ -27,7 +27,7 @@ import {
 import type { MaybePaged } from '../paged-rows.ts';
 import { blank } from '../schema.ts';
 import { keyValueOf } from './key-value.ts';
-import { rangeResponse, readRange, scanOf, selection } from './range.ts';
+import { rangeResponse, readRange, scanOf, selectRows } from './range.ts';
 import type { Reads, Scan, Scanned } from './reads.ts';
 import { byKey, contains, overlap, spanOf } from './span.ts';
 
@@ -67,15 +67,15 @@ export class TxnAnswer {
 
   #txn({ success, failure }: TxnRequest, header: ResponseHeader): TxnResponse {
     const succeeded = this.#decision.branches[this.#branches++];
-    const responses = (succeeded ? success : failure).map((each, place) =>
-      this.#operation(each, place),
+    const responses = (succeeded ? success : failure).map((each, index) =>
+      this.#operation(each, index),
     );
     return { header, succeeded, responses };
   }
 
-  #operation(operation: RequestOp, place: number): ResponseOp {
+  #operation(operation: RequestOp, index: number): ResponseOp {
     if (operation.request_put) return this.#put(operation.request_put);
-    if (operation.request_range) return this.#range(operation.request_range, place);
+    if (operation.request_range) return this.#range(operation.request_range, index);
     if (operation.request_delete_range) return this.#delete(operation.request_delete_range);
     return { response_txn: this.#txn(operation.request_txn as TxnRequest, {}) };
   }
@@ -119,10 +119,10 @@ export class TxnAnswer {
     return { response_delete_range: response };
   }
 
-  #range(request: RangeRequest, place: number): ResponseOp {
+  #range(request: RangeRequest, index: number): ResponseOp {
     const header = this.#header;
-    const known = scannedIn(this.#decision.results?.[place], request.key);
-    if (known !== undefined) return { response_range: selection(request, known, header) };
+    const known = scannedFromResult(this.#decision.results?.[index], request.key);
+    if (known !== undefined) return { response_range: selectRows(request, known, header) };
     const writes = this.#written.length;
     const response: Draft<ResponseOp> = { response_range: undefined };
     this.#pending.push(async () => {
@@ -147,11 +147,11 @@ export class TxnAnswer {
   ): Promise<RangeResponse & MaybePaged> {
     const span = spanOf(request);
     const { before, revision } = this.#decision;
-    const earlier = this.#written.filter((each, place) => place < writes && overlap(each, span));
+    const earlier = this.#written.filter((each, index) => index < writes && overlap(each, span));
     if (earlier.length === 0) return readRange(request, before, () => header, this.#reads);
     const after = { revision, logTime: before.logTime };
     const changesLater = this.#written.some(
-      (each, place) => place >= writes && overlap(each, span),
+      (each, index) => index >= writes && overlap(each, span),
     );
     if (!changesLater) return readRange(request, after, () => header, this.#reads);
     const scanned = await this.#scanBetween(earlier, after, span, scanOf(request));
@@ -167,14 +167,20 @@ export class TxnAnswer {
     const all: Scan = scan.give === 'entries' ? EVERYTHING : { ...EVERYTHING, give: 'attributes' };
     const { rows: old } = await this.#reads.scan(span, this.#decision.before, all);
     const { rows: recent } = await this.#reads.scan(span, after, all);
-    const rows = [...rowsBy(old, earlier, false), ...rowsBy(recent, earlier, true)].sort(byKey);
+    const rows = [
+      ...filterBySpans(old, earlier, false),
+      ...filterBySpans(recent, earlier, true),
+    ].sort(byKey);
     if (scan.reverse) rows.reverse();
     return { rows: rows.slice(0, scan.limit), count: rows.length };
   }
 }
 
 /** Takes a key from the outcome. Returns undefined if it must be read from a storage. */
-function scannedIn(result: OperationResult | undefined, key: Uint8Array): Scanned | undefined {
+function scannedFromResult(
+  result: OperationResult | undefined,
+  key: Uint8Array,
+): Scanned | undefined {
   if (result?.kind !== 'got') return undefined;
   if (result.modRevision === 0) return { rows: [], count: 0 };
   const record = result.record && decodeRecord(result.record);
@@ -183,12 +189,20 @@ function scannedIn(result: OperationResult | undefined, key: Uint8Array): Scanne
 }
 
 /** Selects the rows inside or outside the spans in one pass. `rows` must be in key order. */
-function rowsBy(rows: Scanned['rows'], spans: readonly Span[], inside: boolean): Scanned['rows'] {
-  const ahead = spans.toSorted((a, b) => byKey(b, a));
+function filterBySpans(
+  rows: Scanned['rows'],
+  spans: readonly Span[],
+  inside: boolean,
+): Scanned['rows'] {
+  const remainingSpans = spans.toSorted((a, b) => byKey(b, a));
   return rows.filter((row) => {
-    for (let span = ahead.at(-1); span && byKey(span, row) <= 0; span = ahead.at(-1)) {
+    for (
+      let span = remainingSpans.at(-1);
+      span && byKey(span, row) <= 0;
+      span = remainingSpans.at(-1)
+    ) {
       if (contains(span, row.key)) return inside;
-      ahead.pop();
+      remainingSpans.pop();
     }
     return !inside;
   });

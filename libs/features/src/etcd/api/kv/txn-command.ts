@@ -50,7 +50,7 @@ export function commandOf(request: TxnRequest): {
 }
 
 /** Clamps to a safe integer, which changes no comparison with a revision or a version. */
-export function safe(integer: number): number {
+export function clampToSafeInteger(integer: number): number {
   return Math.max(Number.MIN_SAFE_INTEGER, Math.min(integer, Number.MAX_SAFE_INTEGER));
 }
 
@@ -69,17 +69,29 @@ function compareOf(compare: Compare): SpanCompare {
   if (relation === undefined) throw new FailureException(UNKNOWN_COMPARE);
   switch (compare.target) {
     case CompareTarget.VERSION:
-      return { key, end, relation, target: 'version', operand: safe(compare.version) };
+      return {
+        key,
+        end,
+        relation,
+        target: 'version',
+        operand: clampToSafeInteger(compare.version),
+      };
     case CompareTarget.CREATE:
       return {
         key,
         end,
         relation,
         target: 'create-revision',
-        operand: safe(compare.create_revision),
+        operand: clampToSafeInteger(compare.create_revision),
       };
     case CompareTarget.MOD:
-      return { key, end, relation, target: 'mod-revision', operand: safe(compare.mod_revision) };
+      return {
+        key,
+        end,
+        relation,
+        target: 'mod-revision',
+        operand: clampToSafeInteger(compare.mod_revision),
+      };
     case CompareTarget.VALUE:
       return { key, end, relation, target: 'value', operand: compare.value };
     case CompareTarget.LEASE:
@@ -102,7 +114,13 @@ function operationOf(operation: RequestOp): NestedOperation {
     checkRange(range);
     const { key, end } = spanOf(range);
     const withValues = end === undefined || scanOf(range).give === 'entries';
-    return { kind: 'range', key, end, revision: Math.max(0, safe(range.revision)), withValues };
+    return {
+      kind: 'range',
+      key,
+      end,
+      revision: Math.max(0, clampToSafeInteger(range.revision)),
+      withValues,
+    };
   }
   // etcd's answer to an empty operation.
   if (removal === undefined) throw new FailureException(EtcdErrors.keyNotFound);

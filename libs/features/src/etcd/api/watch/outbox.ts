@@ -91,12 +91,12 @@ export class Outbox<To extends Recipient> {
   #taken = 0;
   #bytes = 0;
   /** Events of a revision whose response is not complete yet. */
-  #begun: WatchEvent[] = [];
-  #begunBytes = 0;
+  #partialEvents: WatchEvent[] = [];
+  #partialBytes = 0;
   /** Past revisions that share a response. They are sent before anything else, and at the latest when the queue is empty. */
   #gathered: Gathered<To> | undefined;
   /** Set while the output is full. */
-  #room: PromiseWithResolvers<void> | undefined;
+  #drained: PromiseWithResolvers<void> | undefined;
   #isSending = false;
   #isClosed = false;
 
@@ -119,7 +119,7 @@ export class Outbox<To extends Recipient> {
 
   /** Whether everything was sent, and the output has room. */
   get isIdle(): boolean {
-    return !this.#isSending && this.#room === undefined;
+    return !this.#isSending && this.#drained === undefined;
   }
 
   /** Queues a response. It is dropped if the watch `to` fails first. */
@@ -133,7 +133,7 @@ export class Outbox<To extends Recipient> {
     const bytes = bytesOf(changes);
     const isSmall = bytes <= Math.min(SMALL_MESSAGE_BYTES, this.#limits.fragmentBytes);
     const isComplete =
-      isSmall && changes.every((change) => !lacksPrevious(to, change) && !hasChunks(change));
+      isSmall && changes.every((change) => !needsPrevious(to, change) && !hasChunks(change));
     const isLive = revision > to.createdAt;
     if (this.isIdle && isLive && isComplete) {
       const events = changes.map(({ key, record }) => ({ key, record, previous: undefined }));
@@ -155,8 +155,8 @@ export class Outbox<To extends Recipient> {
   /** Call when the output has room again. */
   resume(): void {
     this.#source.memory.backlogs.drained(this.#output.connection);
-    this.#room?.resolve();
-    this.#room = undefined;
+    this.#drained?.resolve();
+    this.#drained = undefined;
   }
 
   close(): void {
@@ -186,7 +186,7 @@ export class Outbox<To extends Recipient> {
 
   async #sendAll(): Promise<void> {
     while (this.#items.length > 0) {
-      await this.#room?.promise;
+      await this.#drained?.promise;
       if (!this.#isClosed) await this.#sendBatch();
       if (!this.isFull && this.#bytes <= this.#limits.waitingBytes / 2) this.#owner.hasRoom();
     }
@@ -199,13 +199,14 @@ export class Outbox<To extends Recipient> {
     // Unless this is the last batch, its memory reservation may also have to cover later batches.
     const isFinal = this.#items.length === 0;
     const bytes = isFinal
-      ? worstBytesOf(batch, fragmentBytes)
+      ? worstCaseBytes(batch, fragmentBytes)
       : batchEvents * Limits.inlineBytesMax + fragmentBytes;
     if (bytes > SMALL_MESSAGE_BYTES) await this.#memory.reserve(bytes);
     const previous = await Promise.all(batch.map((item) => this.#readPrevious(item)));
     for (const [at, item] of batch.entries()) {
-      if (this.#room !== undefined) await this.#room.promise;
-      if (this.#gathered !== undefined && !joins(item, this.#gathered)) await this.#flush();
+      if (this.#drained !== undefined) await this.#drained.promise;
+      if (this.#gathered !== undefined && !canShareResponse(item, this.#gathered))
+        await this.#flush();
       if (this.#isClosed) return;
       this.#count('response' in item ? -EVENT_BYTES : -item.bytes);
       if (item.to?.hasFailed === true) continue;
@@ -213,7 +214,7 @@ export class Outbox<To extends Recipient> {
       else await this.#sendEvents(item, previous[at] ?? []);
     }
     if (isFinal || this.#memory.isWanted) await this.#flush();
-    if (this.#begun.length === 0 && this.#gathered === undefined) this.#memory.release();
+    if (this.#partialEvents.length === 0 && this.#gathered === undefined) this.#memory.release();
   }
 
   /** Takes whole items, or one slice of a revision with more events than a batch. */
@@ -239,8 +240,8 @@ export class Outbox<To extends Recipient> {
   async #readPrevious(item: Item<To>): Promise<(KvEntry | Failure | undefined)[]> {
     if ('response' in item || item.to.hasFailed || this.#isClosed) return [];
     const read = async (change: Change): Promise<KvEntry | Failure | undefined> => {
-      if (!lacksPrevious(item.to, change)) return undefined;
-      const found = await this.#retried(() => this.#source.previous(change));
+      if (!needsPrevious(item.to, change)) return undefined;
+      const found = await this.#withRetries(() => this.#source.previous(change));
       if (found.kind === 'not-found') return historyGone();
       return found.kind === 'found' ? detached(found.entry) : found;
     };
@@ -256,28 +257,28 @@ export class Outbox<To extends Recipient> {
       for (const [at, change] of changes.entries()) {
         const before = orThrow(previous[at]);
         const bytes = eventBytesOf(change, before);
-        if (to.allowsFragments && this.#begunBytes + bytes > fragmentBytes)
+        if (to.allowsFragments && this.#partialBytes + bytes > fragmentBytes)
           await this.#sendFragment(to, revision);
-        this.#begunBytes += bytes;
+        this.#partialBytes += bytes;
         // A single event is exempt from the limit, because the store has already accepted its
         // values.
-        if (this.#begun.length > 0 && this.#begunBytes > responseBytes)
+        if (this.#partialEvents.length > 0 && this.#partialBytes > responseBytes)
           throw new FailureException(tooLarge(responseBytes));
-        if (this.#begunBytes > fragmentBytes && !this.#isClosed) await this.#memory.enlarge();
+        if (this.#partialBytes > fragmentBytes && !this.#isClosed) await this.#memory.enlarge();
         if (this.#isClosed) return;
-        this.#begun.push(await this.#eventOf(change, before));
+        this.#partialEvents.push(await this.#eventOf(change, before));
       }
       if (!isLast) {
         const yields =
-          to.allowsFragments && this.#memory.isWanted && this.#begunBytes > SMALL_MESSAGE_BYTES;
+          to.allowsFragments && this.#memory.isWanted && this.#partialBytes > SMALL_MESSAGE_BYTES;
         if (yields) await this.#sendFragment(to, revision);
         return;
       }
       if (revision <= to.createdAt) await this.#gather(to, revision);
-      else this.#send({ id: to.id, revision, events: this.#takeBegun() });
+      else this.#send({ id: to.id, revision, events: this.#takePartialEvents() });
     } catch (error) {
       if (!(error instanceof FailureException)) throw error;
-      this.#takeBegun();
+      this.#takePartialEvents();
       await this.#flush();
       const response = this.#owner.failed(to, error.failure, revision);
       if (response !== undefined) this.#send(response);
@@ -285,17 +286,17 @@ export class Outbox<To extends Recipient> {
   }
 
   async #sendFragment(to: To, revision: number): Promise<void> {
-    if (this.#begun.length === 0) return;
+    if (this.#partialEvents.length === 0) return;
     await this.#flush();
-    this.#send({ id: to.id, revision, events: this.#takeBegun(), isFragment: true });
-    await this.#room?.promise;
+    this.#send({ id: to.id, revision, events: this.#takePartialEvents(), isFragment: true });
+    await this.#drained?.promise;
   }
 
   async #gather(to: To, revision: number): Promise<void> {
-    const bytes = this.#begunBytes;
+    const bytes = this.#partialBytes;
     if ((this.#gathered?.bytes ?? 0) + bytes > this.#limits.fragmentBytes) await this.#flush();
     const gathered = (this.#gathered ??= { to, events: [], revision, bytes: 0 });
-    for (const event of this.#takeBegun()) gathered.events.push(event);
+    for (const event of this.#takePartialEvents()) gathered.events.push(event);
     gathered.revision = revision;
     gathered.bytes += bytes;
   }
@@ -306,24 +307,24 @@ export class Outbox<To extends Recipient> {
     const { to, revision, events } = this.#gathered;
     this.#gathered = undefined;
     this.#send({ id: to.id, revision, events });
-    await this.#room?.promise;
+    await this.#drained?.promise;
   }
 
   /** Throws `FailureException`. */
   async #eventOf({ key, record }: Change, before?: KvEntry): Promise<WatchEvent> {
     return {
       key,
-      record: record.kind === 'value' && record.chunks ? await this.#whole(record) : record,
-      previous: before?.chunks === undefined ? before : await this.#whole(before),
+      record: record.kind === 'value' && record.chunks ? await this.#withFullValue(record) : record,
+      previous: before?.chunks === undefined ? before : await this.#withFullValue(before),
     };
   }
 
-  async #whole<Entry extends KvEntry>(entry: Entry): Promise<Entry> {
-    const value = orThrow(await this.#retried(() => this.#source.value(entry)));
+  async #withFullValue<Entry extends KvEntry>(entry: Entry): Promise<Entry> {
+    const value = orThrow(await this.#withRetries(() => this.#source.value(entry)));
     return { ...entry, value };
   }
 
-  async #retried<Result extends object>(
+  async #withRetries<Result extends object>(
     read: () => Promise<Result | Failure>,
   ): Promise<Result | Failure> {
     for (let attempt = 1; ; attempt++) {
@@ -334,25 +335,25 @@ export class Outbox<To extends Recipient> {
     }
   }
 
-  #takeBegun(): WatchEvent[] {
-    const events = this.#begun;
-    this.#begun = [];
-    this.#begunBytes = 0;
+  #takePartialEvents(): WatchEvent[] {
+    const events = this.#partialEvents;
+    this.#partialEvents = [];
+    this.#partialBytes = 0;
     return events;
   }
 
   #send(response: StreamResponse): void {
     if (this.#isClosed || this.#output.send(response)) return;
-    this.#room = Promise.withResolvers();
+    this.#drained = Promise.withResolvers();
     this.#source.memory.backlogs.wrote(this.#output.connection);
   }
 }
 
-function joins<To extends Recipient>(item: Item<To>, { to }: Gathered<To>): boolean {
+function canShareResponse<To extends Recipient>(item: Item<To>, { to }: Gathered<To>): boolean {
   return 'changes' in item && item.to === to && item.revision <= to.createdAt;
 }
 
-function lacksPrevious({ withPrevious }: Recipient, { record }: Change): boolean {
+function needsPrevious({ withPrevious }: Recipient, { record }: Change): boolean {
   return (
     withPrevious && (record.kind === 'tombstone' || record.createRevision < record.modRevision)
   );
@@ -379,13 +380,13 @@ function eventBytesOf({ key, record }: Change, before: KvEntry | undefined): num
 }
 
 /** Upper bound on the memory of a batch, unless it needs the memory for a large response. */
-function worstBytesOf(batch: readonly Item<Recipient>[], fragmentBytes: number): number {
+function worstCaseBytes(batch: readonly Item<Recipient>[], fragmentBytes: number): number {
   let bytes = 0;
   for (const item of batch) {
     if ('response' in item) continue;
     for (const change of item.changes) {
       bytes += Math.min(eventBytesOf(change, undefined), fragmentBytes);
-      if (lacksPrevious(item.to, change)) bytes += Limits.inlineBytesMax;
+      if (needsPrevious(item.to, change)) bytes += Limits.inlineBytesMax;
     }
   }
   return bytes;

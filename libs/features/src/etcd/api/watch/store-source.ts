@@ -20,7 +20,7 @@ const PROGRESS_MS = 5_000;
  * In-flight reads of previous entries, shared between watches. This is safe, because only a watch
  * that may read the key gets its change.
  */
-const reading = new WeakMap<Change, Promise<GetResult>>();
+const previousReads = new WeakMap<Change, Promise<GetResult>>();
 
 export function storeSource(
   { keyspace, watches }: EtcdRegistry,
@@ -32,8 +32,8 @@ export function storeSource(
     namespace,
     memory: watches.memory,
 
-    history: () => historyOf(keyspace, context).catch(failureIn),
-    value: (entry) => wholeValue(entry, context).catch(failureIn),
+    history: () => historyOf(keyspace, context).catch(unwrapFailure),
+    value: (entry) => wholeValue(entry, context).catch(unwrapFailure),
 
     watch(range, after, output) {
       const target = { range, after, previous: false, progressMs: PROGRESS_MS };
@@ -44,7 +44,7 @@ export function storeSource(
     },
 
     async previous(change) {
-      const shared = reading.get(change);
+      const shared = previousReads.get(change);
       const found = shared && (await shared);
       // Share only a successful read, because a failure may be specific to the other caller.
       if (found?.kind === 'found') return found;
@@ -54,13 +54,13 @@ export function storeSource(
         { namespace, key, atRevision, ...followUp(record.modRevision) },
         timeoutMs,
       );
-      reading.set(change, read);
-      return read.finally(() => reading.delete(change));
+      previousReads.set(change, read);
+      return read.finally(() => previousReads.delete(change));
     },
   };
 }
 
-function failureIn(error: unknown): Failure {
+function unwrapFailure(error: unknown): Failure {
   if (error instanceof FailureException) return error.failure;
   throw error;
 }

@@ -27,7 +27,7 @@ export function serveWatch(registry: EtcdRegistry): void {
     stream.signal.addEventListener('abort', () => watches.close());
     return {
       message({ create_request: create, cancel_request: cancel, progress_request: progress }) {
-        if (create !== undefined) watches.receive(creationOf(create));
+        if (create !== undefined) watches.receive(toCreateRequest(create));
         else if (cancel !== undefined) watches.receive({ kind: 'cancel', id: cancel.watch_id });
         else if (progress !== undefined) watches.receive({ kind: 'progress' });
       },
@@ -37,7 +37,7 @@ export function serveWatch(registry: EtcdRegistry): void {
   });
 }
 
-function creationOf(request: m.WatchCreateRequest): CreateRequest {
+function toCreateRequest(request: m.WatchCreateRequest): CreateRequest {
   return {
     kind: 'create',
     id: request.watch_id,

@@ -62,7 +62,7 @@ export class WatchStream {
   #waitingBytes = 0;
   #progress: 'idle' | 'answering' | 'asked-again' = 'idle';
   /** Set while a request waits for room in the outbox. */
-  #room: PromiseWithResolvers<void> | undefined;
+  #outboxSpace: PromiseWithResolvers<void> | undefined;
   #isClosed = false;
 
   /** `failureOf` converts an unexpected exception to the failure that ends the stream. */
@@ -94,7 +94,7 @@ export class WatchStream {
     this.#lastRequest = this.#guarded(
       this.#lastRequest.then(async () => {
         if (this.#outbox.isFull && !this.#isClosed) {
-          await (this.#room = Promise.withResolvers()).promise;
+          await (this.#outboxSpace = Promise.withResolvers()).promise;
         }
         this.#waitingBytes -= REQUEST_BYTES + keyBytes;
         if (this.#isClosed) return;
@@ -114,7 +114,7 @@ export class WatchStream {
   close(): void {
     this.#isClosed = true;
     this.#outbox.close();
-    this.#room?.resolve();
+    this.#outboxSpace?.resolve();
     for (const watch of this.#watches.values()) this.#stop(watch);
   }
 
@@ -188,7 +188,7 @@ export class WatchStream {
         resolve(undefined);
       },
       changes: (revision) => this.#deliver(watch, revision),
-      progress: (revision) => this.#notify(watch, revision),
+      progress: (revision) => this.#notifyProgress(watch, revision),
       end: (why, delivered = after) => {
         if (!isOpen) return resolve(why);
         const response = this.#canceledBy(watch, why, delivered + 1);
@@ -227,7 +227,7 @@ export class WatchStream {
   #deliver(watch: StreamWatch, watched: WatchedRevision): boolean {
     const { revision } = watched;
     if (revision < watch.startRevision) return true;
-    const wanted = wantedOf(watch, watched);
+    const wanted = filterChanges(watch, watched);
     if (wanted.length === 0) return true;
     watch.resumeAfter = revision;
     this.#revision = Math.max(this.#revision, revision);
@@ -237,13 +237,13 @@ export class WatchStream {
   }
 
   #resumeWatches(): void {
-    this.#room?.resolve();
+    this.#outboxSpace?.resolve();
     const paused = [...this.#paused];
     this.#paused.clear();
     for (const { open } of paused) open?.resume();
   }
 
-  #notify(watch: StreamWatch, revision: Revision): void {
+  #notifyProgress(watch: StreamWatch, revision: Revision): void {
     if (!watch.withProgress || this.#outbox.isFull) return;
     if (revision < Math.max(1, watch.resumeAfter)) return;
     watch.resumeAfter = revision;
@@ -349,7 +349,7 @@ function limitsOf({ readsMax, messageBytesMax }: WatchMemory): OutboxLimits {
 }
 
 /** Applies the watch's filters. Watches with the same filters share the resulting list. */
-function wantedOf(
+function filterChanges(
   { withPuts, withDeletes }: StreamWatch,
   watched: WatchedRevision,
 ): readonly Change[] {
@@ -371,11 +371,11 @@ function deletesOf({ changes }: WatchedRevision): readonly Change[] {
  */
 export function rangeOf(
   namespace: string,
-  given: Uint8Array,
+  requestedKey: Uint8Array,
   end: Uint8Array,
 ): WatchRange | undefined {
   const cut = (bound: Uint8Array) => Uint8Array.from(bound.subarray(0, Limits.keyBytesMax + 1));
-  const key = given.length === 0 ? Uint8Array.of(0) : given;
+  const key = requestedKey.length === 0 ? Uint8Array.of(0) : requestedKey;
   const from = cut(key);
   if (end.length === 0) return { namespace, kind: 'key', key: from };
   if (end.length === 1 && end[0] === 0) {

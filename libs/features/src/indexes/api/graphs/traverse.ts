@@ -7,7 +7,7 @@ import type { RequestOf } from '@kvstore/api';
 import { Limits } from '@kvstore/contract';
 import {
   type Handler,
-  knownNamespace,
+  validatedNamespace,
   QueryRun,
   readOptionsOf,
   refuseField,
@@ -164,7 +164,7 @@ function queryOf(request: RequestOf<'Traverse'>): IndexQuery {
   const revision = revisionOf(request.revision, 'revision');
   return {
     kind: 'index',
-    namespace: knownNamespace(request),
+    namespace: validatedNamespace(request),
     name: indexName(request.index),
     prefix: prefixOf(request),
     equal: [],

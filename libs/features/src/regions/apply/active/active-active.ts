@@ -22,7 +22,7 @@ import { IndexTable } from '../../../indexes/apply/index.ts';
 import { discardUpload } from '../mirror/apply-changes.ts';
 import { MirrorTable } from '../mirror/mirror-table.ts';
 import { ActiveTable } from './active-table.ts';
-import { CUT_SHORT, merge, slotOf } from './merge.ts';
+import { PARTIALLY_APPLIED, merge, uploadSlotOf } from './merge.ts';
 
 const NAMESPACES_MAX = 32;
 const NOTHING = new Uint8Array(0);
@@ -39,13 +39,13 @@ export function applyActiveAction(
   const refusal =
     action.kind === 'add'
       ? add(keyspace, namespace, action)
-      : state && carryOut(keyspace, state, action);
+      : state && executeAction(keyspace, state, action);
   if (refusal !== undefined) return rejected(RejectCode.activeActive, keyspace.revision, refusal);
   return { kind: 'mirrored', turn: active.find(namespace)?.step ?? 0 };
 }
 
 /** Returns the reason if the action is refused. */
-function carryOut(
+function executeAction(
   keyspace: Keyspace,
   state: ActiveState,
   action: Exclude<ActiveAction, AddActiveAction>,
@@ -56,13 +56,14 @@ function carryOut(
     active.update(namespace, { offered: state.clock });
     return undefined;
   }
-  if (action.kind !== 'merge' || action.isFirst) discardUpload(keyspace, slotOf(keyspace, state));
+  if (action.kind !== 'merge' || action.isFirst)
+    discardUpload(keyspace, uploadSlotOf(keyspace, state));
   if (action.kind === 'remove') {
     active.stop(state, 'removed');
     return undefined;
   }
   const refusal = action.kind === 'merge' ? merge(keyspace, state, action.part) : undefined;
-  if (refusal === CUT_SHORT) {
+  if (refusal === PARTIALLY_APPLIED) {
     active.update(namespace, {
       problem: '',
       isBehind: true,

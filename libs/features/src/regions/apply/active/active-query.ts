@@ -59,7 +59,7 @@ class Page {
   next: ActivePosition;
   more = false;
   readonly #source: ActiveSource;
-  #room: number = RESULT_MAX.bytes;
+  #bytesLeft: number = RESULT_MAX.bytes;
 
   constructor(source: ActiveSource, after: ActivePosition) {
     this.#source = source;
@@ -90,28 +90,29 @@ class Page {
     const bounds = { from: newestVersionKey(namespace, from), to: namespaceEnd(namespace) };
     const walk = new KeyWalk(store, { ...bounds, reverse: false }, state, slice);
     const keyAt = namespacePrefix(namespace).length;
-    let rest: Uint8Array | undefined;
+    let resumeKey: Uint8Array | undefined;
     try {
-      while (rest === undefined && walk.next()) {
+      while (resumeKey === undefined && walk.next()) {
         const { versionKey, record = NOTHING } = walk;
         if (readModRevision(record) > since) continue;
-        if (!this.#add({ stamp: 0, key: userKeyOf(versionKey, keyAt), record })) rest = versionKey;
+        if (!this.#add({ stamp: 0, key: userKeyOf(versionKey, keyAt), record }))
+          resumeKey = versionKey;
       }
-      rest ??= walk.ahead;
+      resumeKey ??= walk.ahead;
     } finally {
       walk.close();
     }
-    this.next = { stamp: 0, key: rest && userKeyOf(rest, keyAt) };
+    this.next = { stamp: 0, key: resumeKey && userKeyOf(resumeKey, keyAt) };
   }
 
   /** Returns false if the page is full. */
   #add(write: StampedWrite<Uint8Array>): boolean {
     const { key, record } = write;
     const { length } = this.writes;
-    this.#room -= key.length + record.length;
-    if (length === RESULT_MAX.writes || (length > 0 && this.#room < 0)) return false;
+    this.#bytesLeft -= key.length + record.length;
+    if (length === RESULT_MAX.writes || (length > 0 && this.#bytesLeft < 0)) return false;
     this.writes.push(write);
-    if (record.length > 0 && readVersion(record)?.chunks !== undefined) this.#room = 0;
+    if (record.length > 0 && readVersion(record)?.chunks !== undefined) this.#bytesLeft = 0;
     return true;
   }
 }

@@ -165,7 +165,7 @@ test.each<[string, (side: Side) => unknown]>([
     'a restore',
     (side) => side.do({ kind: 'mirror-control', ...write, action: { kind: 'restore' } }),
   ],
-  ['a recovery', (side) => side.machine.passOverLost(revision(1e9), 0)],
+  ['a recovery', (side) => side.machine.skipLostEntries(revision(1e9), 0)],
   [
     'a restore from files',
     (side) => [

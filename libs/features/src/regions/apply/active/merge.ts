@@ -23,17 +23,17 @@ import { decodePart, type Part } from './parts.ts';
 const ROLLED_BACK = 'the other region has writes that this one has lost';
 
 /** The part exceeded one step's work budget, so only its first writes were applied. */
-export const CUT_SHORT = Symbol('cut short');
+export const PARTIALLY_APPLIED = Symbol('cut short');
 
 /** Returns the reason if the part is refused. No key has changed in that case. */
 export function merge(
   keyspace: Keyspace,
   state: ActiveState,
   bytes: Uint8Array,
-): string | typeof CUT_SHORT | undefined {
+): string | typeof PARTIALLY_APPLIED | undefined {
   const active = keyspace.table(ActiveTable);
   const { namespace } = state;
-  const part = partOf(bytes);
+  const part = tryDecodePart(bytes);
   if (part === undefined) return 'its writes cannot be decoded';
   const refusal = refusalOf(state, part);
   if (refusal === ROLLED_BACK && keyspace.featureLevel >= REGION_CHECKS_LEVEL) {
@@ -41,7 +41,7 @@ export function merge(
   }
   if (refusal !== undefined) return refusal;
   active.update(namespace, { peerEpoch: part.epoch, acknowledged: part.acknowledged });
-  const slot = slotOf(keyspace, state);
+  const slot = uploadSlotOf(keyspace, state);
   const [first] = part.items;
   if (first?.kind === 'chunk') return addChunk(keyspace, namespace, first.bytes, slot);
 
@@ -67,7 +67,7 @@ export function merge(
     clock: Math.max(state.clock, cursor.stamp),
     conflicts: state.conflicts + writes.filter(({ own }) => own !== undefined).length,
   });
-  return omitted && CUT_SHORT;
+  return omitted && PARTIALLY_APPLIED;
 }
 
 /**
@@ -79,7 +79,7 @@ function positionAfter({ stamps }: Part, writes: number, next: MirroredChange): 
   return { stamp, key: stamp === 0 ? new Uint8Array(next.key) : undefined };
 }
 
-export function slotOf(keyspace: Keyspace, { namespace }: ActiveState): UploadSlot {
+export function uploadSlotOf(keyspace: Keyspace, { namespace }: ActiveState): UploadSlot {
   const active = keyspace.table(ActiveTable);
   return {
     get state() {
@@ -103,17 +103,17 @@ function refusalOf(state: ActiveState, part: Part): string | undefined {
   if (part.acknowledged > (state.offered ?? state.clock)) return ROLLED_BACK;
   if (part.acknowledged < state.acknowledged) return 'the other region has lost writes';
   const isChunk = items.length === 1 && items[0]?.kind === 'chunk';
-  const isOwn = (item: MirrorItem): boolean =>
+  const isInNamespace = (item: MirrorItem): boolean =>
     'key' in item && item.namespace === namespace && isKey(item.key);
   const isValid =
-    (isChunk || (items.length === stamps.length && items.every(isOwn))) &&
+    (isChunk || (items.length === stamps.length && items.every(isInNamespace))) &&
     stamps.every((stamp) => stamp <= next.stamp) &&
     next.stamp >= cursor.stamp &&
     next.stamp <= STAMP_MAX;
   return isValid ? undefined : 'its writes are invalid';
 }
 
-function partOf(bytes: Uint8Array): Part | undefined {
+function tryDecodePart(bytes: Uint8Array): Part | undefined {
   try {
     return decodePart(bytes);
   } catch (error) {

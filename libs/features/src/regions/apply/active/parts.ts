@@ -47,10 +47,10 @@ export function encodeActiveParts(
       : { kind: 'put-chunks', namespace, key, content: record, bytes: large.bytes, checksum };
   });
   const stamps = result.writes.map(({ stamp }) => stamp);
-  const ofChunks = chunks.map((bytes): Part => {
+  const chunkParts = chunks.map((bytes): Part => {
     return { ...sender, next: after, stamps: [], items: [{ kind: 'chunk', namespace, bytes }] };
   });
-  return [...ofChunks, { ...sender, next: result.next, stamps, items }].map(encodePart);
+  return [...chunkParts, { ...sender, next: result.next, stamps, items }].map(encodePart);
 }
 
 export function encodePart(part: Part): Uint8Array {

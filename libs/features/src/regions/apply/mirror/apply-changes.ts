@@ -6,7 +6,7 @@ import {
   CHUNK_BYTES_MAX,
   invalidContent,
   isNamespace,
-  type KeyAtHand,
+  type LoadedKey,
   type Keyspace,
   type MirroredChange,
   type MirroredContent,
@@ -23,7 +23,7 @@ import { MirrorTable } from './mirror-table.ts';
  * Beyond this many, the keys of a revision are looked up twice, because their records would not fit
  * in memory.
  */
-const HELD_KEYS_MAX = 2_000;
+const CACHED_LOOKUPS_MAX = 2_000;
 
 /** Remembers the upload that receives the chunks of the next large value. */
 export interface UploadSlot {
@@ -41,14 +41,14 @@ export function applyChanges(
   if (invalid !== undefined) return invalid;
   // Look up all keys before the first write, because an expired key is removed with a revision of
   // its own.
-  const held: KeyAtHand[] = [];
+  const lookups: LoadedKey[] = [];
   for (const { namespace, key } of changes) {
     const at = keyspace.touch(namespace, key);
-    if (held.length < HELD_KEYS_MAX) held.push(at);
+    if (lookups.length < CACHED_LOOKUPS_MAX) lookups.push(at);
   }
   keyspace.atOnce(() => {
     for (const [n, change] of changes.entries())
-      write(keyspace, held[n] ?? keyspace.touch(change.namespace, change.key), change, slot);
+      write(keyspace, lookups[n] ?? keyspace.touch(change.namespace, change.key), change, slot);
   });
   return undefined;
 }
@@ -72,7 +72,7 @@ export function addChunk(
 }
 
 /** Attaches the chunks received so far to the change. The next chunk begins another value. */
-export function withItsChunks(
+export function attachChunks(
   keyspace: Keyspace,
   change: Extract<MirroredChange, { kind: 'put-chunks' }>,
 ): MirroredChange {
@@ -115,7 +115,7 @@ function chunksOf(
   return change.kind === 'put-chunks' ? uploadOf(keyspace, slot) : undefined;
 }
 
-function write(keyspace: Keyspace, at: KeyAtHand, change: MirroredChange, slot: UploadSlot): void {
+function write(keyspace: Keyspace, at: LoadedKey, change: MirroredChange, slot: UploadSlot): void {
   if (change.kind === 'delete') {
     return void keyspace.delete(at, change.hasExpired ? 'expire' : 'delete');
   }
@@ -139,7 +139,7 @@ function write(keyspace: Keyspace, at: KeyAtHand, change: MirroredChange, slot: 
  * but it produces an expiry event. A demoted source reports no expiries, so sinks that resume at
  * the standby need this event.
  */
-function recordsExpiry(keyspace: Keyspace, { live }: KeyAtHand): boolean {
+function recordsExpiry(keyspace: Keyspace, { live }: LoadedKey): boolean {
   const { featureLevel } = keyspace;
   const mirror = keyspace.table(MirrorTable);
   return (

@@ -14,11 +14,11 @@ export class ChangeRoom {
   /** The changes that fit, in order. The first one always does. */
   readonly changes: MirroredChange[] = [];
   readonly #keyspace: Keyspace;
-  #left: number;
+  #workLeft: number;
 
   constructor(keyspace: Keyspace, workMax: number) {
     this.#keyspace = keyspace;
-    this.#left = workMax;
+    this.#workLeft = workMax;
   }
 
   /** Accepts the leading changes that fit, and returns the rest. */
@@ -35,9 +35,9 @@ export class ChangeRoom {
     if (first === undefined || !this.#keyspace.work.isEnforced) return true;
     // The first change's work is computed only now, because most revisions have a single change and
     // never need it.
-    if (this.changes.length === 1) this.#left -= this.#workOf(first);
-    this.#left -= this.#workOf(change);
-    return this.#left >= 0;
+    if (this.changes.length === 1) this.#workLeft -= this.#workOf(first);
+    this.#workLeft -= this.#workOf(change);
+    return this.#workLeft >= 0;
   }
 
   #workOf(change: MirroredChange): number {

@@ -37,7 +37,7 @@ import {
   type WriteType,
 } from '@kvstore/state-machine';
 import { assertNever, compareBytes, DecodeError } from '@kvstore/std';
-import { addChunk, applyChanges, discardIncomplete, withItsChunks } from './apply-changes.ts';
+import { addChunk, applyChanges, discardIncomplete, attachChunks } from './apply-changes.ts';
 import { ChangeRoom } from './change-room.ts';
 import { type Backlog, MIRROR_CLAIM_MS, MirrorTable } from './mirror-table.ts';
 
@@ -138,7 +138,7 @@ class Step {
       // From `TRANSACTION_UPLOADS_LEVEL` on, a revision may have several large values.
       case 'put-chunks':
         return void this.#pending.push(
-          keyspace.featureLevel < TRANSACTION_UPLOADS_LEVEL ? item : withItsChunks(keyspace, item),
+          keyspace.featureLevel < TRANSACTION_UPLOADS_LEVEL ? item : attachChunks(keyspace, item),
         );
       case 'put-upload':
         return 'items that cannot be decoded';

@@ -22,13 +22,13 @@ export function applyMirrorControl(keyspace: Keyspace, { action }: MirrorControl
   const mirror = keyspace.table(MirrorTable);
   const { role } = mirror.state;
   if (action.kind === 'restore' && role !== 'primary') return notPrimary(keyspace, role);
-  const refusal = carryOut(keyspace, action);
+  const refusal = executeAction(keyspace, action);
   if (refusal === undefined) return { kind: 'mirrored', turn: mirror.state.turn };
   return rejected(RejectCode.conditionFailed, keyspace.revision, refusal);
 }
 
 /** Returns the reason if the action is refused. */
-function carryOut(keyspace: Keyspace, action: MirrorAction): string | undefined {
+function executeAction(keyspace: Keyspace, action: MirrorAction): string | undefined {
   const { logTime } = keyspace;
   const mirror = keyspace.table(MirrorTable);
   const { role, holder, claimExpiresAt, cursor } = mirror.state;
@@ -48,11 +48,11 @@ function carryOut(keyspace: Keyspace, action: MirrorAction): string | undefined 
       return promote(keyspace, action.how);
     case 'demote':
       if (isMirror) return `this store is ${role === 'edge' ? 'an edge' : 'a standby'}`;
-      if (role === 'primary') become(keyspace, { role: 'demoted', cursor: action.copied });
+      if (role === 'primary') changeRole(keyspace, { role: 'demoted', cursor: action.copied });
       else if (cursor === 0) mirror.update({ cursor: action.copied });
       return undefined;
     case 'restore':
-      mirror.startsOver();
+      mirror.startNewLineage();
       return undefined;
     case 'advance':
       return advance(keyspace, action.base);
@@ -62,20 +62,21 @@ function carryOut(keyspace: Keyspace, action: MirrorAction): string | undefined 
 }
 
 function follow(keyspace: Keyspace, action: FollowAction): string | undefined {
-  const { keys, revision: present, retention, leases } = keyspace;
+  const { keys, revision: currentRevision, retention, leases } = keyspace;
   const mirror = keyspace.table(MirrorTable);
   const { role, source, sourceLineage, namespace, base } = action;
   const discards = action.discards && mirror.state.role !== 'primary';
   if (keys > 0 && !discards) return `the store is not empty (keys: ${keys})`;
-  if (base <= present) return `revision ${base} is not above the present one, ${present}`;
+  if (base <= currentRevision)
+    return `revision ${base} is not above the present one, ${currentRevision}`;
   retention.beginAt(base);
   leases.skipIdsTo(base);
   // Why: ids derived from log time are already above `base`, both here and at the source.
   if (keyspace.featureLevel >= TIMED_IDS_LEVEL) keyspace.skipIdsTo(base);
-  mirror.startsOver();
+  mirror.startNewLineage();
   const range = { namespace, prefix: action.prefix.slice() };
   const copy = { notAfter: base, place: '' };
-  become(keyspace, { role, source, sourceLineage, ...range, copy });
+  changeRole(keyspace, { role, source, sourceLineage, ...range, copy });
   return undefined;
 }
 
@@ -98,10 +99,10 @@ function promote(keyspace: Keyspace, how: Promotion): string | undefined {
     return 'it has not copied all writes of its source';
   }
   if (role === 'demoted') {
-    become(keyspace, { role: 'primary' });
+    changeRole(keyspace, { role: 'primary' });
     return undefined;
   }
-  become(keyspace, {
+  changeRole(keyspace, {
     role: 'primary',
     source,
     sourceLineage,
@@ -114,7 +115,7 @@ function promote(keyspace: Keyspace, how: Promotion): string | undefined {
 }
 
 /** Changes the role. Fields of the former role are reset unless `state` sets them. */
-export function become(keyspace: Keyspace, state: Partial<MirrorState>): void {
+export function changeRole(keyspace: Keyspace, state: Partial<MirrorState>): void {
   const { logTime: changedAt, revision: changedRevision } = keyspace;
   const mirror = keyspace.table(MirrorTable);
   endTurn(keyspace);

@@ -91,7 +91,7 @@ export class MirrorTable {
    * Starts a new lineage, which tells mirrors that this store's history no longer continues from
    * their copy.
    */
-  startsOver(): void {
+  startNewLineage(): void {
     if (this.#system.featureLevel < MIRRORS_LEVEL) return;
     this.update({ lineage: this.#state.lineage + 1 });
   }

@@ -294,7 +294,7 @@ test('a restore changes the lineage, and restoring the files of a standby makes 
   const store = new Store();
   store.do({ kind: 'restore' });
   store.run([{ kind: 'advance-revision', ...write, to: revision(9) }]);
-  store.machine.passOverLost(revision(store.machine.revision + 1e9), 0);
+  store.machine.skipLostEntries(revision(store.machine.revision + 1e9), 0);
   expect(store.state.lineage).toBe(3);
   const copy = standby();
   Array.from(

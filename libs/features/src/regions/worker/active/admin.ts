@@ -10,7 +10,7 @@ import type { ActiveState } from '@kvstore/state-machine';
 import type { Peer } from '../mirror/peer.ts';
 import { ask, type MirrorClient, refuse } from '../mirror/store.ts';
 import { change } from './change.ts';
-import { JOIN_AGAIN, whyStopped } from './document.ts';
+import { REJOIN_REMEDY, whyStopped } from './document.ts';
 import { emptyAt } from './source.ts';
 
 /** The maximum number of keys with writes that the peer has not acknowledged. */
@@ -22,13 +22,13 @@ export async function addActive(
   namespace: string,
   timeoutMs: number,
 ): Promise<ActiveState> {
-  const present = await stateOf(client, namespace);
-  const why = present && whyStopped(present);
-  if (why !== undefined)
-    refuse(`Nothing was changed. Replication has stopped: ${why}. ${JOIN_AGAIN}`);
-  if (present !== undefined) return present;
-  const own = clusterOf(client);
-  const fields = { namespace, cluster: own };
+  const existing = await stateOf(client, namespace);
+  const stopReason = existing && whyStopped(existing);
+  if (stopReason !== undefined)
+    refuse(`Nothing was changed. Replication has stopped: ${stopReason}. ${REJOIN_REMEDY}`);
+  if (existing !== undefined) return existing;
+  const ownCluster = clusterOf(client);
+  const fields = { namespace, cluster: ownCluster };
   const { cluster = '', has_keys: hasKeys } = orThrow(
     await peer.call<Partial<ActiveReadResponse>>('GET', '/active/page', fields, timeoutMs),
   );
@@ -39,7 +39,7 @@ export async function addActive(
       `Nothing was changed: the namespace ${namespace} has keys in both regions. Export and delete the keys in one region, add the namespace in both regions, then import the keys.`,
     );
   }
-  const settings = { peer: cluster, winsTies: own > cluster, backlogMax: BACKLOG_MAX };
+  const settings = { peer: cluster, winsTies: ownCluster > cluster, backlogMax: BACKLOG_MAX };
   const epoch = randomInt(1, 2 ** 48);
   await change(client, namespace, { kind: 'add', epoch, ...settings, emptyAt: empty });
   return (

@@ -35,10 +35,10 @@ export class ClockSkew {
    * latency is never mistaken for skew.
    */
   measure(askedAt: number, peerTime: number): void {
-    const wasWell = this.warning === undefined;
+    const wasInSync = this.warning === undefined;
     this.set(Math.max(peerTime - Date.now(), 0) + Math.min(peerTime - askedAt, 0));
     const { warning } = this;
-    if (wasWell && warning !== undefined) this.#log.event('warn', warning);
+    if (wasInSync && warning !== undefined) this.#log.event('warn', warning);
   }
 
   set(aheadMs: number): void {

@@ -5,7 +5,7 @@
 import type { ActiveNamespace, Draft } from '@kvstore/api';
 import type { ActiveState } from '@kvstore/state-machine';
 
-export const JOIN_AGAIN =
+export const REJOIN_REMEDY =
   'To join the regions again, remove the namespace from active-active in both, delete its keys in one, and add it in both.';
 export const ROLLED_BACK =
   'this store has lost writes that it had sent, for example by starting from an older copy of its disk';
@@ -13,7 +13,7 @@ export const ROLLED_BACK =
  * The exchange counts as stalled after this long without a step. A working gateway makes about one
  * step per second.
  */
-const SILENT_MS = 10_000;
+const STALLED_AFTER_MS = 10_000;
 const WAITING =
   'No gateway is replicating this namespace. If this persists, check that this region has a quorum, and that a gateway has mirror.peer in its configuration.';
 
@@ -53,10 +53,10 @@ function conditionOf(state: ActiveState, ageMs: number | undefined) {
   const { problem, holder, isBehind } = state;
   const why = whyStopped(state);
   if (why !== undefined)
-    return { state: 'stopped', detail: `It has stopped: ${why}. ${JOIN_AGAIN}` };
+    return { state: 'stopped', detail: `It has stopped: ${why}. ${REJOIN_REMEDY}` };
   if (problem !== '') return { state: 'failing', detail: problem };
   if (holder !== '' && isBehind) return { state: 'catching-up' };
-  return (ageMs ?? Infinity) > SILENT_MS
+  return (ageMs ?? Infinity) > STALLED_AFTER_MS
     ? { state: 'waiting', detail: WAITING }
     : { state: 'active' };
 }

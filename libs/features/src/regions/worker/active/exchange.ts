@@ -21,7 +21,7 @@ import type { TurnParts } from '../mirror/turn.ts';
 import { stateOf } from './admin.ts';
 import { change } from './change.ts';
 import { ClockSkew } from './clock-skew.ts';
-import { activeDocument, JOIN_AGAIN, whyStopped } from './document.ts';
+import { activeDocument, REJOIN_REMEDY, whyStopped } from './document.ts';
 import { positionText } from './source.ts';
 
 interface ExchangeParts extends Pick<TurnParts, 'client' | 'log'> {
@@ -30,7 +30,7 @@ interface ExchangeParts extends Pick<TurnParts, 'client' | 'log'> {
   readonly metrics: MetricRegistry;
 }
 
-interface Seen {
+interface ObservedState {
   readonly state: ActiveState;
   /** Unix time at which this gateway first saw the namespace. */
   readonly firstAt: number;
@@ -44,7 +44,7 @@ const RETRY_MS = 500;
  * The pause after a page that has emptied the peer's backlog. It batches writes, because each page
  * has a fixed overhead.
  */
-const GATHER_MS = 25;
+const BATCH_DELAY_MS = 25;
 const PROBLEM_LENGTH_MAX = 1_000;
 const EVENTUAL: QueryOptions = { consistency: { kind: 'eventual' }, minRevision: undefined };
 const ALL = { kind: 'active', namespace: '', after: undefined } as const;
@@ -55,7 +55,7 @@ export class Exchange {
   readonly #signal: AbortSignal;
   readonly #conflicts: ReturnType<MetricRegistry['counter']>;
   readonly #pulls = new Map<string, Promise<void>>();
-  #seen: readonly Seen[] = [];
+  #observed: readonly ObservedState[] = [];
 
   constructor(parts: ExchangeParts, signal: AbortSignal) {
     this.#parts = parts;
@@ -68,13 +68,13 @@ export class Exchange {
     parts.metrics.gauge(
       'kvstore_gateway_active_backlog_keys',
       'Keys of active-active namespaces whose last write the other region has not acknowledged.',
-      () => this.#seen.reduce((sum, { state }) => sum + state.backlog, 0),
+      () => this.#observed.reduce((sum, { state }) => sum + state.backlog, 0),
     );
   }
 
   /** The active-active namespaces as of the last `poll`. */
   get documents(): readonly Draft<ActiveNamespace>[] {
-    return this.#seen.map(({ state }) =>
+    return this.#observed.map(({ state }) =>
       activeDocument(state, this.#parts.client.logTimeMs, this.skew.warning),
     );
   }
@@ -90,13 +90,15 @@ export class Exchange {
 
   /** The ids of the other regions. */
   get peers(): readonly string[] {
-    return this.#seen.map(({ state }) => state.peer);
+    return this.#observed.map(({ state }) => state.peer);
   }
 
   /** The age of the namespace that lags most, or 0 without active-active namespaces. */
   get ageMs(): number {
     const { logTimeMs } = this.#parts.client;
-    const ages = this.#seen.map(({ state, firstAt }) => logTimeMs - (state.syncedAt || firstAt));
+    const ages = this.#observed.map(
+      ({ state, firstAt }) => logTimeMs - (state.syncedAt || firstAt),
+    );
     return Math.max(0, ...ages);
   }
 
@@ -106,8 +108,8 @@ export class Exchange {
     if (!this.#isSupported) return;
     const found = await client.query(ALL, EVENTUAL, RETRY_MS);
     if (isFailure(found) || this.#signal.aborted) return;
-    this.#seen = found.result.states.map((state) => this.#see(state));
-    for (const { state, stepMs } of mayPull ? this.#seen : []) {
+    this.#observed = found.result.states.map((state) => this.#observe(state));
+    for (const { state, stepMs } of mayPull ? this.#observed : []) {
       const { namespace, phase, holder } = state;
       const isFree = holder === '' || holder === gateway || performance.now() - stepMs > SILENT_MS;
       if (phase !== 'running' || !isFree || this.#pulls.has(namespace)) continue;
@@ -133,17 +135,17 @@ export class Exchange {
     return link.edge === undefined && (client.featureLevel ?? 0) >= ACTIVE_LEVEL;
   }
 
-  #see(state: ActiveState): Seen {
+  #observe(state: ActiveState): ObservedState {
     const { namespace } = state;
-    const before = this.#seen.find((each) => each.state.epoch === state.epoch);
-    const was = before && problemOf(before.state);
-    const is = problemOf(state);
-    if (is && !was)
+    const before = this.#observed.find((each) => each.state.epoch === state.epoch);
+    const oldProblem = before && problemOf(before.state);
+    const newProblem = problemOf(state);
+    if (newProblem && !oldProblem)
       this.#parts.log.event(
         'warn',
-        `the active-active namespace ${namespace} is not replicating: ${is}`,
+        `the active-active namespace ${namespace} is not replicating: ${newProblem}`,
       );
-    if (was && !is)
+    if (oldProblem && !newProblem)
       this.#parts.log.event(
         'info',
         `the active-active namespace ${namespace} is replicating again`,
@@ -188,14 +190,14 @@ export class Exchange {
         const next = await change(client, namespace, action).catch(failureOf);
         if (typeof next !== 'number') {
           return next.code === 'CONDITION_FAILED'
-            ? report(`${next.detail} ${JOIN_AGAIN}`)
+            ? report(`${next.detail} ${REJOIN_REMEDY}`)
             : undefined;
         }
         if (next !== step + 1) return 'cut-short';
         [step, reported] = [next, ''];
       }
       position = page.next;
-      if (!page.more) await this.#pause(GATHER_MS);
+      if (!page.more) await this.#pause(BATCH_DELAY_MS);
     }
   }
 

@@ -19,7 +19,7 @@ import { encodeActiveParts } from '../../apply/active/parts.ts';
 import { ask, type MirrorClient, NOTHING, refuse } from '../mirror/store.ts';
 import { inlineBytesOf, type PageRoom } from '../source/page-room.ts';
 import { change } from './change.ts';
-import { JOIN_AGAIN, ROLLED_BACK, whyStopped } from './document.ts';
+import { REJOIN_REMEDY, ROLLED_BACK, whyStopped } from './document.ts';
 
 type Page = Draft<ActiveReadResponse>;
 
@@ -35,15 +35,15 @@ const POSITION = /^(\d{1,16})(?:[.]([\w-]{0,1400}))?$/;
 /** Throws `FailureException`. */
 export async function readActivePage(
   client: MirrorClient,
-  { namespace, cluster: asker, if_cluster: meant, position }: RequestOf<'ActiveRead'>,
+  { namespace, cluster: requester, if_cluster: expectedCluster, position }: RequestOf<'ActiveRead'>,
   room: PageRoom,
 ): Promise<Page> {
   const cluster = clusterOf(client);
-  if (asker === cluster)
+  if (requester === cluster)
     refuse('A store cannot be its own peer: give it the address of the other store.');
-  if (meant !== '' && meant !== cluster) {
+  if (expectedCluster !== '' && expectedCluster !== cluster) {
     refuse(
-      `This is the cluster ${cluster}, not ${meant}: it was set up again, or the address is wrong. ${JOIN_AGAIN}`,
+      `This is the cluster ${cluster}, not ${expectedCluster}: it was set up again, or the address is wrong. ${REJOIN_REMEDY}`,
     );
   }
   const { role } = await ask(client, { kind: 'mirror' });
@@ -56,7 +56,7 @@ export async function readActivePage(
       parts: [],
       next: '',
       more: false,
-      has_keys: await hasKeysForNewPeer(client, namespace, asker),
+      has_keys: await hasKeysForNewPeer(client, namespace, requester),
     };
   const endMs = performance.now() + PAGE.ms;
   const parts: string[] = [];
@@ -64,7 +64,7 @@ export async function readActivePage(
   for (let after = from, bytes = 0; ;) {
     const result = await ask(client, { kind: 'active', namespace, after });
     const [state] = result.states;
-    expectRunning(state, asker, from);
+    expectRunning(state, requester, from);
     const { writes, next, more } = result;
     const isLate = performance.now() >= endMs;
     if (parts.length === 0 && writes.length === 0 && !more && !isLate) {
@@ -136,10 +136,10 @@ function parsePosition(text: string): ActivePosition {
 }
 
 /** Unsent deletes count as keys too, because they would remove keys of the peer. */
-async function hasKeysForNewPeer(client: MirrorClient, namespace: string, asker: string) {
+async function hasKeysForNewPeer(client: MirrorClient, namespace: string, requester: string) {
   const [state] = (await ask(client, { kind: 'active', namespace, after: undefined })).states;
-  if (state && (state.phase !== 'running' || state.peerEpoch !== 0 || state.peer !== asker)) {
-    refuse(`The namespace is still active-active here, from an earlier pairing. ${JOIN_AGAIN}`);
+  if (state && (state.phase !== 'running' || state.peerEpoch !== 0 || state.peer !== requester)) {
+    refuse(`The namespace is still active-active here, from an earlier pairing. ${REJOIN_REMEDY}`);
   }
   if (state !== undefined && (state.isSeed || state.backlog > 0)) return true;
   return (await emptyAt(client, namespace)) === undefined;
@@ -147,24 +147,24 @@ async function hasKeysForNewPeer(client: MirrorClient, namespace: string, asker:
 
 function expectRunning(
   state: ActiveState | undefined,
-  asker: string,
+  requester: string,
   after: ActivePosition,
 ): asserts state {
   if (state === undefined) {
     refuse('The namespace is not active-active here: add it with `kvstore active add`.');
   }
   const why = whyStopped(state);
-  if (why !== undefined) refuse(`The namespace has stopped here: ${why}. ${JOIN_AGAIN}`);
-  if (state.peer !== asker) {
+  if (why !== undefined) refuse(`The namespace has stopped here: ${why}. ${REJOIN_REMEDY}`);
+  if (state.peer !== requester) {
     refuse(
-      `The namespace is shared with the cluster ${state.peer}, not with ${asker}. ${JOIN_AGAIN}`,
+      `The namespace is shared with the cluster ${state.peer}, not with ${requester}. ${REJOIN_REMEDY}`,
     );
   }
   if (after.stamp > (state.offered ?? state.clock)) {
-    refuse(`The namespace is not sent: ${ROLLED_BACK}. ${JOIN_AGAIN}`);
+    refuse(`The namespace is not sent: ${ROLLED_BACK}. ${REJOIN_REMEDY}`);
   }
   if (after.stamp < state.acknowledged) {
-    refuse(`The requesting region has lost writes that it had acknowledged. ${JOIN_AGAIN}`);
+    refuse(`The requesting region has lost writes that it had acknowledged. ${REJOIN_REMEDY}`);
   }
 }
 

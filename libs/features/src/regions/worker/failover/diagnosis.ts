@@ -3,7 +3,7 @@
  * and why a gateway is not serving.
  */
 import type { Answers, Region } from './facts.ts';
-import { isBound, isPromising } from './protocol.ts';
+import { isBound, grantsLease } from './protocol.ts';
 
 /** Returns undefined if the peer is the other region of this pair and has the expected role. */
 export function peerProblem(
@@ -17,7 +17,7 @@ export function peerProblem(
   if (pair === undefined || peer.state.pair === undefined) return 'the regions are not paired yet';
   if (pair !== peer.state.pair)
     return 'it belongs to another pair of regions: set the same failover.lock in both';
-  const isAlone = region.role === 'primary' && !isPromising(region, peer);
+  const isAlone = region.role === 'primary' && !grantsLease(region, peer);
   return isAlone ? 'it does not follow this region' : undefined;
 }
 

@@ -32,7 +32,7 @@ export interface FailoverParts {
   readonly log: EventLog;
 }
 
-const ROUNDS_PER_PROMISE = 30;
+const ROUNDS_PER_LEASE = 30;
 const POLL_MS = 50;
 const NOT_ASKED = 'not asked yet';
 
@@ -116,22 +116,22 @@ export class Failover {
     const { times, timers, log } = this.#parts;
     const steps = this.#protocol.round();
     for (let step = steps.next(); step.done !== true && !this.#isStopped;) {
-      step = steps.next(await this.#carryOut(step.value));
+      step = steps.next(await this.#execute(step.value));
     }
     if (this.#isStopped) return;
     const { refusal, summary } = this;
     if (refusal !== undefined) this.client.endWatches(refusal);
     if (summary !== this.#logged) {
-      const isWell = Object.values(this.#problems).every((problem) => problem === undefined);
-      log.event(isWell ? 'info' : 'warn', `failover: ${summary}`);
+      const isHealthy = Object.values(this.#problems).every((problem) => problem === undefined);
+      log.event(isHealthy ? 'info' : 'warn', `failover: ${summary}`);
       this.#logged = summary;
     }
-    this.#timer = timers.after(times.promiseMs / ROUNDS_PER_PROMISE, () => {
+    this.#timer = timers.after(times.promiseMs / ROUNDS_PER_LEASE, () => {
       this.#round = this.#run();
     });
   }
 
-  async #carryOut(request: Request): Promise<unknown> {
+  async #execute(request: Request): Promise<unknown> {
     const { home, witness } = this.#parts;
     switch (request.kind) {
       case 'read': {
@@ -166,7 +166,7 @@ export class Failover {
   async #ask(): Promise<Answers> {
     const { peer, witness, timeoutMs } = this.#parts;
     const region = this.#protocol.region as NonNullable<Protocol['region']>;
-    const settled = async <Answer>(
+    const recordOutcome = async <Answer>(
       name: 'peer' | 'witness',
       asked: Promise<Answer>,
       problemOf: (answer: Answer) => string | undefined,
@@ -181,10 +181,10 @@ export class Failover {
       }
     };
     const [report, lock] = await Promise.all([
-      settled('peer', ask(peer, '/admin/failover', timeoutMs).then(decodeReport), (it) =>
+      recordOutcome('peer', ask(peer, '/admin/failover', timeoutMs).then(decodeReport), (it) =>
         peerProblem(region, it),
       ),
-      settled('witness', witness.read(), (it) => witnessProblem(region, it)),
+      recordOutcome('witness', witness.read(), (it) => witnessProblem(region, it)),
     ]);
     return { peer: report, lock };
   }

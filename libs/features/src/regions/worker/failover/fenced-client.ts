@@ -20,7 +20,7 @@ const UNFENCED: ReadonlySet<Query['kind']> = new Set([
   'retention',
 ] as const);
 
-const LATE = failure(
+const LEASE_LOST_DURING_WRITE = failure(
   'COMMIT_UNKNOWN',
   'This region may have been replaced while the write was in progress. The write may or may not have reached the new primary.',
 );
@@ -71,7 +71,9 @@ export class FencedClient implements KvClient {
     if (refusal !== undefined) return refusal;
     const result = await this.#client.write(request, timeoutMs, allowedBy);
     if (isFailure(result) || this.#refusal() === undefined) return result;
-    return result.outcome.kind === 'rejected' ? (this.#refusal() ?? result) : LATE;
+    return result.outcome.kind === 'rejected'
+      ? (this.#refusal() ?? result)
+      : LEASE_LOST_DURING_WRITE;
   };
 
   readonly get: KvClient['get'] = (request, timeoutMs) => {
@@ -82,8 +84,8 @@ export class FencedClient implements KvClient {
 
   readonly query: KvClient['query'] = (query, options, timeoutMs) => {
     const read = () => this.#client.query(query, options, timeoutMs);
-    const isOfPast = 'at' in query && query.at !== undefined;
-    const mayBeStale = options.consistency.kind === 'eventual' || isOfPast;
+    const isHistorical = 'at' in query && query.at !== undefined;
+    const mayBeStale = options.consistency.kind === 'eventual' || isHistorical;
     return mayBeStale || UNFENCED.has(query.kind) ? read() : this.#fenced(read);
   };
 

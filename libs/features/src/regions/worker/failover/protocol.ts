@@ -52,7 +52,7 @@ interface Moment {
   readonly wallMs: number;
 }
 
-const BEATS_PER_PROMISE = 6;
+const HEARTBEATS_PER_LEASE = 6;
 
 export class Protocol {
   /** The results of the last round, for status and metrics. */
@@ -61,7 +61,7 @@ export class Protocol {
   readonly #times: FailoverTimes;
   readonly #clock: Clock;
   readonly #randomId: () => string;
-  #promise: (Moment & { readonly lastsMs: number }) | undefined;
+  #lease: (Moment & { readonly lastsMs: number }) | undefined;
   /** The following times use the monotonic clock, and are reset by a restart. */
   #wait: { readonly generation: number; readonly sinceMs: number } | undefined;
   #silentSinceMs: number;
@@ -76,7 +76,7 @@ export class Protocol {
 
   /** Checked before a request is carried out, and again before it is answered. */
   get isServing(): boolean {
-    const since = this.#promise;
+    const since = this.#lease;
     if (since === undefined) return false;
     const isWithin = (ms: number): boolean => ms >= 0 && ms < since.lastsMs;
     return (
@@ -91,8 +91,7 @@ export class Protocol {
     const region = yield* request('read');
     this.region = region;
     if (region === undefined) return;
-    if (region.role !== 'primary' || region.state.phase !== 'established')
-      this.#promise = undefined;
+    if (region.role !== 'primary' || region.state.phase !== 'established') this.#lease = undefined;
     if (region.state.phase === 'taking-over') this.#waitedMs(region);
     else this.#wait = undefined;
     const answers = yield* request('ask');
@@ -132,7 +131,7 @@ export class Protocol {
   }
 
   *#yield(region: Region, answers: Answers): Steps {
-    this.#promise = undefined;
+    this.#lease = undefined;
     const { state, role, turn } = region;
     const { pair, times, yieldedTurn = turn } = state;
     const { peer } = answers;
@@ -154,9 +153,9 @@ export class Protocol {
 
   *#prepare(region: Region, { peer, lock }: Answers): Steps {
     const { generation, role, state } = region;
-    const next = adopted(region, peer) ?? this.#founded(region, peer);
+    const next = stateFromSource(region, peer) ?? this.#newPairState(region, peer);
     if (next !== undefined) return void (yield* request('store', region, next));
-    if (role === 'primary' && isPromising(region, peer)) {
+    if (role === 'primary' && grantsLease(region, peer)) {
       return void (yield* request('store', region, { ...state, phase: 'established' }));
     }
     if (role === 'copying' || role === 'demoted') return;
@@ -181,7 +180,7 @@ export class Protocol {
   }
 
   /** The first primary chooses the pair id, once it has a standby that belongs to no other pair. */
-  #founded(region: Region, peer?: Report): FailoverState | undefined {
+  #newPairState(region: Region, peer?: Report): FailoverState | undefined {
     const { role, state } = region;
     const isFirst = role === 'primary' && state.pair === undefined;
     const isFree = peer !== undefined && follows(peer, region) && peer.state.pair === undefined;
@@ -200,14 +199,14 @@ export class Protocol {
   *#serve(region: Region, { peer, lock }: Answers, began: Moment): Steps {
     const { generation, state } = region;
     const { pair = '', binding, isConfirmed = false } = state;
-    const byPeer = isPromising(region, peer);
+    const byPeer = grantsLease(region, peer);
     const byWitness =
       isConfirmed &&
       typeof lock === 'object' &&
       isBound(state, lock) &&
       lock.generation === generation;
     const lastsMs = Math.min(this.#times.promiseMs, state.times?.promiseMs ?? 0);
-    if (byPeer || byWitness) this.#promise = { ...began, lastsMs };
+    if (byPeer || byWitness) this.#lease = { ...began, lastsMs };
     if (lock === undefined || !this.isServing) return;
     if (lock === 'missing') {
       yield* request('swap', lock, { pair, id: this.#randomId(), generation, beat: 0 });
@@ -225,22 +224,22 @@ export class Protocol {
 
   #isBeatDue(): boolean {
     const sinceMs = this.#clock.monotonicMs() - this.#beatSeenMs;
-    return sinceMs >= this.#times.promiseMs / BEATS_PER_PROMISE;
+    return sinceMs >= this.#times.promiseMs / HEARTBEATS_PER_LEASE;
   }
 }
 
 function* request<Kind extends keyof Requests>(
   kind: Kind,
-  ...given: Parameters<Requests[Kind]>
+  ...args: Parameters<Requests[Kind]>
 ): Steps<ReturnType<Requests[Kind]>> {
-  return (yield { kind, with: given } as Request) as ReturnType<Requests[Kind]>;
+  return (yield { kind, with: args } as Request) as ReturnType<Requests[Kind]>;
 }
 
 /**
  * Whether the peer's report grants a lease: the peer will not serve until a lease that starts now
  * has expired.
  */
-export function isPromising(region: Region, peer: Report | undefined): boolean {
+export function grantsLease(region: Region, peer: Report | undefined): boolean {
   if (!isPartner(region, peer)) return false;
   const isWaiting = follows(peer, region) && peer.state.phase === 'new';
   return isWaiting || hasYielded(region, peer);
@@ -274,9 +273,9 @@ function hasYielded(region: Region, peer: Report | undefined): boolean {
 
 function newestGeneration(region: Region, { peer, lock }: Answers): number {
   const { generation, state } = region;
-  const ofLock = typeof lock === 'object' && lock.pair === state.pair ? lock.generation : 0;
-  const ofPeer = isPartner(region, peer) ? peer.generation : 0;
-  return Math.max(state.successor ?? generation + 1, ofLock, ofPeer);
+  const lockGeneration = typeof lock === 'object' && lock.pair === state.pair ? lock.generation : 0;
+  const peerGeneration = isPartner(region, peer) ? peer.generation : 0;
+  return Math.max(state.successor ?? generation + 1, lockGeneration, peerGeneration);
 }
 
 function isSuperseded(region: Region, { peer, lock }: Answers): boolean {
@@ -293,7 +292,10 @@ function isSuperseded(region: Region, { peer, lock }: Answers): boolean {
  * Returns the state with the pair and binding copied from the source, or undefined if there is
  * nothing to copy.
  */
-function adopted({ source, generation, state }: Region, peer?: Report): FailoverState | undefined {
+function stateFromSource(
+  { source, generation, state }: Region,
+  peer?: Report,
+): FailoverState | undefined {
   if (peer?.cluster !== source || peer.generation >= generation) return undefined;
   const { pair, times, binding } = peer.state;
   if (pair === undefined || pair !== (state.pair ?? pair)) return undefined;

@@ -51,11 +51,11 @@ export function lagOf({ sourceRevision, cursor }: MirrorState): number {
 }
 
 function fieldsOfRole(state: MirrorState, logTimeMs: number, shared: number | undefined): Status {
-  if (state.role === 'demoted') return withWarnings(ofDemoted(state, shared), [state.problem]);
-  return state.role === 'primary' ? ofPrimary(state, shared) : ofMirror(state, logTimeMs);
+  if (state.role === 'demoted') return withWarnings(demotedFields(state, shared), [state.problem]);
+  return state.role === 'primary' ? primaryFields(state, shared) : mirrorFields(state, logTimeMs);
 }
 
-function ofPrimary(
+function primaryFields(
   { isForced, source, cursor, syncedAt, problem }: MirrorState,
   shared: number = cursor,
 ): Status {
@@ -69,7 +69,7 @@ function ofPrimary(
   return { lost_from: shared + 1, detail: `${problem} ${detail}`.trim() };
 }
 
-function ofDemoted({ cursor, changedRevision }: MirrorState, shared = 0): Status {
+function demotedFields({ cursor, changedRevision }: MirrorState, shared = 0): Status {
   // A former standby has no revisions below the start of its generation.
   const copied = cursor || shared || changedRevision - (changedRevision % REVISIONS_APART);
   if (copied >= changedRevision)
@@ -78,7 +78,7 @@ function ofDemoted({ cursor, changedRevision }: MirrorState, shared = 0): Status
   return { lost_from: copied + 1, detail };
 }
 
-function ofMirror(state: MirrorState, logTimeMs: number): Status {
+function mirrorFields(state: MirrorState, logTimeMs: number): Status {
   const { namespace, prefix, holder, claimExpiresAt, problem } = state;
   const isClaimed = holder !== '' && claimExpiresAt > logTimeMs;
   const waiting =

@@ -23,7 +23,7 @@ import { moveEdge } from './move-edge.ts';
 import { PeerMonitor } from './peer-monitor.ts';
 import { control, follow, isIncomplete, mirrorState } from './roles.ts';
 import { sharedRevision } from './shared-revision.ts';
-import { ask, caught, TIMEOUT_MS } from './store.ts';
+import { ask, catchFailure, TIMEOUT_MS } from './store.ts';
 import { Turn, type TurnParts } from './turn.ts';
 
 export interface FollowerParts extends Pick<TurnParts, 'client' | 'log'> {
@@ -45,7 +45,7 @@ const POLL_MS = 500;
  * The claim's holder writes every two seconds. A claim that may still be valid is contested only
  * after this long without a write.
  */
-const SILENT_MS = 3_000;
+const CLAIM_IDLE_MS = 3_000;
 /** An eventual read does not wake an idle leader. */
 const EVENTUAL: QueryOptions = { consistency: { kind: 'eventual' }, minRevision: undefined };
 
@@ -59,9 +59,9 @@ export class Follower {
   readonly #stop = new AbortController();
   #state: MirrorState | undefined;
   /** When the turn or the step of the state was first seen. */
-  #sinceMs = 0;
+  #lastProgressMs = 0;
   /** When this gateway saw the role change. */
-  #changedMs: number | undefined;
+  #roleChangedMs: number | undefined;
   #turn: Turn | undefined;
   #work: Promise<void> | undefined;
   #polling: Promise<void> | undefined;
@@ -69,7 +69,7 @@ export class Follower {
   #problem = '';
   #hasPolled = false;
   /** The result of `commonRevisionOf`, which is read once after a forced promotion. */
-  #common: { readonly turn: number; readonly revision: number } | undefined;
+  #commonRevision: { readonly turn: number; readonly revision: number } | undefined;
 
   constructor(parts: FollowerParts) {
     this.#parts = parts;
@@ -130,7 +130,8 @@ export class Follower {
   get document(): Draft<Mirror> | undefined {
     const { client } = this.#parts;
     if (this.#state === undefined || client.clusterTag === undefined) return undefined;
-    const shared = this.#common?.turn === this.#state.turn ? this.#common.revision : undefined;
+    const shared =
+      this.#commonRevision?.turn === this.#state.turn ? this.#commonRevision.revision : undefined;
     return mirrorDocument(
       this.withProblem(this.#state),
       clusterOf(client),
@@ -142,7 +143,7 @@ export class Follower {
   /** Reads the current role and active-active namespaces. Needs a quorum. */
   readDocuments(): Promise<Pick<ReplyOf<'Status'>, 'mirror' | 'active'> | Failure> {
     const { client } = this.#parts;
-    return caught(async () => {
+    return catchFailure(async () => {
       const [state, active] = await Promise.all([
         ask(client, { kind: 'mirror' }),
         this.active.readDocuments(),
@@ -226,9 +227,9 @@ export class Follower {
    */
   msInRole({ changedAt }: MirrorState): number {
     if (this.#state?.changedAt !== changedAt) return 0;
-    return this.#changedMs === undefined
+    return this.#roleChangedMs === undefined
       ? Date.now() - changedAt
-      : performance.now() - this.#changedMs;
+      : performance.now() - this.#roleChangedMs;
   }
 
   /** Adds the alarm or problem that only this gateway knows to the state. */
@@ -268,10 +269,10 @@ export class Follower {
     while (!signal.aborted) {
       const state = await mirrorState(client, POLL_MS, EVENTUAL);
       if (!isFailure(state) && client.clusterTag !== undefined && !signal.aborted) {
-        this.#see(state);
+        this.#updateState(state);
         // An error is only logged: reads do not depend on copying, and the next turn resumes at the
         // stored cursor.
-        this.#work ??= (this.#copier ? this.#observe(state, this.#copier) : this.#act(state))
+        this.#work ??= (this.#copier ? this.#observe(state, this.#copier) : this.#runRole(state))
           .catch((error: unknown) => log.event('error', 'the mirror has failed', { err: error }))
           .finally(() => (this.#work = undefined));
         await this.active.poll(state.role === 'primary' && this.#copier === undefined);
@@ -281,32 +282,32 @@ export class Follower {
     }
   }
 
-  #see(state: MirrorState): void {
+  #updateState(state: MirrorState): void {
     const before = this.#state;
     this.#state = state;
     if (before !== undefined && before.changedAt !== state.changedAt)
-      this.#changedMs = performance.now();
+      this.#roleChangedMs = performance.now();
     if (before?.turn !== state.turn || before.step !== state.step)
-      this.#sinceMs = performance.now();
+      this.#lastProgressMs = performance.now();
     if (before?.role !== state.role)
       this.#parts.log.event('info', `the role of this store is ${state.role}`);
   }
 
-  async #act(state: MirrorState): Promise<void> {
+  async #runRole(state: MirrorState): Promise<void> {
     const { client, link } = this.#parts;
     if (link.edge !== undefined) {
       const refusal = await this.#becomeEdge();
-      if (refusal !== undefined) return this.#report(isFailure(refusal) ? '' : refusal.cause);
+      if (refusal !== undefined) return this.#setProblem(isFailure(refusal) ? '' : refusal.cause);
       if (state.source !== '') return this.#copy(state);
       const done = await follow(client, link, {
         discards: false,
         isProtected: true,
         timeoutMs: TIMEOUT_MS,
       });
-      return this.#report(isFailure(done) ? done.detail : '');
+      return this.#setProblem(isFailure(done) ? done.detail : '');
     }
     if (state.role === 'standby') return this.#copy(state);
-    this.#report(
+    this.#setProblem(
       state.role === 'edge' ? 'This store is an edge: start it with follow, not mirror.peer.' : '',
     );
     if (state.role !== 'edge') await this.#checkPeer(state);
@@ -322,9 +323,12 @@ export class Follower {
   async #checkPeer(state: MirrorState): Promise<void> {
     const { client } = this.#parts;
     await this.monitor.poll(state);
-    if (state.isForced && this.#common?.turn !== state.turn) {
-      await caught(async () => {
-        this.#common = { turn: state.turn, revision: await commonRevisionOf(client, state) };
+    if (state.isForced && this.#commonRevision?.turn !== state.turn) {
+      await catchFailure(async () => {
+        this.#commonRevision = {
+          turn: state.turn,
+          revision: await commonRevisionOf(client, state),
+        };
       });
     }
   }
@@ -332,18 +336,19 @@ export class Follower {
   async #copy({ holder, claimExpiresAt }: MirrorState): Promise<void> {
     const { client, link, gateway, log } = this.#parts;
     const isLive = holder !== '' && holder !== gateway && claimExpiresAt > client.logTimeMs;
-    if (isLive && performance.now() - this.#sinceMs < SILENT_MS) return this.#report('');
+    if (isLive && performance.now() - this.#lastProgressMs < CLAIM_IDLE_MS)
+      return this.#setProblem('');
     const state = await control(client, { kind: 'claim', holder: gateway }, TIMEOUT_MS);
     if (isFailure(state) || state.holder !== gateway || this.#stop.signal.aborted) return;
     const moveOn = async () =>
       link.edge !== undefined && moveEdge(client, link, state, this.#stop.signal);
     this.#turn = new Turn(
-      { client, peer: link.peer, log, onApplied: () => this.#report(''), moveOn },
+      { client, peer: link.peer, log, onApplied: () => this.#setProblem(''), moveOn },
       state,
     );
     const why = await this.#turn.run();
     if (why?.code === 'INVALID_ARGUMENT')
-      this.#report(`This store refuses what its source sends: ${why.detail}.`);
+      this.#setProblem(`This store refuses what its source sends: ${why.detail}.`);
   }
 
   /** Returns undefined once the store is the edge that the configuration describes. */
@@ -379,7 +384,7 @@ export class Follower {
     };
   }
 
-  #report(problem: string): void {
+  #setProblem(problem: string): void {
     if (problem !== '' && this.#problem === '')
       this.#parts.log.event('warn', `the mirror is not copying: ${problem}`);
     this.#problem = problem;

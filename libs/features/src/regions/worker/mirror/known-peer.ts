@@ -13,7 +13,7 @@ import { decodeUtf8, encodeUtf8 } from '@kvstore/std';
 import { REGION_PEER } from '../../apply/local-kinds.ts';
 import type { Status } from './status.ts';
 import { type MirrorClient, ORIGIN, TIMEOUT_MS } from './store.ts';
-import { isOfEarlierRelease } from './succession.ts';
+import { runsEarlierRelease } from './succession.ts';
 
 interface Stored {
   readonly writer: string;
@@ -32,8 +32,8 @@ export async function knownPeer(
   const { writer, peer } = JSON.parse(decodeUtf8(orThrow(found).body)) as Stored;
   // A restore raises the lineage of a promoted standby, but does not change its cursor at the
   // source.
-  const isOfSource = peer.cluster === state.source && peer.lineage === state.sourceLineage;
-  if (state.role === 'primary' && isOfSource) return peer;
+  const describesSource = peer.cluster === state.source && peer.lineage === state.sourceLineage;
+  if (state.role === 'primary' && describesSource) return peer;
   return writer === historyId(clusterOf(client), state.lineage) ? peer : undefined;
 }
 
@@ -58,7 +58,7 @@ export async function rememberDemotion(
   other: Status,
 ): Promise<void> {
   const { role, cluster = '', lineage = 0, turn = 0 } = other;
-  if (role !== 'demoted' || !isOfEarlierRelease(other) || state.source !== cluster) return;
+  if (role !== 'demoted' || !runsEarlierRelease(other) || state.source !== cluster) return;
   await rememberPeer(client, state, { cluster, lineage, turn, fingerprint: '' });
 }
 

@@ -18,8 +18,8 @@ import type { MirrorLink } from './link.ts';
 import { isNewStore, replacedRegion } from './replacement.ts';
 import { demote, generationOf, peerStatus } from './roles.ts';
 import type { Status } from './status.ts';
-import { ask, caught, type MirrorClient, TIMEOUT_MS } from './store.ts';
-import { isOfEarlierRelease, mustYield } from './succession.ts';
+import { ask, catchFailure, type MirrorClient, TIMEOUT_MS } from './store.ts';
+import { runsEarlierRelease, mustYield } from './succession.ts';
 import { copiedBy } from './uncopied.ts';
 
 interface Parts {
@@ -37,7 +37,7 @@ const REPLACED = {
   own: 'The other region was paired with a different store. Run `kvstore mirror follow` here, after `kvstore mirror promote --force` there if that is not a primary. To use this store by itself, promote it with --force.',
   peer: 'The other region is not the store that this one was paired with, and has no copy of the keys. Run `kvstore mirror follow` there.',
 } as const;
-const NOT_VETTED = failure(
+const ROLES_UNKNOWN = failure(
   'UNAVAILABLE',
   'Nothing was written: this gateway does not know the roles of the regions yet.',
 );
@@ -59,7 +59,7 @@ export class PeerMonitor {
   #confirmed: { readonly turn: number; readonly askedMs: number } | undefined;
   /** An alarm is valid only until this store's turn changes. */
   #alarm: { readonly turn: number; readonly text: string } | undefined;
-  #vetting: Promise<Failure | undefined> | undefined;
+  #newStoreCheck: Promise<Failure | undefined> | undefined;
 
   constructor(parts: Parts, signal: AbortSignal, isActiveActive: () => boolean) {
     this.#isActiveActive = isActiveActive;
@@ -77,8 +77,10 @@ export class PeerMonitor {
    * unreachable peer counts as asked.
    */
   beforeFirstWrite(timeoutMs: number): Promise<Failure | undefined> {
-    this.#vetting ??= caught(() => this.#vet()).finally(() => (this.#vetting = undefined));
-    return Promise.race([this.#vetting, delay(timeoutMs, NOT_VETTED, { ref: false })]);
+    this.#newStoreCheck ??= catchFailure(() => this.#checkNewStore()).finally(
+      () => (this.#newStoreCheck = undefined),
+    );
+    return Promise.race([this.#newStoreCheck, delay(timeoutMs, ROLES_UNKNOWN, { ref: false })]);
   }
 
   /**
@@ -108,7 +110,7 @@ export class PeerMonitor {
     return true;
   }
 
-  async #vet(): Promise<Failure | undefined> {
+  async #checkNewStore(): Promise<Failure | undefined> {
     const { client, link } = this.#parts;
     if (link.edge !== undefined) return undefined;
     for (let asked = 0; asked <= link.peer.addressCount; asked++) {
@@ -117,11 +119,13 @@ export class PeerMonitor {
       // The failure may come from the demotion, and says nothing about the caller's write.
       if ((await this.#checkOnce(state)) !== undefined) break;
     }
-    return NOT_VETTED;
+    return ROLES_UNKNOWN;
   }
 
   #checkOnce(state: MirrorState): Promise<Failure | void> {
-    this.#checking ??= caught(() => this.#check(state)).finally(() => (this.#checking = undefined));
+    this.#checking ??= catchFailure(() => this.#check(state)).finally(
+      () => (this.#checking = undefined),
+    );
     return this.#checking;
   }
 
@@ -134,16 +138,16 @@ export class PeerMonitor {
       if (this.#failures < link.peer.addressCount) return;
     } else {
       this.#failures = 0;
-      this.#isPeerUpgraded = !isOfEarlierRelease(other);
+      this.#isPeerUpgraded = !runsEarlierRelease(other);
       await rememberDemotion(client, state, other);
       const replaced = await this.#replacedRegion(other, state);
-      if (replaced === 'own' && (await this.#stepsAside(state))) return;
-      const isRival = isSecondPrimary(other, state, clusterOf(client));
+      if (replaced === 'own' && (await this.#demoteIfNew(state))) return;
+      const isPeerAlsoPrimary = isSecondPrimary(other, state, clusterOf(client));
       // A demoted store must not remember an unrelated peer, which would then yield to this store's
       // forced promotion.
-      const mayYield = isRival && (replaced === undefined || state.role === 'primary');
+      const mayYield = isPeerAlsoPrimary && (replaced === undefined || state.role === 'primary');
       if (mayYield && (await this.#isReplacedBy(other, state))) return this.#yieldTo(other, state);
-      if (replaced !== 'unknown' || isRival)
+      if (replaced !== 'unknown' || isPeerAlsoPrimary)
         this.#setAlarm(this.#alarmFor(other, state, replaced), state);
     }
     this.#confirmed = { turn: state.turn, askedMs };
@@ -154,12 +158,12 @@ export class PeerMonitor {
     if (this.#isActiveActive()) return undefined;
     const sinks = () =>
       link.peer.call<ReplyOf<'SinkList'>>('GET', '/admin/sinks', {}, ASK_PEER_MS, this.#signal);
-    const found = await caught(() => replacedRegion(client, state, other, sinks));
+    const found = await catchFailure(() => replacedRegion(client, state, other, sinks));
     return typeof found === 'object' ? 'unknown' : found;
   }
 
   /** Demotes a new store, unless it has a witness (it is fenced anyway) or keys (users rely on it). */
-  async #stepsAside(state: MirrorState): Promise<boolean> {
+  async #demoteIfNew(state: MirrorState): Promise<boolean> {
     const { client, hasWitness = false } = this.#parts;
     if (hasWitness || state.turn > 0) return false;
     // Check again: the role may have changed while the peer was asked.
@@ -172,8 +176,8 @@ export class PeerMonitor {
     if (this.#isActiveActive()) return undefined;
     const isReplaced = replaced === 'own' || replaced === 'peer';
     if (state.role === 'primary' && other.role === 'primary') {
-      const isRival = isSecondPrimary(other, state, clusterOf(this.#parts.client));
-      return isRival || isReplaced ? TWO_PRIMARIES : undefined;
+      const isPeerAlsoPrimary = isSecondPrimary(other, state, clusterOf(this.#parts.client));
+      return isPeerAlsoPrimary || isReplaced ? TWO_PRIMARIES : undefined;
     }
     // No alarm is needed here: the standby of the lost primary reports this new store.
     if (replaced === 'own' && state.role === 'primary') return undefined;

@@ -27,7 +27,7 @@ export class Peer {
   readonly #urls: readonly string[];
   readonly #credentials: () => Credentials;
   readonly #section: string;
-  #at = 0;
+  #addressIndex = 0;
   #connection: Connection | undefined;
 
   /** `section` is the configuration section that holds the credentials. */
@@ -52,7 +52,7 @@ export class Peer {
     silenceMs: number,
     signal?: AbortSignal,
   ): Promise<Answer | Failure> {
-    const at = this.#at;
+    const at = this.#addressIndex;
     const origin = this.#urls[at] as string;
     const url = new URL(`/api/v1${path}`, origin);
     for (const [name, value] of method === 'GET' ? Object.entries(fields) : []) {
@@ -74,8 +74,8 @@ export class Peer {
         : message || code;
       why = failure('UNAVAILABLE', `${origin} cannot be reached: ${cause}.`);
     }
-    if (at === this.#at) {
-      this.#at = (at + 1) % this.#urls.length;
+    if (at === this.#addressIndex) {
+      this.#addressIndex = (at + 1) % this.#urls.length;
       this.#retire();
     }
     return why;
@@ -111,11 +111,11 @@ export class Peer {
     const method = body === undefined ? 'GET' : 'POST';
     const request = { method, headers, body, silenceMs, signal };
     const { status, text } = await client.send(url, request, textAnswer(ANSWER_BYTES_MAX));
-    return { status, document: objectIn(text) };
+    return { status, document: parseJsonObject(text) };
   }
 }
 
-function objectIn(text: string): object | undefined {
+function parseJsonObject(text: string): object | undefined {
   try {
     const document: unknown = JSON.parse(text);
     return typeof document === 'object' ? (document ?? undefined) : undefined;
@@ -131,7 +131,7 @@ function failureOf(
   document: object = {},
 ): Failure {
   const {
-    code: given,
+    code: reportedCode,
     detail,
     common_revision,
   } = document as {
@@ -139,7 +139,7 @@ function failureOf(
     readonly detail?: unknown;
     readonly common_revision?: unknown;
   };
-  const code = ErrorCodes.find((each) => each === given);
+  const code = ErrorCodes.find((each) => each === reportedCode);
   if (status === 404 && code !== 'KEY_NOT_FOUND') {
     return failure(
       'CONDITION_FAILED',
@@ -152,14 +152,14 @@ function failureOf(
       `${origin} answers with ${status}, and does not appear to be a KVStore.`,
     );
   }
-  const said = `${origin} answers: ${detail.slice(0, DETAIL_LENGTH_MAX)}`;
+  const peerMessage = `${origin} answers: ${detail.slice(0, DETAIL_LENGTH_MAX)}`;
   if (typeof common_revision === 'number')
-    return failure(code, said, { extra: { common_revision } });
+    return failure(code, peerMessage, { extra: { common_revision } });
   // Use a different code, because the rejected credentials are this gateway's, not the caller's.
   return code === 'UNAUTHENTICATED' || code === 'PERMISSION_DENIED'
     ? failure(
         'CONDITION_FAILED',
-        `${said} Check the credentials under \`${section}\` in the configuration.`,
+        `${peerMessage} Check the credentials under \`${section}\` in the configuration.`,
       )
-    : failure(code, said);
+    : failure(code, peerMessage);
 }

@@ -16,7 +16,7 @@ import { REVISIONS_APART } from '../../apply/generations.ts';
 import type { MirrorLink } from './link.ts';
 import type { Peer } from './peer.ts';
 import type { Status } from './status.ts';
-import { caught, type MirrorClient, ORIGIN, refuse, sharedDefinitions } from './store.ts';
+import { catchFailure, type MirrorClient, ORIGIN, refuse, sharedDefinitions } from './store.ts';
 import { copiedBy } from './uncopied.ts';
 
 type Client = Pick<KvClient, 'query' | 'write'>;
@@ -88,10 +88,10 @@ export function advance(client: Client, generation: number, timeoutMs: number): 
 export function follow(client: MirrorClient, link: MirrorLink, options: FollowOptions): Changed {
   const { peer, edge } = link;
   const { timeoutMs } = options;
-  return caught(async () => {
+  return catchFailure(async () => {
     const cluster = clusterOf(client);
     const fields = { mirror: cluster, only_namespace: edge?.namespace, prefix: edge?.prefix };
-    const hello = orThrow(
+    const sourceInfo = orThrow(
       await peer.call<Partial<MirrorReadResponse>>(
         'GET',
         '/mirror/page',
@@ -100,17 +100,17 @@ export function follow(client: MirrorClient, link: MirrorLink, options: FollowOp
         options.signal,
       ),
     );
-    const { source = '', lineage: sourceLineage = 0 } = hello;
+    const { source = '', lineage: sourceLineage = 0 } = sourceInfo;
     if (!/^[\da-f]{13}$/.test(source)) refuse('The peer does not appear to be a KVStore.');
-    if (options.ifReplaces !== undefined && options.ifReplaces !== hello.predecessor) {
+    if (options.ifReplaces !== undefined && options.ifReplaces !== sourceInfo.predecessor) {
       refuse('The peer has not replaced the source.');
     }
-    if (edge === undefined && hello.needs_protection === true && !options.isProtected) {
+    if (edge === undefined && sourceInfo.needs_protection === true && !options.isProtected) {
       refuse(
         'The source requires credentials that are not replicated, so this store would serve its keys to anyone. Set auth_token_file or tls.client_auth here, too.',
       );
     }
-    const { result: state, revision: own } = orThrow(
+    const { result: state, revision: ownRevision } = orThrow(
       await client.query({ kind: 'mirror' }, LINEARIZABLE, timeoutMs),
     );
     const role = edge === undefined ? 'standby' : 'edge';
@@ -120,10 +120,13 @@ export function follow(client: MirrorClient, link: MirrorLink, options: FollowOp
     if (role === 'standby' && state.role === 'primary' && !options.discards)
       await expectNoDefinitions(client);
     const discards = options.discards || (await isCopiedBy(client, peer, state, timeoutMs));
-    const above =
-      (Math.floor(Math.max(hello.revision ?? 0, own) / REVISIONS_APART) + 1) * REVISIONS_APART;
+    const nextGenerationStart =
+      (Math.floor(Math.max(sourceInfo.revision ?? 0, ownRevision) / REVISIONS_APART) + 1) *
+      REVISIONS_APART;
     // Why the offset: an edge must not share revisions with a standby, or with another edge.
-    const base = revision(above + (edge === undefined ? 0 : randomInt(2 ** 9, 2 ** 10) * 2 ** 34));
+    const base = revision(
+      nextGenerationStart + (edge === undefined ? 0 : randomInt(2 ** 9, 2 ** 10) * 2 ** 34),
+    );
     const range = { namespace: edge?.namespace ?? '', prefix: encodeUtf8(edge?.prefix ?? '') };
     const action = {
       kind: 'follow',
@@ -149,8 +152,11 @@ export async function control(client: Client, action: MirrorAction, timeoutMs: n
   if (isFailure(done)) return done;
   if (done.outcome.kind !== 'rejected') return mirrorState(client, timeoutMs);
   const { code, detail } = done.outcome;
-  const isPassing = code === RejectCode.featureLevel || code === RejectCode.accessChanged;
-  return failure(isPassing ? 'UNAVAILABLE' : 'CONDITION_FAILED', `Nothing was changed: ${detail}.`);
+  const isTransient = code === RejectCode.featureLevel || code === RejectCode.accessChanged;
+  return failure(
+    isTransient ? 'UNAVAILABLE' : 'CONDITION_FAILED',
+    `Nothing was changed: ${detail}.`,
+  );
 }
 
 /** Throws if the store has shared definitions, because a standby replaces them with those of its source. */

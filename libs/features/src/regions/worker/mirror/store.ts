@@ -48,7 +48,7 @@ export function refuse(detail: string): never {
 }
 
 /** Runs `work`, and returns a thrown `FailureException` as a `Failure` value. */
-export async function caught<Result>(work: () => Promise<Result>): Promise<Result | Failure> {
+export async function catchFailure<Result>(work: () => Promise<Result>): Promise<Result | Failure> {
   try {
     return await work();
   } catch (error) {

@@ -15,32 +15,32 @@ export function mustYield(own: Status, other: Status): boolean {
   return other.role === 'primary' && knewOf(other, own) && !knewOf(own, other);
 }
 
-/** Whether `one` was promoted as a standby of `other`, which has not started over since. */
-export function isSuccessor(one: Status, other: Status): boolean {
-  const isOfOther =
-    one.source === other.cluster && (one.source_lineage ?? 0) === (other.lineage ?? 0);
-  return one.role === 'primary' && isOfOther;
+/** Whether `region` was promoted as a standby of `other`, which has not started over since. */
+export function isSuccessor(region: Status, other: Status): boolean {
+  const refersToOther =
+    region.source === other.cluster && (region.source_lineage ?? 0) === (other.lineage ?? 0);
+  return region.role === 'primary' && refersToOther;
 }
 
-/** Whether `one` was promoted in the knowledge that `other` had become the primary. */
-function knewOf(one: Status, other: Status): boolean {
-  if ((knownTurn(one, other) ?? -1) >= (other.turn ?? 0)) return true;
-  if (isSuccessor(one, other)) {
+/** Whether `region` was promoted in the knowledge that `other` had become the primary. */
+function knewOf(region: Status, other: Status): boolean {
+  if ((knownTurn(region, other) ?? -1) >= (other.turn ?? 0)) return true;
+  if (isSuccessor(region, other)) {
     if (!isReinstated(other)) return true;
-    return isOfEarlierRelease(one) && (one.cursor ?? 0) > (other.changed_revision ?? 0);
+    return runsEarlierRelease(region) && (region.cursor ?? 0) > (other.changed_revision ?? 0);
   }
-  // In a planned switch `one` has handed over, even if it never saw the result. For a store of an
+  // In a planned switch `region` has handed over, even if it never saw the result. For a store of an
   // earlier release, only the turn of its demotion is known.
-  const wasDemoted = other.lost_from === undefined || isOfEarlierRelease(one);
-  const hasHandedOver = isSuccessor(other, one) && wasDemoted;
-  const isLater = (one.turn ?? 0) > (knownTurn(other, one) ?? Infinity);
+  const wasDemoted = other.lost_from === undefined || runsEarlierRelease(region);
+  const hasHandedOver = isSuccessor(other, region) && wasDemoted;
+  const isLater = (region.turn ?? 0) > (knownTurn(other, region) ?? Infinity);
   return hasHandedOver && isLater;
 }
 
 function knownTurn({ known_peer: known }: Status, other: Status): number | undefined {
-  const isOfOther =
+  const refersToOther =
     known?.cluster === other.cluster && (known?.lineage ?? 0) === (other.lineage ?? 0);
-  return isOfOther ? known?.turn : undefined;
+  return refersToOther ? known?.turn : undefined;
 }
 
 /**
@@ -51,6 +51,6 @@ function isReinstated({ source, turn = 0 }: Status): boolean {
   return source === undefined && turn > 0;
 }
 
-export function isOfEarlierRelease(status: Status): boolean {
+export function runsEarlierRelease(status: Status): boolean {
   return status.changed_revision === undefined;
 }

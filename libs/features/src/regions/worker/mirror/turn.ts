@@ -56,7 +56,7 @@ type Page = Partial<MirrorReadResponse> & { readonly askedAt: number };
 type Progress = Extract<MirrorItem, { kind: 'progress' }>;
 
 const STEPS_IN_FLIGHT = 4;
-const SILENCE_MS = 5_000;
+const IDLE_TIMEOUT_MS = 5_000;
 const RETRY_MS = 1_000;
 const RENEW_MS = 2_000;
 const ACKNOWLEDGE_MS = 1_000;
@@ -64,7 +64,7 @@ const ACKNOWLEDGE_MS = 1_000;
  * The pause before the next page of a mirror that has caught up. It batches changes, because each
  * page has a fixed overhead.
  */
-const GATHER_MS = 25;
+const BATCH_DELAY_MS = 25;
 
 export class Turn {
   readonly #parts: TurnParts;
@@ -81,7 +81,7 @@ export class Turn {
   #acknowledgedMs = -Infinity;
   #fingerprint = '';
   /** The record about the source that was last stored. */
-  #known: KnownPeer | undefined;
+  #knownSource: KnownPeer | undefined;
 
   /** `state` is the mirror state right after the claim. */
   constructor(parts: TurnParts, state: MirrorState) {
@@ -115,8 +115,8 @@ export class Turn {
     const { signal } = this.#stop;
     let position = storedPosition(this.#state);
     let fetched: Promise<Page | Failure> | undefined;
-    this.#known = await knownPeer(this.#parts.client, this.#state);
-    this.#fingerprint = this.#known?.fingerprint ?? '';
+    this.#knownSource = await knownPeer(this.#parts.client, this.#state);
+    this.#fingerprint = this.#knownSource?.fingerprint ?? '';
     while (!signal.aborted) {
       if (position.endsWith(END)) position = await this.#endCopy(position);
       const page = await (fetched ?? this.#fetch(position, 0));
@@ -140,22 +140,22 @@ export class Turn {
       this.#fingerprint = page.fingerprint ?? this.#fingerprint;
       fetched = position.endsWith(END)
         ? undefined
-        : this.#fetch(position, page.more ? 0 : GATHER_MS);
-      await this.#remember(page.turn);
+        : this.#fetch(position, page.more ? 0 : BATCH_DELAY_MS);
+      await this.#storeSourceInfo(page.turn);
       await this.#apply(page);
     }
   }
 
   /** Stores the turn and the fingerprint of the source, if either has changed. */
-  async #remember(turn: number | undefined): Promise<void> {
+  async #storeSourceInfo(turn: number | undefined): Promise<void> {
     const { source: cluster, sourceLineage: lineage } = this.#state;
     const fingerprint = this.#fingerprint;
     if (turn === undefined) return;
-    if (turn === this.#known?.turn && fingerprint === this.#known.fingerprint) return;
+    if (turn === this.#knownSource?.turn && fingerprint === this.#knownSource.fingerprint) return;
     const present = await ask(this.#parts.client, { kind: 'mirror' });
     if (present.turn !== this.#state.turn) refuse('The turn of this gateway has ended.');
-    this.#known = { cluster, lineage, turn, fingerprint };
-    await rememberPeer(this.#parts.client, this.#state, this.#known);
+    this.#knownSource = { cluster, lineage, turn, fingerprint };
+    await rememberPeer(this.#parts.client, this.#state, this.#knownSource);
   }
 
   async #rememberDivergence({ extra }: Failure): Promise<void> {
@@ -173,7 +173,8 @@ export class Turn {
     if (pauseMs > 0) await delay(pauseMs, undefined, { signal }).catch(() => undefined);
     // Also due while there is no digest, because a standby must not count as complete before its
     // definitions have arrived.
-    const isDue = this.#digest === '' || performance.now() - this.#acknowledgedMs >= ACKNOWLEDGE_MS;
+    const isAcknowledgementDue =
+      this.#digest === '' || performance.now() - this.#acknowledgedMs >= ACKNOWLEDGE_MS;
     const askedAt = client.logTimeMs;
     const fields = {
       mirror: clusterOf(client),
@@ -186,20 +187,20 @@ export class Turn {
       access: this.#access,
       digest: this.#digest,
       fingerprint: this.#fingerprint,
-      acknowledged: isDue ? this.#applied : undefined,
+      acknowledged: isAcknowledgementDue ? this.#applied : undefined,
     };
     const page = await peer.call<Partial<MirrorReadResponse>>(
       'GET',
       '/mirror/page',
       fields,
-      SILENCE_MS,
+      IDLE_TIMEOUT_MS,
       signal,
     );
     if (isFailure(page)) return page;
     if (page.source !== source || typeof page.next !== 'string') {
       return failure('UNAVAILABLE', 'The source does not appear to be a KVStore.');
     }
-    if (isDue) this.#acknowledgedMs = performance.now();
+    if (isAcknowledgementDue) this.#acknowledgedMs = performance.now();
     return { ...page, askedAt };
   }
 
@@ -232,12 +233,12 @@ export class Turn {
       own.delete(textOf(item.id));
       return present === undefined || compareBytes(present.body, item.body ?? NOTHING) !== 0;
     });
-    const gone = Array.from(own.values(), ({ id }): MirrorItem => ({
+    const deletions = Array.from(own.values(), ({ id }): MirrorItem => ({
       kind: 'definition',
       id,
       body: undefined,
     }));
-    await this.#sendAll([...gone, ...changed]);
+    await this.#sendAll([...deletions, ...changed]);
   }
 
   /**

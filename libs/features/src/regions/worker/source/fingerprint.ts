@@ -8,7 +8,7 @@
 import { isFailure, orThrow } from '@kvstore/contract';
 import { type StoredRecord, writtenAt } from '@kvstore/state-machine';
 import { isCount, type Revision } from '@kvstore/std';
-import { ask, caught, type MirrorClient, NOTHING } from '../mirror/store.ts';
+import { ask, catchFailure, type MirrorClient, NOTHING } from '../mirror/store.ts';
 
 const FIRST_CHANGE = {
   kind: 'changes',
@@ -80,7 +80,7 @@ async function firstChange(
 }
 
 async function unlessCompacted<Result>(read: () => Promise<Result>): Promise<Result | undefined> {
-  const answer = await caught(async () => ({ result: await read() }));
+  const answer = await catchFailure(async () => ({ result: await read() }));
   return isFailure(answer) && answer.code === 'REVISION_COMPACTED'
     ? undefined
     : orThrow(answer).result;

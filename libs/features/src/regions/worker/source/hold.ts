@@ -18,7 +18,7 @@ import {
   sinkId,
 } from '../../../feed/api/index.ts';
 import { holdName } from '../../../feed/apply/index.ts';
-import { caught, type MirrorClient, ORIGIN, TIMEOUT_MS } from '../mirror/store.ts';
+import { catchFailure, type MirrorClient, ORIGIN, TIMEOUT_MS } from '../mirror/store.ts';
 
 const SETTINGS: Sink['settings'] = {
   namespace: '',
@@ -47,7 +47,7 @@ export async function hold(
   if (isHeld && isDeepStrictEqual(before.contact, standby.contact)) {
     // A refusal of this write, as on a full disk, must not stop the copy.
     if (isContactDue(before, client.logTimeMs))
-      await caught(() => storeHold(client, standby, before));
+      await catchFailure(() => storeHold(client, standby, before));
     return;
   }
   await storeHold(client, standby, {

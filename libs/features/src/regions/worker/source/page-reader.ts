@@ -41,7 +41,7 @@ export class PageReader {
   /** The last revision that was reported to the mirror as complete. */
   #committed = 0;
   /** Whether changes may have been sent since `#committed`. */
-  #isOpen = true;
+  #hasUncommittedChanges = true;
 
   constructor(client: MirrorClient, { namespace, prefix }: Range, room: PageRoom) {
     this.#room = room;
@@ -68,7 +68,7 @@ export class PageReader {
     if (at.place === END) return at;
     // A mirror that has caught up waits for a change without reserving memory.
     if (!isDone()) await this.#room.waitFor(2 * STEP_BYTES);
-    do at = await (isCopy ? this.#keys(at) : this.#changes(at));
+    do at = await (isCopy ? this.#readKeys(at) : this.#readChanges(at));
     while (!isDone() && !this.#isFull && performance.now() < this.#endMs);
     this.#room.finish(this.parts.bytes);
     return at;
@@ -80,7 +80,7 @@ export class PageReader {
     return bytes >= bytesMax || !this.#room.fits(bytes + STEP_BYTES);
   }
 
-  async #changes(from: Position): Promise<Position> {
+  async #readChanges(from: Position): Promise<Position> {
     const result = await this.#nextChanges(from);
     if (result === undefined) return from;
     const bytes = Math.min(STEP_BYTES, inlineBytesOf(result.changes));
@@ -92,8 +92,9 @@ export class PageReader {
       const before = (revision - 1) as Revision;
       // This also applies to a change outside the range, because the page may end within that
       // change's revision.
-      if (taken === 0 && (this.#isOpen || this.#has(change))) this.#commit(before);
-      const next = this.#has(change) ? await this.#add(change, chunk) : undefined;
+      if (taken === 0 && (this.#hasUncommittedChanges || this.#isInRange(change)))
+        this.#commit(before);
+      const next = this.#isInRange(change) ? await this.#add(change, chunk) : undefined;
       if (next !== undefined) return { revision: before, taken, chunk: next, place: '' };
       [taken, chunk] = [taken + 1, 0];
     }
@@ -106,7 +107,7 @@ export class PageReader {
   #commit(revision: Revision): void {
     if (revision <= this.#committed) return;
     this.parts.add({ kind: 'commit', revision });
-    [this.#committed, this.#isOpen] = [revision, false];
+    [this.#committed, this.#hasUncommittedChanges] = [revision, false];
   }
 
   /** Returns undefined if there are no new changes yet. */
@@ -120,16 +121,16 @@ export class PageReader {
     return ask(this.#client, { kind: 'changes', ...all, at });
   }
 
-  #has({ namespace, key }: Change): boolean {
+  #isInRange({ namespace, key }: Change): boolean {
     const only = this.#namespace;
     const prefix = this.#prefix;
     return only === '' || (namespace === only && sharesPrefix(key, prefix, prefix.length));
   }
 
-  async #keys(from: Position): Promise<Position> {
+  async #readKeys(from: Position): Promise<Position> {
     // Read without a log time, so that expired keys are copied too, along with their expiry.
     const at = { revision: from.revision, logTime: undefined };
-    const reached = (place: string, chunk = 0): Position => {
+    const recordProgress = (place: string, chunk = 0): Position => {
       this.parts.add({ kind: 'copied', place });
       return { ...from, place, chunk };
     };
@@ -139,7 +140,7 @@ export class PageReader {
       const resumeAt = namespace === '' ? undefined : { namespace, key };
       const found = await ask(this.#client, { kind: 'namespaces', at, resumeAt });
       const first = found.namespaces[0]?.name ?? found.resumeAt?.namespace;
-      if (first === undefined) return reached(END);
+      if (first === undefined) return recordProgress(END);
       [namespace, key] = [first, NOTHING];
     }
     const { entries, resumeAt } = await ask(this.#client, {
@@ -159,18 +160,18 @@ export class PageReader {
     for (const { key, record } of entries) {
       if (record === undefined || record.lease !== undefined) continue;
       const next = await this.#add({ namespace, key, record }, chunk);
-      if (next !== undefined) return reached(placeOf(namespace, key), next);
+      if (next !== undefined) return recordProgress(placeOf(namespace, key), next);
       // A mirror accepts only one large value at a time.
-      if (record.chunks !== undefined) reached(placeOf(namespace, key));
+      if (record.chunks !== undefined) recordProgress(placeOf(namespace, key));
       chunk = 0;
     }
     const isLast = resumeAt === undefined && this.#namespace !== '';
-    return reached(isLast ? END : placeOf(namespace, resumeAt ?? AFTER_ALL_KEYS));
+    return recordProgress(isLast ? END : placeOf(namespace, resumeAt ?? AFTER_ALL_KEYS));
   }
 
   /** Adds a change. If the page fills up within a large value, returns the index of the next chunk. */
   async #add({ namespace, key, record }: Change, firstChunk: number): Promise<number | undefined> {
-    this.#isOpen = true;
+    this.#hasUncommittedChanges = true;
     if (record.kind === 'tombstone' || record.lease !== undefined) {
       this.parts.add({ kind: 'delete', namespace, key, hasExpired: isExpiry(record) });
       return undefined;

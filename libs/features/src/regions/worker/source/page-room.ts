@@ -26,14 +26,14 @@ export class PageRoom {
 
   /** Reserves memory for a page of this size, if that is possible without waiting. */
   fits(pageBytes: number): boolean {
-    const missing = this.#missing(pageBytes);
+    const missing = this.#unreservedBytes(pageBytes);
     return missing <= 0 || this.#memory.tryReserve(missing);
   }
 
   /** Waits until a page of this size fits, or has all the memory that an answer may have. Throws `FailureException`. */
   async waitFor(pageBytes: number): Promise<void> {
     const { budget, bytes } = this.#memory;
-    const missing = Math.min(this.#missing(pageBytes), budget.answerBytesMax - bytes);
+    const missing = Math.min(this.#unreservedBytes(pageBytes), budget.answerBytesMax - bytes);
     if (missing > 0) orThrow(await this.#memory.reserve(missing, this.#timeoutMs));
   }
 
@@ -50,11 +50,11 @@ export class PageRoom {
 
   /** Sets the final size. */
   finish(pageBytes: number): void {
-    this.#memory.add(this.#missing(pageBytes));
+    this.#memory.add(this.#unreservedBytes(pageBytes));
     this.#memory.settle();
   }
 
-  #missing(pageBytes: number): number {
+  #unreservedBytes(pageBytes: number): number {
     return Math.ceil(pageBytes * COPIES) - this.#memory.bytes;
   }
 }

@@ -38,7 +38,7 @@ type Page = Draft<MirrorReadResponse>;
 
 const DEMOTED =
   'The source was demoted, so newer writes are in another region. List the gateways of both regions in follow.';
-const START_OVER =
+const START_OVER_REMEDY =
   'The mirror keeps its keys. At a standby, `kvstore mirror promote --force` serves them. `kvstore mirror follow --discard` at the mirror deletes them, and copies this source.';
 
 /**
@@ -64,7 +64,7 @@ export async function readPage(
   expectSource(source.source, state, request);
   const isStandby = range.namespace === '';
   if (request.source === '')
-    return { ...source, ...(await greeting(client, request, state, isStandby)) };
+    return { ...source, ...(await handshakeReply(client, request, state, isStandby)) };
   const contact = { lineage: state.lineage, level: request.level };
   const standby = { cluster: request.mirror, owner, contact };
   const reader = new PageReader(client, range, room);
@@ -78,7 +78,9 @@ export async function readPage(
     const extra = isStandby
       ? { common_revision: await recordRollback(client, standby, present) }
       : {};
-    throw new FailureException(failure('CONDITION_FAILED', `${proof} ${START_OVER}`, { extra }));
+    throw new FailureException(
+      failure('CONDITION_FAILED', `${proof} ${START_OVER_REMEDY}`, { extra }),
+    );
   }
   const isDemoted = state.role === 'demoted';
   const isStale = isDemoted && !isStandby;
@@ -93,9 +95,9 @@ export async function readPage(
   const definitions = hasSettings ? await sharedDefinitions(client) : [];
   // A standby builds an index without checks, so it gets only the indexes that the keys are known
   // to satisfy.
-  const inForce = definitions.filter((each) => phaseOf(each) === 'ready');
+  const readyDefinitions = definitions.filter((each) => phaseOf(each) === 'ready');
   const isBuilding = definitions.some((each) => phaseOf(each) === 'building');
-  const settings = hasSettings && (await settingsOf(client, request, inForce));
+  const settings = hasSettings && (await settingsOf(client, request, readyDefinitions));
   // Gated by feature level: the mirror sends the fingerprint back, and a gateway of an earlier
   // release would refuse it.
   const needsFingerprint =
@@ -118,7 +120,7 @@ export async function readPage(
 }
 
 /** Answers a store that does not follow yet. A dry run sets `acknowledged` to get the settings, which it compares. */
-async function greeting(
+async function handshakeReply(
   client: MirrorClient,
   request: Request,
   state: MirrorState,
@@ -180,14 +182,14 @@ function expectSource(cluster: string, { role, lineage }: MirrorState, request: 
   }
   if (request.source !== '' && request.source !== cluster) {
     refuse(
-      `The mirror follows the cluster ${request.source}, and this is ${cluster}: the source was set up again, or the address is wrong. ${START_OVER}`,
+      `The mirror follows the cluster ${request.source}, and this is ${cluster}: the source was set up again, or the address is wrong. ${START_OVER_REMEDY}`,
     );
   }
   if (role === 'standby' || role === 'edge') {
     refuse(`The source is itself a mirror (${role}): follow the primary.`);
   }
   if (request.source !== '' && request.lineage !== lineage) {
-    refuse(`The source was restored, or has followed another store. ${START_OVER}`);
+    refuse(`The source was restored, or has followed another store. ${START_OVER_REMEDY}`);
   }
 }
 

@@ -12,7 +12,7 @@ import type { Peer } from '../mirror/peer.ts';
 import { INCOMPLETE, isIncomplete } from '../mirror/roles.ts';
 import { type MirrorClient, refuse, sharedDefinitions } from '../mirror/store.ts';
 import { backlogs, ownIndexes, revisionOf, sinksAt, unfinishedIndexes } from './obstacles.ts';
-import { EDGE, switchableSource, type SwitchOptions } from './switch-over.ts';
+import { EDGE_NOT_PROMOTABLE, switchableSource, type SwitchOptions } from './switch-over.ts';
 
 interface ForceOptions {
   readonly allowsIncomplete: boolean;
@@ -51,7 +51,7 @@ export async function planForced(
   { allowsIncomplete, hasWitness, destinations }: ForceOptions,
 ): Promise<MirrorPlan> {
   if (state.role === 'primary') return NO_CHANGE;
-  if (state.role === 'edge') refuse(EDGE);
+  if (state.role === 'edge') refuse(EDGE_NOT_PROMOTABLE);
   if (state.role === 'demoted') {
     const losses = [
       'This store is missing everything that the other region has written since the demotion.',

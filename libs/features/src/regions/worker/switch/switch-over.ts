@@ -14,7 +14,7 @@ import type { MirrorState } from '@kvstore/state-machine';
 import { rememberDemotion } from '../mirror/known-peer.ts';
 import type { Peer } from '../mirror/peer.ts';
 import { peerStatus, promote } from '../mirror/roles.ts';
-import { ask, caught, type MirrorClient, refuse, TIMEOUT_MS } from '../mirror/store.ts';
+import { ask, catchFailure, type MirrorClient, refuse, TIMEOUT_MS } from '../mirror/store.ts';
 import type { Status } from '../mirror/status.ts';
 import { continueSinks } from './continue-sinks.ts';
 import { backlogs, hasDelivered, revisionOf, sinksAt, unfinishedIndexes } from './obstacles.ts';
@@ -28,7 +28,7 @@ const POLL_MS = 100;
 /** A standby that is further behind would keep both regions from writing for too long. */
 const SWITCH_AGE_MS_MAX = 10_000;
 const SINK_REMEDY = 'Let it catch up, or discard its backlog with --skip-sinks.';
-export const EDGE = 'An edge has only a part of the keys, and cannot be promoted.';
+export const EDGE_NOT_PROMOTABLE = 'An edge has only a part of the keys, and cannot be promoted.';
 
 export function switchOver(
   client: MirrorClient,
@@ -36,7 +36,7 @@ export function switchOver(
   { skipsSinks, timeoutMs }: SwitchOptions,
 ): Promise<MirrorState | Failure> {
   const endMs = performance.now() + timeoutMs;
-  return caught(async () => {
+  return catchFailure(async () => {
     const state = await ask(client, { kind: 'mirror' });
     if (state.role === 'primary') return state;
     const source = await switchableSource(client, state, peer, timeoutMs);
@@ -44,13 +44,13 @@ export function switchOver(
       const refusal = await prepare(client, peer, skipsSinks, endMs - timeoutMs / 2);
       if (refusal !== undefined) return refusal;
     }
-    const done = await caught(() => takeOver(client, peer, state.source, skipsSinks, endMs));
+    const done = await catchFailure(() => takeOver(client, peer, state.source, skipsSinks, endMs));
     if (isFailure(done)) {
       const detail = `The primary may be demoted, and this store is not promoted yet: promote again. ${done.detail}`;
       return failure('UNAVAILABLE', detail);
     }
     // If this fails the store is promoted anyway, and its sinks report that they need a resync.
-    await caught(() =>
+    await catchFailure(() =>
       continueSinks(client, done.delivered, done.demotedAt, done.promoted.changedRevision),
     );
     return done.promoted;
@@ -115,7 +115,7 @@ async function takeOver(
   // An earlier release does not say at which revision it was demoted.
   const last = demoted.changed_revision ?? revisionOf(await sinksAt(peer));
   let sinks: readonly Sink[] = [];
-  const left = await waitFor(async () => {
+  const remaining = await waitFor(async () => {
     const builds = await unfinishedIndexes(client, peer);
     if (builds.length > 0) return builds;
     const { drained } = await ask(client, { kind: 'mirror' });
@@ -124,10 +124,10 @@ async function takeOver(
     const behind = skipsSinks ? [] : backlogs(sinks, last);
     return behind.length === 0 ? [] : [...behind, SINK_REMEDY];
   }, endMs);
-  if (left !== '') refuse(left);
+  if (remaining !== '') refuse(remaining);
   const promoted = orThrow(await promote(client, { kind: 'drained', turn }, TIMEOUT_MS));
   // If this fails, the `PeerMonitor` records the demotion later.
-  await caught(() => rememberDemotion(client, promoted, demoted));
+  await catchFailure(() => rememberDemotion(client, promoted, demoted));
   // The time arrives as a string in JSON.
   const demotedAt = new Date(demoted.changed_at ?? 0).getTime();
   return { promoted, demotedAt, delivered: sinks.filter((sink) => hasDelivered(sink, last)) };
@@ -138,16 +138,16 @@ async function waitFor(
   obstacles: () => Promise<readonly string[]>,
   endMs: number,
 ): Promise<string> {
-  let left = await obstacles();
-  while (left.length > 0 && performance.now() + 2 * POLL_MS < endMs) {
+  let remaining = await obstacles();
+  while (remaining.length > 0 && performance.now() + 2 * POLL_MS < endMs) {
     await sleep(POLL_MS);
-    left = await obstacles();
+    remaining = await obstacles();
   }
-  return left.join(' ');
+  return remaining.join(' ');
 }
 
 function expectCurrent({ role, copy, problem, syncedAt }: MirrorState, logTimeMs: number): void {
-  if (role === 'edge') refuse(EDGE);
+  if (role === 'edge') refuse(EDGE_NOT_PROMOTABLE);
   if (role === 'demoted') {
     refuse(
       'This store was demoted. Make sure that the other region is not accepting writes, and promote with --force.',

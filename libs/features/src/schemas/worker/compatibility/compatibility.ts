@@ -21,7 +21,7 @@ import {
   requiredOf,
   typesOf,
 } from './constraints.ts';
-import { ASSERTIONS, concerns, narrowing, numbersOf } from './narrowing.ts';
+import { ASSERTIONS, constraintApplies, narrowing, numbersOf } from './narrowing.ts';
 import { isSame } from './sameness.ts';
 
 /** Why the reader may refuse a value of the writer. Undefined if it refuses none. */
@@ -68,8 +68,8 @@ export function compare(
 class Comparison {
   /** The optional properties that values are assumed not to have. */
   readonly assumed: string[] = [];
-  readonly #ofWriter: Definitions;
-  readonly #ofReader: Definitions;
+  readonly #writerDefinitions: Definitions;
+  readonly #readerDefinitions: Definitions;
   readonly #readerName: string;
   /** Pairs that have passed or are being compared. A recursive schema meets them again. */
   readonly #pairs = new Set<string>();
@@ -77,9 +77,9 @@ class Comparison {
   readonly #trail: string[] = [];
   #steps = 0;
 
-  constructor(ofWriter: Definitions, ofReader: Definitions, readerName: string) {
-    this.#ofWriter = ofWriter;
-    this.#ofReader = ofReader;
+  constructor(writerDefinitions: Definitions, readerDefinitions: Definitions, readerName: string) {
+    this.#writerDefinitions = writerDefinitions;
+    this.#readerDefinitions = readerDefinitions;
     this.#readerName = readerName;
   }
 
@@ -90,10 +90,14 @@ class Comparison {
     if (this.#pairs.has(pair)) return undefined;
     this.#pairs.add(pair);
     this.#trail.push(pair);
-    return this.#ofConstraints(this.#written({ allOf }), this.#read(reader), at);
+    return this.#compareConstraints(
+      this.#writerConstraints({ allOf }),
+      this.#readerConstraints(reader),
+      at,
+    );
   }
 
-  #ofConstraints(writer: Constraints, reader: Constraints, at: string): Loss {
+  #compareConstraints(writer: Constraints, reader: Constraints, at: string): Loss {
     if (++this.#steps > STEPS_MAX) return 'the schemas have too many alternatives to be compared';
     const changed = reader.filter((read) => !writer.some((written) => this.#isSame(written, read)));
     if (changed.length === 0) return undefined;
@@ -101,28 +105,28 @@ class Comparison {
       (written) => branchesOf(written) && !reader.some((read) => this.#isSame(written, read)),
     );
     if (union === undefined)
-      return firstLoss(changed, (each) => this.#ofConstraint(writer, each, at));
+      return firstLoss(changed, (each) => this.#compareConstraint(writer, each, at));
     const others = writer.filter((each) => each !== union);
     return firstLoss(branchesOf(union) ?? [], (branch) =>
-      this.#ofConstraints([...others, ...this.#written(branch)], changed, at),
+      this.#compareConstraints([...others, ...this.#writerConstraints(branch)], changed, at),
     );
   }
 
-  #ofConstraint(writer: Constraints, reader: Constraint, at: string): Loss {
+  #compareConstraint(writer: Constraints, reader: Constraint, at: string): Loss {
     const { kind, keywords } = reader;
-    if (!concerns(kind, writer)) return undefined;
+    if (!constraintApplies(kind, writer)) return undefined;
     if (ASSERTIONS.has(kind)) {
       const how = narrowing(writer, reader);
-      return how && this.#refuses(at, how);
+      return how && this.#describeLoss(at, how);
     }
     switch (kind) {
       case 'anyOf':
       case 'oneOf':
-        return this.#ofUnion(writer, reader, at);
+        return this.#compareUnion(writer, reader, at);
       case 'properties':
-        return this.#ofProperties(writer, keywords, at);
+        return this.#compareProperties(writer, keywords, at);
       case 'items':
-        return this.#ofItems(writer, keywords, at);
+        return this.#compareItems(writer, keywords, at);
       case 'propertyNames': {
         const names = ofKind(writer, kind).map((each) => each[kind] ?? true);
         return this.loss([{ type: ['string'] }, ...names], keywords[kind] ?? true, below(at, kind));
@@ -136,44 +140,47 @@ class Comparison {
    * A single branch must accept all values, or all values of each type or enum choice. For `oneOf`,
    * no other branch may accept any of them.
    */
-  #ofUnion(writer: Constraints, union: Constraint, at: string): Loss {
+  #compareUnion(writer: Constraints, union: Constraint, at: string): Loss {
     const candidates = (branchesOf(union) ?? [])
       .map((branch, index) => ({
-        reader: this.#read(branch),
+        reader: this.#readerConstraints(branch),
         place: below(below(at, union.kind), index),
       }))
       .filter(({ reader }) => !this.#areDisjoint(writer, reader, DISCRIMINATOR_DEPTH_MAX));
     let loss: Loss;
     if (union.kind === 'oneOf' && candidates.length > 1) {
-      loss = this.#refuses(at, 'has several branches of oneOf that one value may match');
+      loss = this.#describeLoss(at, 'has several branches of oneOf that one value may match');
     } else {
       for (const { reader, place } of candidates) {
-        const ofBranch = this.#attempt(() => this.#ofConstraints(writer, reader, place));
-        if (ofBranch === undefined) return undefined;
-        loss ??= ofBranch;
+        const branchLoss = this.#attempt(() => this.#compareConstraints(writer, reader, place));
+        if (branchLoss === undefined) return undefined;
+        loss ??= branchLoss;
       }
     }
     const cases = casesOf(writer);
-    if (cases.length > 1) return firstLoss(cases, (each) => this.#ofConstraints(each, [union], at));
+    if (cases.length > 1)
+      return firstLoss(cases, (each) => this.#compareConstraints(each, [union], at));
     return (
       loss ??
-      this.#refuses(
+      this.#describeLoss(
         at,
         `has no branch of ${union.kind} for some values of the type "${typesOf(writer)[0]}"`,
       )
     );
   }
 
-  #ofProperties(writer: Constraints, reader: Keywords, at: string): Loss {
+  #compareProperties(writer: Constraints, reader: Keywords, at: string): Loss {
     const groups = ofKind(writer, 'properties');
     const required = requiredOf(writer);
     const patterns = patternsOf(reader);
     if ((groups.length > 0 ? groups : [{}]).every((each) => !hasPatterns(each, patterns))) {
       return undecidable(at, 'patternProperties');
     }
-    const alike = groups.filter((each) => hasPatterns(each, patterns));
-    const names = new Set([reader, ...alike].flatMap((each) => Object.keys(each.properties ?? {})));
-    const ofName = (name: string): Loss => {
+    const samePatternGroups = groups.filter((each) => hasPatterns(each, patterns));
+    const names = new Set(
+      [reader, ...samePatternGroups].flatMap((each) => Object.keys(each.properties ?? {})),
+    );
+    const compareProperty = (name: string): Loss => {
       const place = below(below(at, 'properties'), name);
       const read = declared(reader, name) ?? reader.additionalProperties ?? true;
       const written = memberSchemas(writer, name);
@@ -183,25 +190,25 @@ class Comparison {
       this.assumed.push(place);
       return undefined;
     };
-    const ofPart = (partOf: (group: Keywords) => Subschema | undefined, place: string): Loss =>
+    const comparePart = (partOf: (group: Keywords) => Subschema | undefined, place: string): Loss =>
       this.loss(
-        alike.map((each) => partOf(each) ?? true),
+        samePatternGroups.map((each) => partOf(each) ?? true),
         partOf(reader) ?? true,
         place,
       );
     return (
-      firstLoss(names, ofName) ??
+      firstLoss(names, compareProperty) ??
       firstLoss(patterns, (pattern) =>
-        ofPart(
+        comparePart(
           (each) => each.patternProperties?.[pattern],
           below(below(at, 'patternProperties'), pattern),
         ),
       ) ??
-      ofPart((each) => each.additionalProperties, below(at, 'additionalProperties'))
+      comparePart((each) => each.additionalProperties, below(at, 'additionalProperties'))
     );
   }
 
-  #ofItems(writer: Constraints, reader: Keywords, at: string): Loss {
+  #compareItems(writer: Constraints, reader: Keywords, at: string): Loss {
     const groups = ofKind(writer, 'items');
     const tupleLength = Math.max(
       ...[reader, ...groups].map((each) => each.prefixItems?.length ?? 0),
@@ -222,13 +229,13 @@ class Comparison {
     const types = typesOf(both);
     if (types.length === 0) return true;
     const isExcluded = (branch: Subschema): boolean =>
-      this.#areDisjoint(writer, this.#read(branch), depth);
+      this.#areDisjoint(writer, this.#readerConstraints(branch), depth);
     if (reader.some((each) => branchesOf(each)?.every(isExcluded))) return true;
     if (depth === 0 || types.join() !== 'object') return false;
     return [...new Set(requiredOf(both))].some((name) =>
       this.#areDisjoint(
-        this.#written({ allOf: memberSchemas(writer, name) }),
-        this.#read({ allOf: memberSchemas(reader, name) }),
+        this.#writerConstraints({ allOf: memberSchemas(writer, name) }),
+        this.#readerConstraints({ allOf: memberSchemas(reader, name) }),
         depth - 1,
       ),
     );
@@ -247,19 +254,19 @@ class Comparison {
   #isSame(written: Constraint, read: Constraint): boolean {
     return (
       written.kind === read.kind &&
-      isSame([written.keywords, read.keywords], [this.#ofWriter, this.#ofReader])
+      isSame([written.keywords, read.keywords], [this.#writerDefinitions, this.#readerDefinitions])
     );
   }
 
-  #written(schema: Subschema): Constraints {
-    return constraintsOf(schema, this.#ofWriter);
+  #writerConstraints(schema: Subschema): Constraints {
+    return constraintsOf(schema, this.#writerDefinitions);
   }
 
-  #read(schema: Subschema): Constraints {
-    return constraintsOf(schema, this.#ofReader);
+  #readerConstraints(schema: Subschema): Constraints {
+    return constraintsOf(schema, this.#readerDefinitions);
   }
 
-  #refuses(at: string, what: string): string {
+  #describeLoss(at: string, what: string): string {
     return `at ${shortPointer(at)}, ${this.#readerName} ${what}`;
   }
 }

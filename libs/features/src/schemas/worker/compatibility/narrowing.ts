@@ -30,7 +30,7 @@ export const ASSERTIONS = new Set([
   'uniqueItems',
 ]);
 
-const OF_NUMBERS = [
+const NUMBER_KINDS = [
   'minimum',
   'exclusiveMinimum',
   'maximum',
@@ -40,8 +40,8 @@ const OF_NUMBERS = [
 ];
 /** The kinds of constraints that apply to each type. Values of other types always pass them. */
 const KINDS_BY_TYPE = new Map([
-  ['number', OF_NUMBERS],
-  ['integer', OF_NUMBERS],
+  ['number', NUMBER_KINDS],
+  ['integer', NUMBER_KINDS],
   ['string', ['minLength', 'maxLength', 'pattern', 'format']],
   ['array', ['minItems', 'maxItems', 'uniqueItems', 'items', 'contains', 'unevaluatedItems']],
   [
@@ -60,7 +60,7 @@ const KINDS_BY_TYPE = new Map([
 const TYPED_KINDS = new Set([...KINDS_BY_TYPE.values()].flat());
 
 /** Whether a constraint of this kind can refuse a value of any type that `writer` allows. */
-export function concerns(kind: string, writer: Constraints): boolean {
+export function constraintApplies(kind: string, writer: Constraints): boolean {
   return typesOf(writer).some(
     (type) => !TYPED_KINDS.has(kind) || KINDS_BY_TYPE.get(type)?.includes(kind),
   );
@@ -91,11 +91,11 @@ export function narrowing(writer: Constraints, reader: Constraint): string | und
     case 'uniqueItems':
       return keywords[kind] === true ? 'requires unique items' : undefined;
     case 'multipleOf':
-      return keepsMultiple(writer, keywords[kind] as JsonNumber)
+      return impliesMultiple(writer, keywords[kind] as JsonNumber)
         ? undefined
         : 'has a stricter multipleOf';
     default:
-      return keepsBound(writer, kind, comparable(keywords[kind] as JsonNumber))
+      return impliesBound(writer, kind, comparable(keywords[kind] as JsonNumber))
         ? undefined
         : `has a stricter ${kind}`;
   }
@@ -105,22 +105,22 @@ export function numbersOf(constraints: Constraints, kind: string): readonly Json
   return ofKind(constraints, kind).map((each) => each[kind] as JsonNumber);
 }
 
-function keepsMultiple(writer: Constraints, divisor: JsonNumber): boolean {
+function impliesMultiple(writer: Constraints, divisor: JsonNumber): boolean {
   if (!typesOf(writer).includes('number') && isMultiple(1, divisor)) return true;
   return numbersOf(writer, 'multipleOf').some((each) => isMultiple(each, divisor));
 }
 
-function keepsBound(writer: Constraints, kind: string, bound: Size): boolean {
+function impliesBound(writer: Constraints, kind: string, bound: Size): boolean {
   const isLower = LOWER_BOUNDS.includes(kind);
-  const isUpTo = (size: Size): boolean => (isLower ? size >= bound : size <= bound);
-  const isWithin = (size: Size): boolean => (isLower ? size > bound : size < bound);
-  const passes = kind.startsWith('exclusive') ? isWithin : isUpTo;
+  const meetsInclusive = (size: Size): boolean => (isLower ? size >= bound : size <= bound);
+  const meetsExclusive = (size: Size): boolean => (isLower ? size > bound : size < bound);
+  const passes = kind.startsWith('exclusive') ? meetsExclusive : meetsInclusive;
   const boundsOf = (keyword: string) => numbersOf(writer, keyword).map(comparable);
   if (choicesOf(writer)?.every((each) => passes(sizeOf(each)))) return true;
-  if (!OF_NUMBERS.includes(kind)) return (isLower && bound === 0) || boundsOf(kind).some(passes);
+  if (!NUMBER_KINDS.includes(kind)) return (isLower && bound === 0) || boundsOf(kind).some(passes);
   const inclusive = boundsOf(isLower ? 'minimum' : 'maximum');
   const exclusive = boundsOf(isLower ? 'exclusiveMinimum' : 'exclusiveMaximum');
-  if (!keepsMultiple(writer, 1)) return inclusive.some(passes) || exclusive.some(isUpTo);
+  if (!impliesMultiple(writer, 1)) return inclusive.some(passes) || exclusive.some(meetsInclusive);
   // Among integers, `> 0`, `>= 0.5` and `>= 1` are the same bound.
   return (
     inclusive.some((each) => passes(isLower ? ceil(each) : floor(each))) ||

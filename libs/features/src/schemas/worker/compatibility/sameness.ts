@@ -13,17 +13,17 @@ type Pair = readonly [Subschema, Subschema];
 
 export function isSame(
   first: Pair,
-  [ofLeft, ofRight]: readonly [Definitions, Definitions],
+  [leftDefinitions, rightDefinitions]: readonly [Definitions, Definitions],
 ): boolean {
   const pending = [first];
   const seen = new Map<Subschema, Set<Subschema>>();
   for (const pair of pending) {
-    const [left, right] = [resolved(pair[0], ofLeft), resolved(pair[1], ofRight)];
+    const [left, right] = [resolved(pair[0], leftDefinitions), resolved(pair[1], rightDefinitions)];
     if (left === right || seen.get(left)?.has(right)) continue;
     if (typeof left === 'boolean' || typeof right === 'boolean' || !haveSameNames(left, right))
       return false;
     seen.set(left, (seen.get(left) ?? new Set<Subschema>()).add(right));
-    pending.push([referredBy(left, ofLeft), referredBy(right, ofRight)]);
+    pending.push([referredBy(left, leftDefinitions), referredBy(right, rightDefinitions)]);
     for (const keyword of Object.keys(left).filter((each) => each !== '$ref')) {
       const inner = pairsOf(keyword, left[keyword] as Json, right[keyword] as Json);
       if (inner === undefined) return false;

@@ -15,7 +15,7 @@ export function respell(given: JsonObject, define: (schema: Subschema) => Keywor
     $dynamicRef,
     type,
     nullable,
-    const: only,
+    const: constValue,
     dependencies,
     dependentRequired,
     additionalItems,
@@ -36,7 +36,7 @@ export function respell(given: JsonObject, define: (schema: Subschema) => Keywor
   for (const reference of [$ref, $dynamicRef]) if (isObject(reference)) add(reference);
   if (type !== undefined)
     add({ type: [...new Set([type, nullable === true ? 'null' : []].flat())] });
-  if (only !== undefined) add({ enum: [only] });
+  if (constValue !== undefined) add({ enum: [constValue] });
   for (const dependentSchemas of [dependencies, dependentRequired]) {
     if (dependentSchemas !== undefined) add({ dependentSchemas });
   }

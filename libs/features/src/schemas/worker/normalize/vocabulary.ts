@@ -88,14 +88,14 @@ export function treatmentOf(keyword: string, schema: JsonObject, draft: Draft): 
 function treatmentOfUnknown(keyword: string): Treatment {
   const remedy = UNSUPPORTED.get(keyword);
   if (remedy !== undefined) return { kind: 'refused', what: `${keyword} is not supported`, remedy };
-  const [meant] = ENFORCED.filter((known) => isTypo(keyword, known)).sort(
+  const [suggestion] = ENFORCED.filter((known) => isTypo(keyword, known)).sort(
     (a, b) => editDistance(keyword, a) - editDistance(keyword, b),
   );
-  if (meant === undefined) return { kind: 'ignored', what: `the keyword ${quoted(keyword)}` };
+  if (suggestion === undefined) return { kind: 'ignored', what: `the keyword ${quoted(keyword)}` };
   return {
     kind: 'refused',
     what: `unknown keyword: ${quoted(keyword)}`,
-    remedy: `write ${meant}, or prefix a custom keyword with x-`,
+    remedy: `write ${suggestion}, or prefix a custom keyword with x-`,
   };
 }
 

@@ -183,9 +183,9 @@ export class StreamPublisher implements Connection {
     const missing: Message[] = [];
     while (duplicates.length > 0) {
       // Probe with a single read first, because the server logs each request that it denies.
-      const some = duplicates.splice(0, this.#mayRead === undefined ? 1 : READS_AT_ONCE);
-      const isStored = await Promise.all(some.map((each) => this.#isStored(each)));
-      missing.push(...some.filter((_, at) => !isStored[at]).map(({ message }) => message));
+      const batch = duplicates.splice(0, this.#mayRead === undefined ? 1 : READS_AT_ONCE);
+      const isStored = await Promise.all(batch.map((each) => this.#isStored(each)));
+      missing.push(...batch.filter((_, at) => !isStored[at]).map(({ message }) => message));
     }
     return missing;
   }

@@ -5,7 +5,7 @@ import { connectOnce } from '@kvstore/bus';
 import { type Fields, TLS_FIELDS } from '@kvstore/config';
 import { errorCode } from '@kvstore/lifecycle';
 import { parseDuration } from '@kvstore/options';
-import { judgedDialOptions, reloading } from '@kvstore/outbound';
+import { checkedDialOptions, reloading } from '@kvstore/outbound';
 import { hostPort } from '@kvstore/std';
 import { type ConnectionOptions, credsAuthenticator, nanos } from 'nats';
 import type { DestinationType } from './destination.ts';
@@ -42,7 +42,7 @@ export const jetstream: DestinationType = {
     const options = {
       servers: serverUrls(fields),
       timeout: DIAL_MS,
-      dial: judgedDialOptions({ isLocal: false }),
+      dial: checkedDialOptions({ isLocal: false }),
       ...credentialsOf(fields),
       ...(hasTls && { tls: {}, readTls }),
     };

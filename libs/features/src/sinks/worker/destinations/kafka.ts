@@ -10,8 +10,8 @@
 import type { Producer as KafkaProducer } from '@platformatic/kafka';
 import { type Fields, TLS_FIELDS } from '@kvstore/config';
 import {
-  judgedDialOptions,
-  judgeHost,
+  checkedDialOptions,
+  checkHostAllowed,
   RefusedError,
   reloading,
   tlsOptions,
@@ -54,15 +54,15 @@ export const kafka: DestinationType = {
         const { Producer, ProduceAcks, compatibilityPartitioner } =
           await import('@platformatic/kafka');
         const clientId = `kvstore-${sink}`;
-        const judge = hostJudge();
-        await abortable(judge(addresses), signal);
+        const checkHosts = createHostChecker();
+        await abortable(checkHosts(addresses), signal);
         const candidates = addresses.map(
           (address) =>
             new Producer({
               ...options,
               bootstrapBrokers: [address],
               ...(hasTls && {
-                tls: { ...tlsOptions(tls()), ...judgedDialOptions({ isLocal: false }) },
+                tls: { ...tlsOptions(tls()), ...checkedDialOptions({ isLocal: false }) },
               }),
               clientId,
               partitioner: compatibilityPartitioner,
@@ -72,12 +72,12 @@ export const kafka: DestinationType = {
         const close = async (): Promise<void> => discard(producer);
         const partitionCount = async (forceUpdate: boolean): Promise<number> => {
           const { brokers, topics } = await producer.metadata({ topics: [topic], forceUpdate });
-          await judge([...brokers.values()]);
+          await checkHosts([...brokers.values()]);
           return topics.get(topic)?.partitionsCount ?? 0;
         };
         const send = async (events: readonly SinkEvent[]): Promise<void> => {
           const partitions = await partitionCount(events.some(({ type }) => type === 'reset'));
-          for (const part of partsOf(events, requestBytes)) {
+          for (const part of splitBySize(events, requestBytes)) {
             const messages = part.flatMap((event) => messagesOf(event, topic, partitions));
             await producer.send({ messages, acks: ProduceAcks.ALL });
           }
@@ -90,7 +90,8 @@ export const kafka: DestinationType = {
         }
         return {
           eventBytesMax: requestBytes - RECORD_BYTES - KEY_BYTES_MAX,
-          deliver: (events, until) => abortable(send(events).catch(throwFailure), until),
+          deliver: (events, deliverySignal) =>
+            abortable(send(events).catch(throwFailure), deliverySignal),
           close,
         };
       },
@@ -111,7 +112,7 @@ async function firstToAnswer(
   const answers = candidates.map((each) => each.metadata({ topics: [topic] }).then(() => each));
   let first: KafkaProducer | undefined;
   try {
-    first = await abortable(Promise.any(answers).catch(throwMostTelling), signal);
+    first = await abortable(Promise.any(answers).catch(throwMostSpecific), signal);
     return first;
   } finally {
     for (const each of candidates) if (each !== first) discard(each);
@@ -122,7 +123,7 @@ async function firstToAnswer(
  * Prefers an error with a broker's error code, such as for a wrong password, to one that only says
  * a broker is down.
  */
-function throwMostTelling({ errors }: AggregateError): never {
+function throwMostSpecific({ errors }: AggregateError): never {
   const hasCode = (error: unknown): boolean => causesOf(error).some(({ apiId }) => apiId);
   throwFailure(errors.find(hasCode) ?? errors[0]);
 }
@@ -136,17 +137,20 @@ function discard(producer: KafkaProducer): void {
  * check per connection is impossible: without TLS the library accepts no `lookup`, and it has no
  * hook before it connects.
  */
-function hostJudge(): (brokers: readonly { readonly host: string }[]) => Promise<void> {
+function createHostChecker(): (brokers: readonly { readonly host: string }[]) => Promise<void> {
   const allowed = new Set<string>();
   return async (brokers) => {
     const hosts = brokers.map(({ host }) => host).filter((host) => !allowed.has(host));
-    await Promise.all(hosts.map((host) => judgeHost(host)));
+    await Promise.all(hosts.map((host) => checkHostAllowed(host)));
     for (const host of hosts) allowed.add(host);
   };
 }
 
 /** A broker's limit applies to all records of a request for one partition together. */
-function* partsOf(events: readonly SinkEvent[], bytesMax: number): Generator<readonly SinkEvent[]> {
+function* splitBySize(
+  events: readonly SinkEvent[],
+  bytesMax: number,
+): Generator<readonly SinkEvent[]> {
   let [first, bytes] = [0, 0];
   for (const [at, { namespace, key, json }] of events.entries()) {
     const size = RECORD_BYTES + namespace.length + Buffer.byteLength(key) + Buffer.byteLength(json);

@@ -15,7 +15,7 @@ import {
 import type { DestinationType } from './destination.ts';
 
 const SECRET = /^whsec_((?:[A-Za-z0-9+/]{4}){8,}(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?)$/;
-const OWN_HEADER = /^(content-type|webhook-(id|timestamp|signature))$/;
+const RESERVED_HEADER = /^(content-type|webhook-(id|timestamp|signature))$/;
 
 export const webhook: DestinationType = {
   fields: ['url', 'secret', 'headers', 'max_event_size', ...TLS_FIELDS],
@@ -30,9 +30,9 @@ export const webhook: DestinationType = {
         'Generate one with: echo whsec_$(openssl rand -base64 32)',
       );
     const key = Buffer.from(secret, 'base64');
-    const given = fields.headers('headers');
-    const own = Object.keys(given).find((name) => OWN_HEADER.test(name));
-    if (own !== undefined) fields.refuse(`the header ${own} cannot be set`);
+    const customHeaders = fields.headers('headers');
+    const reserved = Object.keys(customHeaders).find((name) => RESERVED_HEADER.test(name));
+    if (reserved !== undefined) fields.refuse(`the header ${reserved} cannot be set`);
     const url = new URL(address);
     const tls = reloading(
       (read) => fields.tlsFiles(url.protocol === 'https:', read),
@@ -49,7 +49,7 @@ export const webhook: DestinationType = {
           eventBytesMax,
           async deliver(events, signal) {
             const body = Buffer.from(`[${events.map(({ json }) => json).join(',')}]`);
-            const headers = { ...given, ...signedHeaders(key, body) };
+            const headers = { ...customHeaders, ...signedHeaders(key, body) };
             const request = { method: 'POST', headers, body, signal };
             checkAcknowledged(await client.send(url, request, discardBody));
           },

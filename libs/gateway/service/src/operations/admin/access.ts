@@ -47,14 +47,14 @@ export const accessHandlers = {
   },
   RoleSet: async ({ role: name, permissions }, context) => {
     const written = { name, permissions };
-    const done = await replace(context, ({ roles, ...rest }) => ({
+    const done = await updateRules(context, ({ roles, ...rest }) => ({
       ...rest,
       roles: [...roles.filter((role) => role.name !== name), storedRole(written)],
     }));
     return isFailure(done) ? done : { ...done, warnings: warningsOfRole(written) };
   },
   RoleDelete: async ({ role: name }, context) =>
-    change(context, (document) => {
+    editRules(context, (document) => {
       const { roles, users } = document;
       if (!roles.some((role) => role.name === name)) return document;
       const owners = users.filter((user) => user.roles.includes(name));
@@ -74,7 +74,7 @@ export const accessHandlers = {
   },
   UserSet: async (request, context) => {
     const password_hash = await hashOf(request.password);
-    return replace(context, ({ users, ...rest }) => {
+    return updateRules(context, ({ users, ...rest }) => {
       const { username } = request;
       const before = users.find((user) => user.username === username);
       const user = userOf(request, password_hash ?? before?.password_hash);
@@ -82,7 +82,7 @@ export const accessHandlers = {
     });
   },
   UserDelete: async ({ username }, context) => {
-    const done = await change(context, (document) => {
+    const done = await editRules(context, (document) => {
       const { users } = document;
       const others = users.filter((user) => user.username !== username);
       return others.length === users.length ? document : { ...document, users: others };
@@ -97,7 +97,7 @@ export const accessHandlers = {
     return { limits: stored.document.limits ?? [], access_revision: stored.revision };
   },
   LimitSet: async ({ namespace, ...given }, context) =>
-    replace(context, ({ limits = [], ...rest }) => {
+    updateRules(context, ({ limits = [], ...rest }) => {
       const { requests_per_second: requests, bytes_per_second: bytes } = given;
       const limit = {
         namespace,
@@ -109,8 +109,8 @@ export const accessHandlers = {
     }),
 } satisfies Partial<Handlers>;
 
-async function replace(context: OperationContext, edit: Edit) {
-  const done = await change(context, edit);
+async function updateRules(context: OperationContext, edit: Edit) {
+  const done = await editRules(context, edit);
   return isFailure(done) ? done : { access_revision: done.access_revision };
 }
 
@@ -130,7 +130,7 @@ export async function readAccess(
   );
 }
 
-async function change(
+async function editRules(
   context: OperationContext,
   edit: Edit,
 ): Promise<{ readonly access_revision: number; readonly existed: boolean } | Failure> {

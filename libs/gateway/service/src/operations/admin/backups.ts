@@ -14,33 +14,42 @@ import {
 import type { Handlers, OperationContext } from '../operation.ts';
 import { backupIdOf, restore, restoreDocument } from './restore.ts';
 
-async function ask(
+async function callBackupService(
   request: BackupRequest,
   { client, timeoutMs, restoreAccess }: OperationContext,
 ): Promise<{ readonly backups: Draft<Backups> } | Failure> {
   const report = await client.backups(request, timeoutMs);
   if (isFailure(report)) return report;
-  const last = report.restore && (await restoreAccess.withLockoutWarning(report.restore));
-  return { backups: documentOf({ ...report, restore: last }) };
+  const lastRestore = report.restore && (await restoreAccess.withLockoutWarning(report.restore));
+  return { backups: documentOf({ ...report, restore: lastRestore }) };
 }
 
 export const backupHandlers = {
   BackupList: async ({ restore_ticket: ticket }, context) => {
     // Invariant: a caller with a ticket is not authenticated, and sees only the state of that
     // ticket's restore.
-    if (!ticket) return ask({ kind: 'list' }, context);
+    if (!ticket) return callBackupService({ kind: 'list' }, context);
     const state = await context.restoreAccess.stateOf(ticket, context.timeoutMs);
     return isFailure(state) ? state : { backups: { restore: restoreDocument(state) } };
   },
-  Backup: (_request, context) => ask({ kind: 'make' }, context),
+  Backup: (_request, context) => callBackupService({ kind: 'make' }, context),
   BackupVerify: async ({ id }, context) =>
-    ask({ kind: 'verify', id: backupIdOf(id, 'id') }, context),
-  BackupVerifyAll: (_request, context) => ask({ kind: 'verify-all' }, context),
+    callBackupService({ kind: 'verify', id: backupIdOf(id, 'id') }, context),
+  BackupVerifyAll: (_request, context) => callBackupService({ kind: 'verify-all' }, context),
   Restore: restore,
 } satisfies Partial<Handlers>;
 
 function documentOf(report: BackupReport): Draft<Backups> {
-  const { target, backups, running, nextAt, archiveLagMs, trouble, copy, restore: last } = report;
+  const {
+    target,
+    backups,
+    running,
+    nextAt,
+    archiveLagMs,
+    trouble,
+    copy,
+    restore: lastRestore,
+  } = report;
   return {
     target,
     backups: backups.map(({ id, time, revision, bytes, isEncrypted, verifiedAt, ...more }) => ({
@@ -57,7 +66,7 @@ function documentOf(report: BackupReport): Draft<Backups> {
     next_at: nextAt === undefined ? undefined : Date.parse(nextAt),
     archive_lag_ms: archiveLagMs === undefined ? undefined : Math.round(archiveLagMs),
     trouble,
-    restore: last && restoreDocument(last),
+    restore: lastRestore && restoreDocument(lastRestore),
     copy: copy && {
       target: copy.target,
       lag_ms: Math.round(copy.lagMs),

@@ -10,23 +10,23 @@ const ANSWER_MS_MAX = 2_000;
 const LEADER_MS_MAX = 5_000;
 
 export const canStop: Handler<'MemberCanStop'> = async ({ node }, { kv, identity, timeoutMs }) => {
-  const share = (parts: number, msMax: number): number =>
-    Math.min(Math.ceil(timeoutMs / parts), msMax);
+  const timeoutFraction = (divisor: number, msMax: number): number =>
+    Math.min(Math.ceil(timeoutMs / divisor), msMax);
   const [list, backups] = await Promise.all([
-    kv.members({ kind: 'list', afterNewEntry: true }, share(3, LEADER_MS_MAX)),
+    kv.members({ kind: 'list', afterNewEntry: true }, timeoutFraction(3, LEADER_MS_MAX)),
     identity.backups?.(),
   ]);
   if (isFailure(list) && list.code !== 'NO_LEADER') return list;
   const verdict = await checkStop(node, {
     list: isFailure(list) ? undefined : membersDocument(list, undefined),
     async status() {
-      const nodes = await kv.status(share(6, ANSWER_MS_MAX));
+      const nodes = await kv.status(timeoutFraction(6, ANSWER_MS_MAX));
       if (isFailure(nodes)) throw new FailureException(nodes);
       const own = nodes.find((each) => each.node === node);
       const ownWarnings = [own?.consensus, own?.storage].flatMap((part) => part?.warnings ?? []);
       return { ...clusterStatus(identity, nodes, kv), backups, ownWarnings };
     },
-    pause: (ms) => pause(share(8, ms)),
+    pause: (ms) => pause(timeoutFraction(8, ms)),
   });
   const unknown = `${node} is not a member of this cluster. \`kvstore member list\` shows the names.`;
   return verdict ?? failure('INVALID_ARGUMENT', unknown);

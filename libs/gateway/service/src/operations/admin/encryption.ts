@@ -7,16 +7,16 @@ import { encryptionStatus, keyMismatch } from '../../status/encryption-status.ts
 import type { Handlers } from '../operation.ts';
 
 /** A member that is down must not use up the request's timeout. */
-const ANSWER_MS = 2_000;
+const MEMBER_TIMEOUT_MS = 2_000;
 
 export const encryptionHandlers = {
   EncryptionStatus: async (_request, { client, timeoutMs }) => {
-    const nodes = await client.encryption('status', Math.min(timeoutMs, ANSWER_MS));
+    const nodes = await client.encryption('status', Math.min(timeoutMs, MEMBER_TIMEOUT_MS));
     return isFailure(nodes) ? nodes : { encryption: encryptionStatus(nodes) };
   },
   EncryptionReseal: async ({ discard_unarchived: discards }, { client, timeoutMs }) => {
-    const answerMs = Math.min(timeoutMs / 3, ANSWER_MS);
-    const before = await client.encryption('check', answerMs);
+    const memberTimeoutMs = Math.min(timeoutMs / 3, MEMBER_TIMEOUT_MS);
+    const before = await client.encryption('check', memberTimeoutMs);
     if (isFailure(before)) return before;
     const mismatch = keyMismatch(before);
     if (mismatch !== undefined) {
@@ -29,10 +29,10 @@ export const encryptionHandlers = {
       );
     }
     if (discards) {
-      const told = await client.encryption('discard-unarchived', answerMs);
-      if (isFailure(told)) return told;
+      const discardResult = await client.encryption('discard-unarchived', memberTimeoutMs);
+      if (isFailure(discardResult)) return discardResult;
     }
-    const nodes = await client.encryption('reseal', answerMs);
+    const nodes = await client.encryption('reseal', memberTimeoutMs);
     return isFailure(nodes) ? nodes : { encryption: encryptionStatus(nodes) };
   },
 } satisfies Partial<Handlers>;

@@ -18,12 +18,12 @@ const SETTLE_MS = 10_000;
 
 export function minuteFigures(nodes: readonly NodeMinutes[], wallMs: number) {
   const end = Math.floor((wallMs - SETTLE_MS) / MINUTE_MS);
-  const ofConsensus = nodes.flatMap(({ consensus }) => consensus ?? []);
-  const ofStorage = nodes.flatMap(({ storage }) => storage ?? []);
+  const consensusMinutes = nodes.flatMap(({ consensus }) => consensus ?? []);
+  const storageMinutes = nodes.flatMap(({ storage }) => storage ?? []);
   return Array.from({ length: HOUR_MINUTES }, (_, i) => {
     const at = (end - HOUR_MINUTES + i) * MINUTE_MS;
-    const consensus = ofConsensus.filter(({ atMs }) => atMs === at);
-    const storage = ofStorage.filter(({ atMs }) => atMs === at);
+    const consensus = consensusMinutes.filter(({ atMs }) => atMs === at);
+    const storage = storageMinutes.filter(({ atMs }) => atMs === at);
     return {
       at,
       reads: storage.length === 0 ? undefined : storage.reduce((sum, { reads }) => sum + reads, 0),

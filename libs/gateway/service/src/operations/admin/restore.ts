@@ -13,7 +13,7 @@ import {
 import { newTicket } from '../../access/restore-ticket.ts';
 import { ANONYMOUS } from '../../auth/authenticator.ts';
 import { checkKey, DEFAULT_NAMESPACE } from '../../kv/kv-input.ts';
-import { bytesOf, count, knownNamespace, refuseField } from '../fields.ts';
+import { bytesOf, count, validatedNamespace, refuseField } from '../fields.ts';
 import type { Handler } from '../operation.ts';
 import { timeOf } from '../time-field.ts';
 
@@ -23,8 +23,12 @@ const FROM_LENGTH_MAX = 1_024;
 export const restore: Handler<'Restore'> = async (request, context) => {
   const { client, timeoutMs, principal, restoreAccess } = context;
   const { ticket, hash } = principal === ANONYMOUS.principal ? newTicket() : {};
-  const asked = { ...requestOf(request), isProtected: restoreAccess.isProtected, ticketHash: hash };
-  const report = await client.backups(asked, timeoutMs);
+  const restoreRequest = {
+    ...requestOf(request),
+    isProtected: restoreAccess.isProtected,
+    ticketHash: hash,
+  };
+  const report = await client.backups(restoreRequest, timeoutMs);
   if (isFailure(report)) return report;
   if (report.refused !== undefined) return refusalOf(report.refused);
   const state = report.restore && (await restoreAccess.withLockoutWarning(report.restore));
@@ -51,7 +55,9 @@ function requestOf(request: RequestOf<'Restore'>): RestoreRequest {
     time: points.time ? new Date(timeOf(time, 'time')).toISOString() : undefined,
     revision: points.revision ? count(revision, 'revision') : undefined,
     backup: points.backup ? backupIdOf(backup, 'backup') : undefined,
-    namespace: isWhole ? undefined : knownNamespace({ namespace: namespace || DEFAULT_NAMESPACE }),
+    namespace: isWhole
+      ? undefined
+      : validatedNamespace({ namespace: namespace || DEFAULT_NAMESPACE }),
     prefix: prefix || undefined,
     from: from || undefined,
     replace,

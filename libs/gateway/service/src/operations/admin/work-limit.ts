@@ -25,7 +25,7 @@ export const workLimitHandlers = {
   WorkLimitGet: async (_request, { kv, timeoutMs }) => {
     const view = workLimitView(orThrow(await kv.status(timeoutMs)));
     if (view === undefined) return NO_STORAGE;
-    return view.limit === undefined ? NO_LIMIT : { limit: shown(view.limit, view) };
+    return view.limit === undefined ? NO_LIMIT : { limit: toReply(view.limit, view) };
   },
 
   WorkLimitSet: async ({ bytes, automatic }, { kv, principal, timeoutMs }) => {
@@ -49,7 +49,7 @@ export const workLimitHandlers = {
       ifAutomatic: false,
     } as const;
     const done = await kv.write(command, Math.max(time.ms, 1));
-    return isFailure(done) ? done : { limit: shown(done, view) };
+    return isFailure(done) ? done : { limit: toReply(done, view) };
   },
 } satisfies Partial<Handlers>;
 
@@ -58,7 +58,7 @@ function automaticBytes({ safeBytes, silent, limit }: WorkLimitView): number {
   return silent.length === 0 ? safeBytes : Math.min(safeBytes, limit?.bytes ?? WORK_LIMIT_MIN);
 }
 
-function shown({ bytes, isAutomatic }: WorkLimit, view: WorkLimitView | undefined): Draft<Shown> {
+function toReply({ bytes, isAutomatic }: WorkLimit, view: WorkLimitView | undefined): Draft<Shown> {
   if (view === undefined) return { bytes, automatic: isAutomatic, warning: NO_STORAGE.detail };
   return {
     bytes,

@@ -6,7 +6,7 @@ import { footprint } from '../../answers/footprint.ts';
 import type { LeasedOutcome, LeaseResult } from '@kvstore/state-machine';
 import { leaseNotFound } from '../../kv/rejection.ts';
 import { decodeKeys } from '../entry.ts';
-import { knownNamespace, refuseField } from '../fields.ts';
+import { validatedNamespace, refuseField } from '../fields.ts';
 import type { Handlers } from '../operation.ts';
 import { QueryRun } from '../query-run.ts';
 
@@ -15,7 +15,7 @@ export const leaseHandlers = {
     const { idempotency_key: idempotencyKey, ttl_seconds: seconds } = request;
     const grant = {
       kind: 'lease-grant' as const,
-      namespace: knownNamespace(request),
+      namespace: validatedNamespace(request),
       principal,
       idempotencyKey: idempotencyKey || undefined,
       ttlMs: seconds * 1_000,
@@ -26,7 +26,7 @@ export const leaseHandlers = {
   LeaseKeepAlive: async (request, { kv, principal, timeoutMs }) => {
     const keepAlive = {
       kind: 'lease-keep-alive' as const,
-      namespace: knownNamespace(request),
+      namespace: validatedNamespace(request),
       principal,
       idempotencyKey: undefined,
       lease: leaseIdOf(request),
@@ -35,7 +35,7 @@ export const leaseHandlers = {
     return isFailure(done) ? done : leasedReply(done);
   },
   LeaseGet: async (request, { client, memory, timeoutMs }) => {
-    const namespace = knownNamespace(request);
+    const namespace = validatedNamespace(request);
     const lease = leaseIdOf(request);
     const options = { consistency: { kind: 'linearizable' as const }, minRevision: undefined };
     const run = new QueryRun(client, options, timeoutMs);
@@ -55,7 +55,7 @@ export const leaseHandlers = {
   LeaseRevoke: async (request, { kv, principal, timeoutMs }) => {
     const revoke = {
       kind: 'lease-revoke' as const,
-      namespace: knownNamespace(request),
+      namespace: validatedNamespace(request),
       principal,
       idempotencyKey: request.idempotency_key || undefined,
       lease: leaseIdOf(request),
@@ -66,7 +66,7 @@ export const leaseHandlers = {
 } satisfies Partial<Handlers>;
 
 /** Returns LEASE_NOT_FOUND if a read at `revision` or later finds that the lease does not exist. */
-export async function leaseEnded(
+export async function checkLeaseExists(
   namespace: string,
   lease: number,
   client: KvClient,

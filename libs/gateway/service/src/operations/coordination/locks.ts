@@ -4,8 +4,8 @@ import { assert } from '@kvstore/std';
 import { isRemoval, keyChange } from '../../kv/key-change.ts';
 import { checkKey, checkValue } from '../../kv/kv-input.ts';
 import { type Lock, type LockHolder, releaseLock, takeLock } from '../../kv/lock-steps.ts';
-import { bytesOf, knownNamespace } from '../fields.ts';
-import { leaseEnded, leaseIdOf } from './leases.ts';
+import { bytesOf, validatedNamespace } from '../fields.ts';
+import { checkLeaseExists, leaseIdOf } from './leases.ts';
 import type { Handlers } from '../operation.ts';
 import { TimeLeft } from '../time-left.ts';
 
@@ -36,8 +36,14 @@ export const lockHandlers = {
       if (holder.lease === lease) return { name, revision: holder.createRevision };
       // Check the lease before waiting. Otherwise the client would learn that its lease has expired
       // only when the lock becomes free.
-      const ended = await leaseEnded(lock.namespace, lease, context.client, revision, time.ms);
-      if (ended !== undefined) return ended;
+      const leaseFailure = await checkLeaseExists(
+        lock.namespace,
+        lease,
+        context.client,
+        revision,
+        time.ms,
+      );
+      if (leaseFailure !== undefined) return leaseFailure;
       const mayWait = request.wait && time.ms > reservedMs;
       const freed = mayWait
         ? await keyChange(context.client, lock, revision, time.ms - reservedMs, isRemoval)
@@ -76,7 +82,7 @@ export const lockHandlers = {
 } satisfies Partial<Handlers>;
 
 function lockOf(request: { readonly namespace: string; readonly name: string }): Lock {
-  return { namespace: knownNamespace(request), key: bytesOf(request.name) };
+  return { namespace: validatedNamespace(request), key: bytesOf(request.name) };
 }
 
 function lockHeld(what: string, { lease, createRevision }: LockHolder): Failure {

@@ -18,7 +18,7 @@ import type { Revision } from '@kvstore/std';
 import { EntryReads } from '../../answers/counted-reads.ts';
 import { checkIdempotencyKey } from '../../kv/kv-input.ts';
 import { entryOf } from '../entry.ts';
-import { bytesOf, conditionsOf, contentOf, knownNamespace, readOptionsOf } from '../fields.ts';
+import { bytesOf, conditionsOf, contentOf, validatedNamespace, readOptionsOf } from '../fields.ts';
 import { partKey } from './idempotency.ts';
 import type { Handler } from '../operation.ts';
 import { TimeLeft } from '../time-left.ts';
@@ -35,7 +35,7 @@ export const batchPut: Handler<'BatchPut'> = async (request, context) => {
   const { entries, idempotency_key: idempotencyKey } = request;
   checkBatch(entries, idempotencyKey);
   orThrow(context.client.refusalOfIdempotencyKey(idempotencyKey));
-  const namespace = knownNamespace(request);
+  const namespace = validatedNamespace(request);
   const summary = new BatchSummary();
   // Convert all entries before the first write: one of them may make the whole request invalid.
   const puts = entries.map((entry, n) =>
@@ -101,7 +101,7 @@ export const batchDelete: Handler<'BatchDelete'> = async (request, context) => {
   const { keys, idempotency_key: idempotencyKey } = request;
   checkBatch(keys, idempotencyKey);
   orThrow(context.client.refusalOfIdempotencyKey(idempotencyKey));
-  const namespace = knownNamespace(request);
+  const namespace = validatedNamespace(request);
   const summary = new BatchSummary();
   const results = await Promise.all(
     keys.map(async (key, n) => {
@@ -126,7 +126,7 @@ export const batchDelete: Handler<'BatchDelete'> = async (request, context) => {
 export const batchGet: Handler<'BatchGet'> = async (request, context) => {
   const { keys } = request;
   checkBatch(keys, '');
-  const namespace = knownNamespace(request);
+  const namespace = validatedNamespace(request);
   const reads = new EntryReads(context, new TimeLeft(context.timeoutMs), TOO_LARGE);
   const summary = new BatchSummary();
   let options = readOptionsOf(request);

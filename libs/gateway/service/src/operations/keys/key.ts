@@ -4,7 +4,7 @@
  */
 import type { GetRequest, PutRequest } from '@kvstore/cluster-client';
 import { type Failure, isFailure } from '@kvstore/contract';
-import { keepFound } from '../../answers/counted-reads.ts';
+import { reserveOrReread } from '../../answers/counted-reads.ts';
 import type { Found } from '../../kv/kv-api.ts';
 import type { Handler, OperationContext, PutInput } from '../operation.ts';
 import { TimeLeft } from '../time-left.ts';
@@ -21,7 +21,7 @@ export const get: Handler<'Get'> = async ({ read, wait }, context) => {
   const found = await context.kv.get(read, context.timeoutMs);
   if (isFailure(found)) return found;
   const shouldWait = wait !== undefined && wait.isKnown(found.entry.modRevision);
-  if (!shouldWait) return keepFound(found, read, context);
+  if (!shouldWait) return reserveOrReread(found, read, context);
   // The client has this value, so the wait need not keep it in memory.
   const known = { ...found, entry: { ...found.entry, value: NO_VALUE } };
   return getIfChanged(known, read, wait.ms, context);
@@ -38,7 +38,7 @@ async function getIfChanged(
   if (changed !== true) return changed || known;
   const time = new TimeLeft(timeoutMs);
   const found = await kv.get({ ...read, isFollowUp: true }, timeoutMs);
-  return isFailure(found) ? found : keepFound(found, read, context, time);
+  return isFailure(found) ? found : reserveOrReread(found, read, context, time);
 }
 
 export const deleteKey: Handler<'Delete'> = (input, { kv, timeoutMs }) =>

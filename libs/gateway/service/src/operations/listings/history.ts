@@ -6,13 +6,13 @@ import { footprint } from '../../answers/footprint.ts';
 import { checkKey } from '../../kv/kv-input.ts';
 import { decodeCursor, encodeCursor, type Listing } from './cursor.ts';
 import { entryOf } from '../entry.ts';
-import { bytesOf, knownNamespace, namespaceOf, readOptionsOf } from '../fields.ts';
+import { bytesOf, validatedNamespace, namespaceOf, readOptionsOf } from '../fields.ts';
 import type { Handler } from '../operation.ts';
 import { PageRoom } from './page-room.ts';
 import { QueryRun } from '../query-run.ts';
 
 export const history: Handler<'History'> = async (request, { client, memory, timeoutMs }) => {
-  const namespace = knownNamespace(request);
+  const namespace = validatedNamespace(request);
   const key = bytesOf(request.key);
   const refusal = checkKey(key);
   if (refusal !== undefined) return refusal;

@@ -9,7 +9,7 @@ import { decodeCursor, encodeCursor, type Listing, unpinCursor } from './cursor.
 import { decodeKeys } from '../entry.ts';
 import {
   bytesOf,
-  knownNamespace,
+  validatedNamespace,
   namespaceOf,
   readOptionsOf,
   refuseField,
@@ -103,7 +103,7 @@ async function pageOf(
 }
 
 /** The cursor of a page that begins after `key`, an entry of `reply`. */
-export function cursorBehind(request: ListRequest, reply: ReplyOf<'List'>, key: string): string {
+export function cursorAfterKey(request: ListRequest, reply: ReplyOf<'List'>, key: string): string {
   const { reverse, every } = request;
   const listing = listingOf(request);
   // In reverse order `resumeAt` is exclusive, so the key itself is used.
@@ -116,7 +116,7 @@ export function cursorBehind(request: ListRequest, reply: ReplyOf<'List'>, key: 
 }
 
 /** The cursor of the request, changed to read the current revision. Throws `FailureException`. */
-export function presentListCursor(request: ListRequest): string {
+export function unpinListCursor(request: ListRequest): string {
   const { cursor, every } = request;
   const listing = listingOf(request);
   return unpinCursor(cursor, every > 0 ? [...listing, every] : listing);
@@ -131,7 +131,7 @@ export function rangeOf(request: ListRequest): RangeQuery {
   const at = revisionOf(request.revision, 'revision');
   return {
     kind: 'range',
-    namespace: knownNamespace(request),
+    namespace: validatedNamespace(request),
     prefix: boundOf(request, 'prefix'),
     from: boundOf(request, 'start'),
     to: request.end === '' ? undefined : boundOf(request, 'end'),

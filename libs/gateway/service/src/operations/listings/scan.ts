@@ -40,10 +40,10 @@ export class Scan {
    * A caller that keeps a slice beyond the current event-loop turn passes `bytesOf`. Throws
    * `FailureException`.
    */
-  async ask<Asked extends Query>(
-    query: Asked,
-    bytesOf?: (slice: ResultOf<Asked>) => number,
-  ): Promise<ResultOf<Asked>> {
+  async ask<Q extends Query>(
+    query: Q,
+    bytesOf?: (slice: ResultOf<Q>) => number,
+  ): Promise<ResultOf<Q>> {
     try {
       if (this.#hasBegun && this.#context.call.hasLeft()) {
         throw new FailureException(failure('UNAVAILABLE', 'The client has disconnected.'));

@@ -6,16 +6,16 @@ import { encodeJson, encodeMessage, operationOf } from '@kvstore/api';
 import type { Revision } from '@kvstore/std';
 import { forSeeds } from '@kvstore/testing';
 import { interleaved, randomRecord, randomText } from '../entry.test-support.ts';
-import { type DoneOperation, TransactionAnswer } from './transaction-answer.ts';
+import { type ExecutedOperation, TransactionAnswer } from './transaction-answer.ts';
 
 const REPLY = operationOf('Transaction').reply;
 
 test('an answer encodes to the same bytes as its message, even concurrently with others', async () => {
   await forSeeds(60, async (dice) => {
-    const operation = (): DoneOperation => {
+    const operation = (): ExecutedOperation => {
       const [key, record] = [`k${randomText(dice, 30)}`, randomRecord(dice)];
       const { modRevision } = record;
-      const result = dice.pick<DoneOperation['result']>([
+      const result = dice.pick<ExecutedOperation['result']>([
         { ...record, kind: 'put' },
         { ...record, kind: 'added', value: dice.pick([0, -1, 7, 2 ** 53 - 1, 1 - 2 ** 53]) },
         { kind: 'deleted', existed: dice.oneIn(2) },

@@ -23,7 +23,7 @@ import { writeLongEntry } from '../../answers/long-entry.ts';
 import { entryOf } from '../entry.ts';
 
 /** An operation that was carried out. */
-export interface DoneOperation {
+export interface ExecutedOperation {
   readonly key: string;
   readonly result: OperationResult;
   /** The entry that a get has found. */
@@ -53,12 +53,12 @@ export class TransactionAnswer {
   readonly revision: number;
   readonly #succeeded: boolean;
   readonly #namespace: string;
-  readonly #operations: readonly DoneOperation[];
+  readonly #operations: readonly ExecutedOperation[];
 
   constructor(
     namespace: string,
     { succeeded, revision }: Pick<TransactionOutcome, 'succeeded' | 'revision'>,
-    operations: readonly DoneOperation[],
+    operations: readonly ExecutedOperation[],
   ) {
     this.revision = revision;
     this.#succeeded = succeeded;
@@ -112,18 +112,18 @@ export class TransactionAnswer {
     for (const { key, result, entry } of this.#operations) {
       // Most entries need a two-byte length prefix. Reserving the right size avoids moving the
       // bytes later.
-      const room = entry === undefined ? 1 : 2;
-      const start = proto.open(3, room);
+      const prefixBytes = entry === undefined ? 1 : 2;
+      const start = proto.open(3, prefixBytes);
       proto.text(1, TYPES[result.kind]).text(2, key);
       if (result.kind === 'deleted') proto.entryBool(4, result.existed);
       else if (result.kind !== 'got') proto.entryInt(3, result.version);
       if (result.kind === 'added') proto.entryInt(5, result.value);
       if (entry !== undefined) {
-        const entryStart = proto.open(6, room);
+        const entryStart = proto.open(6, prefixBytes);
         writeEntryFields(proto, this.#namespace, key, entry);
-        proto.close(entryStart, room);
+        proto.close(entryStart, prefixBytes);
       }
-      proto.close(start, room);
+      proto.close(start, prefixBytes);
     }
     return proto.finish();
   }

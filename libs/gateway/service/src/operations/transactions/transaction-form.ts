@@ -28,23 +28,23 @@ export function checkForm(request: TransactionRequest): void {
 }
 
 function checkList(operations: readonly TransactionOperation[], list: string): void {
-  operations.forEach((operation, place) => {
+  operations.forEach((operation, index) => {
     const fault = unusedField(operation) ?? conditionFault(operation, list === 'operations');
-    if (fault !== undefined) refuse(`${list}[${place}] has ${fault}.`);
+    if (fault !== undefined) refuse(`${list}[${index}] has ${fault}.`);
   });
 }
 
 function unusedField(operation: TransactionOperation): string | undefined {
   const { type, by } = operation;
   if (type === 'OPERATION_TYPE_UNSPECIFIED') return undefined;
-  const content = type === 'PUT' ? undefined : firstContent(operation);
+  const content = type === 'PUT' ? undefined : firstPutOnlyField(operation);
   const hasUnusedBy = type !== 'ADD' && by !== 0;
   const field = content ?? (hasUnusedBy ? 'by' : undefined);
   return field && `${field}, which ${type} does not accept: it takes ${ALLOWED_FIELDS[type]}`;
 }
 
 /** Returns the name of the first put-only field that is set. */
-function firstContent(operation: TransactionOperation): string | undefined {
+function firstPutOnlyField(operation: TransactionOperation): string | undefined {
   if (operation.value.length > 0) return 'value';
   if (operation.content_type !== '') return 'content_type';
   if (operation.content_encoding !== '') return 'content_encoding';

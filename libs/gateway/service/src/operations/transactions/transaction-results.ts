@@ -12,7 +12,7 @@ import { EntryReads } from '../../answers/counted-reads.ts';
 import { bytesOf } from '../fields.ts';
 import type { OperationContext } from '../operation.ts';
 import type { TimeLeft } from '../time-left.ts';
-import type { DoneOperation } from './transaction-answer.ts';
+import type { ExecutedOperation } from './transaction-answer.ts';
 
 /** Number of values that are read at a time. */
 const READS_AT_ONCE = 64;
@@ -22,19 +22,19 @@ const TOO_LARGE = failure(
 );
 
 /** Pairs each operation with its result, including the small values that the outcome contains. */
-export function doneOperations(
+export function executedOperations(
   operations: readonly TransactionOperation[],
   { results }: TransactionOutcome,
-): readonly DoneOperation[] {
-  return results.map((result, place) => {
-    const { key } = operations[place] as TransactionOperation;
+): readonly ExecutedOperation[] {
+  return results.map((result, index) => {
+    const { key } = operations[index] as TransactionOperation;
     const record = result.kind === 'got' ? result.record && decodeRecord(result.record) : undefined;
     return { key, result, entry: record?.kind === 'value' ? record : undefined };
   });
 }
 
 /** The revision of a value that has to be read, or 0 if there is none. */
-export function unreadAt({ result }: DoneOperation): Revision {
+export function revisionToRead({ result }: ExecutedOperation): Revision {
   return result.kind === 'got' && result.record === undefined
     ? result.modRevision
     : (0 as Revision);
@@ -45,27 +45,27 @@ export function unreadAt({ result }: DoneOperation): Revision {
  * The writes of the transaction have still been applied in that case.
  */
 export async function readLargeValues(
-  done: readonly DoneOperation[],
+  done: readonly ExecutedOperation[],
   revision: Revision,
   namespace: string,
   context: OperationContext,
   time: TimeLeft,
 ): Promise<void> {
   const onlyReads = done.every(({ result }) => result.kind === 'got');
-  const unread = (found: Failure): FailureException =>
-    new FailureException(onlyReads ? found : appliedUnread(revision, found));
+  const readError = (found: Failure): FailureException =>
+    new FailureException(onlyReads ? found : readFailedAfterCommit(revision, found));
   const smallBytes = done.reduce((sum, { entry }) => sum + (entry?.value.length ?? 0), 0);
   const reads = new EntryReads(context, time, TOO_LARGE, smallBytes);
-  const read = async (operation: DoneOperation): Promise<void> => {
-    const [key, atRevision] = [bytesOf(operation.key), unreadAt(operation)];
+  const read = async (operation: ExecutedOperation): Promise<void> => {
+    const [key, atRevision] = [bytesOf(operation.key), revisionToRead(operation)];
     const get = { namespace, key, atRevision, ...followUp(revision) };
     const found = await reads.get(get);
-    if (isFailure(found)) throw unread(found);
+    if (isFailure(found)) throw readError(found);
     operation.entry = found.entry;
   };
   for (let at = 0; at < done.length; at += READS_AT_ONCE) {
     const part = done.slice(at, at + READS_AT_ONCE);
-    await Promise.all(part.filter(unreadAt).map(read));
+    await Promise.all(part.filter(revisionToRead).map(read));
   }
 }
 
@@ -73,7 +73,7 @@ export async function readLargeValues(
  * Reports a failed read after the commit. The read's original failure would claim that nothing was
  * written.
  */
-export function appliedUnread(revision: number, { detail: why }: Failure): Failure {
+export function readFailedAfterCommit(revision: number, { detail: why }: Failure): Failure {
   const detail = `The transaction was applied at revision ${revision}, but some of the values that it read cannot be returned. ${why}`;
   return failure('COMMIT_UNKNOWN', detail, { extra: { revision } });
 }

@@ -17,7 +17,7 @@ import type { Handler } from '../operation.ts';
 import { TimeLeft } from '../time-left.ts';
 import { TransactionAnswer } from './transaction-answer.ts';
 import { checkForm } from './transaction-form.ts';
-import { doneOperations, readLargeValues, unreadAt } from './transaction-results.ts';
+import { executedOperations, readLargeValues, revisionToRead } from './transaction-results.ts';
 
 export const transaction: Handler<'Transaction'> = async (request, context) => {
   const { kv, principal, timeoutMs } = context;
@@ -41,8 +41,9 @@ export const transaction: Handler<'Transaction'> = async (request, context) => {
   }
   const { succeeded, revision } = outcome;
   if (!succeeded && !isBranching) return conflict(outcome, conditions);
-  const done = doneOperations(succeeded ? onSuccess : request.failure, outcome);
-  if (done.some(unreadAt)) await readLargeValues(done, revision, command.namespace, context, time);
+  const done = executedOperations(succeeded ? onSuccess : request.failure, outcome);
+  if (done.some(revisionToRead))
+    await readLargeValues(done, revision, command.namespace, context, time);
   return new TransactionAnswer(command.namespace, outcome, done);
 };
 

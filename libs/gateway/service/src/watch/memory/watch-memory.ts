@@ -43,8 +43,8 @@ export class WatchMemory {
     this.messages = new MemoryPool(budget, eighth + ORDINARY_BYTES_MAX);
     this.largeMessages = new MemoryPool(budget, 4 * eighth);
     this.copies = new MemoryPool(budget, 2 * eighth);
-    this.messageBytesMax = within(MESSAGE_BYTES, 4 * eighth);
-    this.readsMax = within(READS, Math.floor(eighth / 2 / Limits.inlineBytesMax));
+    this.messageBytesMax = clamp(MESSAGE_BYTES, 4 * eighth);
+    this.readsMax = clamp(READS, Math.floor(eighth / 2 / Limits.inlineBytesMax));
     this.snapshotReads = new Semaphore(this.readsMax);
     const pools = [this.revisions, this.messages, this.largeMessages, this.copies];
     const isContended = (): boolean => budget.isContended || pools.some((pool) => pool.hasWaiters);
@@ -63,7 +63,7 @@ export class WatchMemory {
   }
 }
 
-function within(
+function clamp(
   { min, max }: { readonly min: number; readonly max: number },
   value: number,
 ): number {

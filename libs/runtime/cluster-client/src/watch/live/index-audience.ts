@@ -88,18 +88,18 @@ export class IndexAudience {
   match(change: Change, recent: RecentTerms, matches: Matches): boolean {
     const key = mapKeyOf(change.key);
     const terms = this.index.termsOf(change.record);
-    const texts = terms.map(mapKeyOf);
-    const previous = recent.replace(this, key, texts) ?? this.previousTerms.get(change);
+    const termKeys = terms.map(mapKeyOf);
+    const previous = recent.replace(this, key, termKeys) ?? this.previousTerms.get(change);
     if (previous === undefined) return false;
     const trees = this.#treesOf(key);
     matches.comparisons += this.#trees.size + terms.length;
     if (trees.length === 0) return true;
-    for (const [place, term] of terms.entries()) {
-      const groups = groupsWith(trees, texts[place] as string, matches);
+    for (const [position, term] of terms.entries()) {
+      const groups = groupsWith(trees, termKeys[position] as string, matches);
       if (groups.length > 0) matches.add(groups, putInResult(change, term));
     }
-    for (const [place, term] of previous.entries()) {
-      if (term === texts[place]) continue;
+    for (const [position, term] of previous.entries()) {
+      if (term === termKeys[position]) continue;
       const groups = groupsWith(trees, term, matches);
       if (groups.length > 0) matches.add(groups, removalFromResult(change));
     }
