@@ -41,7 +41,11 @@ class Region {
   async wipe(): Promise<string> {
     await this.node.kill();
     let answer = '';
-    const isAnswered = async () => (answer = await this.put().catch(() => '')) !== '';
+    const isAnswered = async () => {
+      answer = await this.put().catch(() => '');
+      // A node that is still starting answers NO_LEADER, and has written nothing.
+      return answer !== '' && answer !== 'NO_LEADER';
+    };
     await Promise.all([this.startEmpty(), eventually('a write is answered', isAnswered)]);
     return answer;
   }
