@@ -285,7 +285,7 @@ test('a waiting request is answered by its deadline, and all are answered when t
   await pass(100);
   expect(await late).toMatchObject({
     code: 'UNAVAILABLE',
-    detail: expect.stringMatching(/in time/),
+    detail: expect.stringMatching(/timed out/),
   });
   features.stop();
   expect(await stopped).toMatchObject({ code: 'UNAVAILABLE' });

@@ -511,7 +511,7 @@ test('trusted proxies are addresses or ranges, and their headers are known ones'
     expect(message).toContain('expected IP addresses or ranges');
   }
   const { message } = await failure({ env: { KVSTORE_TRUSTED_PROXY_HEADERS: 'forwarded' } });
-  expect(message).toContain('expected some of x-forwarded-for');
+  expect(message).toContain('expected one or more of x-forwarded-for');
 });
 
 test('a file of two documents is refused with the line of the second', async () => {

@@ -134,7 +134,7 @@ test.each<[string, string | RegExp, Options]>([
   [`time,value\nerror,offline\n${ISO},1`, 'line 2: the time', {}],
   [`Zeit,Wert\nNULL,NULL\n${ISO},1`, 'line 2: the time', {}],
   [`#REF!,#REF!\n${ISO},1`, 'line 1: the time', {}],
-  [`time,a,value\n${ISO},1,2\ntime,value,a`, 'line 3: this header has other columns', {}],
+  [`time,a,value\n${ISO},1,2\ntime,value,a`, 'line 3: this header has different columns', {}],
   ['12/27/26 13:00,1', 'four digits', { zone, dateOrder: 'mdy' }],
   ['2026-02-30,1', 'no day 2026-02-30', { zone }],
   ['2026-02-03 25:00,1', 'no such time of day', { zone }],
