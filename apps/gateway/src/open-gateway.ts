@@ -53,9 +53,6 @@ import type { GatewayThreads } from './threads/gateway-threads.ts';
 import { GatewayTls } from './tls/gateway-tls.ts';
 import { addWarningChecks } from './warning-checks.ts';
 
-/** Threads divide the clients into small batches, and the one storage thread pays for each (ADR 41). */
-const THREAD_LINGER_MS = 20;
-
 type ControlServices = ConstructorParameters<typeof ControlTransport>[0]['services'];
 
 export interface GatewayHost {
@@ -119,7 +116,6 @@ export async function openGateway(
     // Leave room for every request body that the public ports admit, plus small writes.
     heldBytesMax: memory.bodyBytes + memory.requestBytes,
     sentBytesMax: Math.min(memory.sentBytes, Limits.sentBytesMax / memory.gatewayThreads),
-    lingerMs: isMain ? 0 : THREAD_LINGER_MS,
     batchLimits: {
       writesMax: config.writeBatchSize,
       writeBytesMax: config.writeBatchBytes,

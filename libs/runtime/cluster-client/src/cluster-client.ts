@@ -113,8 +113,6 @@ export interface ClusterClientOptions extends ClusterChoiceOptions {
   readonly heldBytesMax?: number;
   /** Limit on the bytes of in-flight writes, each of which is held in memory in several forms. */
   readonly sentBytesMax?: number;
-  /** How long new writes may wait for the batches in flight, to form a larger batch. Default: 0. */
-  readonly lingerMs?: number;
   readonly batchLimits?: BatchLimits;
   readonly watcherCount?: WatchHubOptions['watcherCount'];
   /**
@@ -243,7 +241,6 @@ export class ClusterClient implements KvClient, FeedSource {
       queuedRequestsMax: QUEUED_REQUESTS_MAX,
       heldBytesMax: options.heldBytesMax ?? HELD_BYTES_MAX,
       sentBytesMax: options.sentBytesMax ?? HELD_BYTES_MAX,
-      lingerMs: options.lingerMs ?? 0,
       sessionTtlMs: SESSION_TTL_MS,
       knows: FEATURE_LEVEL,
       featureLevel: () => this.#features.level,

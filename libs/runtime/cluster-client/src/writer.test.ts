@@ -195,7 +195,6 @@ describe('a writer', () => {
    */
   const startInVirtualTime = async (
     sleptMs: () => number = () => 0,
-    options = {},
   ): Promise<(ms: number) => Promise<void>> => {
     client.stop();
     const time = new VirtualTime();
@@ -205,7 +204,7 @@ describe('a writer', () => {
       await new Promise(setImmediate);
     };
     const clock = { monotonicMs: () => time.nowMs, wallMs: () => time.nowMs + sleptMs() };
-    startClient(clock, time, options);
+    startClient(clock, time);
     await eventually('ready', async () => {
       await pass(10);
       return client.notReady === undefined;
@@ -473,20 +472,5 @@ describe('a writer', () => {
     for (const answer of await Promise.all(answers)) expect(answer.kind).toBe('decided');
     // The first write was proposed twice before anything else was proposed at all.
     expect(keysProposed()).toEqual(['a', 'a', 'b', 'c']);
-  });
-
-  test('with `lingerMs`, later writes share a batch, and do not wait for a stuck one', async () => {
-    const pass = await startInVirtualTime(undefined, { lingerMs: 100 });
-    scripted.proposed.length = 0;
-    scripted.script.push(() => 'silence');
-    const answers = [];
-    for (const key of ['a', 'b', 'c']) {
-      answers.push(client.write(put(key), 30_000));
-      await pass(10);
-      expect(keysProposed()).toEqual(['a']);
-    }
-    await pass(100);
-    expect(await answers[2]).toMatchObject({ kind: 'decided' });
-    expect(scripted.proposed.map(({ commands }) => commands.length)).toEqual([1, 2]);
   });
 });

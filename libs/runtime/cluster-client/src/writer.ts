@@ -87,7 +87,6 @@ export interface WriterOptions {
   readonly queuedRequestsMax: number;
   readonly heldBytesMax: number;
   readonly sentBytesMax: number;
-  readonly lingerMs: number;
   readonly sessionTtlMs: number;
   readonly knows: number;
   readonly featureLevel: () => number;
@@ -245,7 +244,6 @@ export class Writer {
     while (taken < this.#queue.length && !this.#session.full) {
       if (!this.#deferrals.allowsBatch(this.#outstanding.size)) break;
       const count = cutBatch(this.#queue, taken, this.#options.batchLimits);
-      if (count === this.#queue.length && this.#isLingering) break;
       const requests = this.#queue.slice(taken, taken + count);
       const sentBytes = this.#sentBytes + bytesOf(requests);
       // Always allow one batch. Otherwise a value above `sentBytesMax` could never be sent.
@@ -254,13 +252,6 @@ export class Writer {
       taken += requests.length;
     }
     if (taken > 0) this.#queue = this.#queue.slice(taken);
-  }
-
-  /** Whether writes that fit one batch wait for those in flight. The sweep ends a long wait. */
-  get #isLingering(): boolean {
-    const { lingerMs, clock } = this.#options;
-    if (lingerMs === 0 || this.#outstanding.size === 0) return false;
-    return clock.monotonicMs() - this.#lastSent.atMs < lingerMs;
   }
 
   #send(session: Session, requests: readonly PendingWrite[]): void {
