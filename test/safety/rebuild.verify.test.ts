@@ -111,7 +111,7 @@ test('a flipped byte in a segment sets the data aside, and a snapshot takes its 
   expect(await metric(target, 'snapshots_received_total', 'outcome="installed"')).toBe(1);
   expect(await metric(target, 'snapshot_bytes_received_total')).toBeGreaterThan(values.bytes * 0.9);
   await eventually('what an earlier fence kept is gone', () => asides().length === 1);
-  expect(cluster.log(target)).toContain('is damaged or not the leader');
+  expect(cluster.log(target)).toContain('is damaged or has diverged from the leader');
   expect(cluster.log(target)).toContain('holds a snapshot of');
 });
 

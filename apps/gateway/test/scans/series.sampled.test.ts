@@ -299,7 +299,7 @@ test.each([
   await series.append([1, 2, 3].map((value) => ({ time: MIDNIGHT + value, value })));
   await setRule();
   await expect(series.deleteRange({ to: MIDNIGHT + 2 })).rejects.toThrow(
-    new RegExp(`the ${rule} of .*Delete whole hours`),
+    new RegExp(`the ${rule} of .*Delete whole UTC hours`),
   );
   expect(await series.deleteRange({ to: MIDNIGHT + 3_600_000 })).toMatchObject({ deleted: 3 });
 });
