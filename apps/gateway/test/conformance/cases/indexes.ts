@@ -135,7 +135,7 @@ export const indexAdd: OperationCases = {
       { ask: { name, fields: ['number:each:/a'] }, reply: 'INVALID_ARGUMENT', says: /before the/ },
     ],
     'bad fields are refused': [
-      { ask: { name, fields: ['mail'] }, reply: 'INVALID_ARGUMENT', says: /write \/name/ },
+      { ask: { name, fields: ['mail'] }, reply: 'INVALID_ARGUMENT', says: /expected \/name/ },
       { ask: { name, fields: [] }, reply: 'INVALID_ARGUMENT', says: /1 to 3 fields/ },
       { ask: { name, fields: [`/${'a'.repeat(255)}`] }, reply: 'INVALID_ARGUMENT', says: /255/ },
     ],
