@@ -1,4 +1,7 @@
-/** Backup errors for operators, each with a remedy. */
+/**
+ * Backup errors for operators, each with a remedy. A target, or destination, is the folder or
+ * bucket that stores backups. A history is one line of backups in it, with their archived log.
+ */
 
 export type BackupErrorCode =
   /** The target does not answer. May be transient. */

@@ -1,8 +1,8 @@
 /**
  * The backup schedule: a cron expression in a time zone. It keeps no timer.
  *
- * On daylight saving changes `30 2 * * *` still fires once that day: after the gap, if 2:30 is
- * skipped.
+ * `30 2 * * *` fires exactly once even on the day of a daylight saving change. If the clocks skip
+ * 2:30, it fires after the skipped hour.
  */
 import { Cron } from 'croner';
 import { BackupError } from './backup-error.ts';

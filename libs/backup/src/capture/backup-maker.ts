@@ -87,9 +87,9 @@ export class BackupMaker {
   }
 
   /**
-   * Keeps backup times at least a second apart, because a backup id consists of the second and the
-   * revision, and must be unique. Uses the current time anyway if the clock was set back by
-   * `SET_BACK_MS` or more.
+   * Returns the time for a new backup, at least a second after the previous one. A backup id
+   * consists of the time in seconds and the revision, so this keeps ids unique. If the clock was
+   * set back by `SET_BACK_MS` or more, returns the current time instead.
    */
   #nextTime(nowMs: number): number {
     const next = this.#timeMs + SECOND_MS;
@@ -97,7 +97,7 @@ export class BackupMaker {
     return this.#timeMs;
   }
 
-  /** Returns an outcome if this storage cannot provide the snapshot now. */
+  /** Returns the backup, or a string that says why this storage cannot provide a snapshot now. */
   async #makeFrom(
     source: NodeId,
     minIndex: LogIndex,
@@ -107,6 +107,8 @@ export class BackupMaker {
     const { bus, frames, subjects, pulls, marked } = this.#options;
     const timeMs = this.#nextTime(clock.wallMs());
     const upload = new SnapshotUpload(repository, timeMs, keyring);
+    // Reuse the receiver with which storages fetch snapshots. The upload plays the part of an empty
+    // store.
     const receiver = new SnapshotReceiver({
       bus,
       frames,
@@ -132,8 +134,8 @@ export class BackupMaker {
       await repository.backups.finish(record);
       return { record, sentBytes };
     } catch (error) {
-      // A failure is ignored, because the upload's marker is removed by the next backup, or after
-      // two days.
+      // A failed cleanup only leaves the marker of an unfinished backup. That marker is removed by
+      // the next backup, or after two days.
       await upload.abandon().catch(() => undefined);
       throw error;
     }
@@ -142,8 +144,8 @@ export class BackupMaker {
 
 const NOTHING = logIndex(0);
 /**
- * Several rounds are needed because a storage waits only five seconds for its flush before
- * reporting that it is behind, and a busy disk takes longer.
+ * How often all storages are tried. A storage must flush before it can send a snapshot, and answers
+ * `behind` if that takes over five seconds, as on a busy disk.
  */
 const ROUNDS_MAX = 6;
 const SECOND_MS = 1_000;

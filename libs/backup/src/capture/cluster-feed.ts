@@ -25,16 +25,22 @@ export interface ClusterFeedOptions {
   readonly clock: Clock;
   /** The initial nodes. Later, the members are taken from marks. */
   readonly nodes: readonly NodeId[];
-  /** The tag of the data already in the target. If undefined, the first mark decides. */
+  /**
+   * The tag (the numeric cluster id in frames) of the cluster whose backups are already in the
+   * target. If undefined, the first mark decides.
+   */
   readonly clusterTag?: number | undefined;
 }
 
 /**
- * A placeholder for this service's own name in `StoragePeers`. Generated node ids end with a
- * number, so they never collide with it.
+ * `StoragePeers` expects the id of the local storage, but this service has none. This placeholder
+ * cannot collide with generated node ids, which end with a number.
  */
 const NO_STORAGE = nodeId('backup');
-/** A mark with a lower commit index after this long is not merely late: the cluster was rolled back. */
+/**
+ * Marks with a lower commit index are ignored as late for this long. If they keep coming, the
+ * cluster was rolled back, and they are accepted.
+ */
 const REORDER_WINDOW_MS = 5_000;
 
 export class ClusterFeed {

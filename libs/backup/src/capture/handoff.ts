@@ -5,7 +5,10 @@
 import { setImmediate } from 'node:timers/promises';
 import { assert } from '@kvstore/std';
 
-/** Snapshot pieces are 256 KiB each. About this many arrive while a folder syncs. */
+/**
+ * The buffer's capacity. A snapshot arrives in parts of 256 KiB, and about this many arrive while
+ * the reader waits for an fsync in the backup folder.
+ */
 const PARTS_MAX = 16;
 
 export class Handoff implements AsyncIterable<Uint8Array> {
@@ -54,8 +57,8 @@ export class Handoff implements AsyncIterable<Uint8Array> {
       const part = this.#parts.shift();
       if (part !== undefined) {
         this.#wakeWriter();
-        // Yield, so that the request for the next part is sent before this thread gets busy with
-        // the current part.
+        // Give the event loop a turn, so that the writer can request the next part before the
+        // reader keeps this thread busy.
         await setImmediate();
         yield part;
       } else if (this.#isEnded) {

@@ -1,7 +1,7 @@
 /**
- * Archives the committed log as it grows, writing a piece every second or every 8 MiB. A committed
- * entry can therefore be restored about a second later. The next piece is read while the previous
- * one uploads.
+ * Archives the committed log as it grows, writing a piece (one object with consecutive entries)
+ * every second or every 8 MiB. A committed entry can therefore be restored about a second later.
+ * The next piece is read while the previous one uploads.
  *
  * Small pieces are merged into larger ones, because a target with a million objects is slow to
  * list. Until the small ones are removed, entries are in the archive twice, which readers expect.
@@ -56,7 +56,8 @@ export class LogArchiver {
     try {
       await this.#archive();
     } finally {
-      // Why: a later archiver must find everything that this one wrote.
+      // Wait for the upload in progress even after an error, so that the next archiver finds
+      // everything that this one wrote.
       await this.#writing;
     }
     this.#throwIfFailed();
@@ -128,5 +129,6 @@ async function* joined(
   log: Repository['log'],
   pieces: readonly LogPiece[],
 ): AsyncGenerator<Uint8Array, void, undefined> {
+  // `false`: the pieces are not required to be encrypted.
   for (const piece of pieces) yield* log.read(piece, false);
 }

@@ -1,7 +1,7 @@
 /**
- * Asks the members to retain the log from a given entry until it is archived. They do so up to
- * their lag limit, even after the requests stop, so a restarted service can continue where it
- * stopped.
+ * Asks the members not to compact the log entries that are not archived yet. A member keeps them up
+ * to its size limit for lagging readers. It does so even after the requests stop, so a restarted
+ * backup service can continue where it left off.
  */
 import type { ConsensusPulls } from '@kvstore/replica';
 import { crash, logIndex, type LogIndex, type Timer, type Timers } from '@kvstore/std';
@@ -24,6 +24,7 @@ export class LogHold {
   from(firstNeeded: LogIndex): void {
     const wasKnown = (this.#firstNeeded ?? 0) > 0;
     this.#firstNeeded = firstNeeded;
+    // The first known position is sent at once. Later ones are sent by the timer.
     if (wasKnown || this.#isStopped) return;
     this.#timer ??= this.#timers.every(RENEW_MS, () => this.#renew());
     this.#renew();
@@ -39,7 +40,10 @@ export class LogHold {
     this.#timer?.cancel();
   }
 
-  /** An empty pull only renews the hold. */
+  /**
+   * A member retains its log from the index that a reader pulls. So a pull of 0 bytes renews the
+   * hold without fetching entries.
+   */
   #renew(): void {
     if (this.#firstNeeded === undefined) return;
     for (const node of this.#pulls.nodes) this.#pulls.pull(node, this.#firstNeeded, 0).catch(crash);

@@ -37,8 +37,8 @@ const PULL_BYTES = 1024 * 1024;
 /** Poll interval for the mark, and the delay after a round without answers. */
 const PAUSE_MS = 100;
 /**
- * Rounds before a gap is reported. A round counts if every responding member's log starts after the
- * needed entry. Several are needed because a member may be lagging.
+ * A gap is reported once the next entry was found truncated, and missing from the archive, this
+ * many times. Once is not enough, because a member may be lagging.
  */
 const GAP_ROUNDS = 3;
 /** The maximum number of pulls after `stop`. More would delay the shutdown. */
@@ -93,7 +93,10 @@ export class LogTail {
     }
   }
 
-  /** Returns 'gone' if every responding process has truncated its log past `from`. */
+  /**
+   * Pulls entries from the first member that has `from`. If none has it, returns 'gone' if some
+   * member has truncated it, and otherwise an empty list.
+   */
   async #entries(from: LogIndex): Promise<readonly LogEntry[] | 'gone'> {
     const { pulls } = this.#options;
     let isGone = false;

@@ -32,8 +32,8 @@ export async function ancestryOf(entry: ArchivedEntry, options: OwnLogOptions): 
   for (let round = 0; round < ROUNDS_MAX; round++) {
     const found = await compare(entry, options);
     if (found !== undefined) return found;
-    // The broadcast commit index (the mark) is not enough here: it may come from a deposed or newly
-    // elected leader.
+    // An entry beyond the commit index cannot be from this cluster. The index must be a confirmed
+    // one: the index in a mark may be too low, if it comes from a deposed or newly elected leader.
     const committed = await options.confirmedCommit();
     if (committed !== undefined && committed < entry.index) return 'foreign';
     await new Promise<void>((resolve) => void options.timers.after(PAUSE_MS, resolve));
@@ -58,6 +58,8 @@ async function compare(
     if (reply === undefined) continue;
     const [same] = reply.entries;
     if (same?.index === index) return verdict(same.chain === chain);
+    // The member's log starts right after the entry. The entry's chain can still be checked:
+    // against a mark at that index, or by deriving the next entry's chain from it.
     if (reply.firstIndex === index + 1 && chain !== undefined) {
       const mark = marked();
       if (mark?.commitIndex === index) return verdict(mark.chain === chain);

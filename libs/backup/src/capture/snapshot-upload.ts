@@ -1,6 +1,7 @@
 /**
- * Uploads a snapshot into a repository, acting as its `SnapshotReceiver`: files that the target
- * already has are not received again.
+ * Uploads a snapshot into a backup repository. `SnapshotReceiver` fetches the snapshot from a
+ * storage, and writes it to this class as if to a store. Files that the repository already has are
+ * not fetched again.
  */
 import { createHash } from 'node:crypto';
 import type { Keyring } from '@kvstore/encryption';
@@ -22,8 +23,8 @@ export interface UploadedSnapshot {
   readonly id: string;
   readonly position: LogPosition;
   /**
-   * The current revision of the snapshot's state. 0 for data from before feature level 5. It is too
-   * low if the state has skipped revisions and nothing has been written since.
+   * The newest revision found in the snapshot, or 0 for data from before feature level 5. The
+   * store's own revision is higher if its counter has jumped ahead since the last write.
    */
   readonly revision: Revision;
   readonly manifest: string;
@@ -69,8 +70,8 @@ export class SnapshotUpload implements Pick<ReplicaStore, 'receive'> {
   async receive(received: Uint8Array): Promise<IncomingSnapshot> {
     const manifest = await backupManifest(received, this.#keyring, this.#repository.folder.keys);
     const { segments, position, historyFrom } = decodeSnapshotManifest(manifest);
-    // `historyFrom` counts too, because the last change may be a removal that was dropped with
-    // other history.
+    // The last change may be a deletion that was compacted away, and so is in no segment.
+    // `historyFrom`, the start of the retained history, covers that case.
     const revisions = segments.map(({ newestRevision }) => newestRevision);
     const newest = revision(Math.max(historyFrom, ...revisions));
     const id = backupIdOf(this.#timeMs, newest);

@@ -2,14 +2,14 @@
  * Keeps a copy of the current history (the backups and the archived log) in a second target. The
  * copier runs concurrently with the service's jobs and never blocks them.
  *
- * A normal round copies the newest pieces of the log. A full round compares all backups and pieces,
- * and applies the copy's retention rule. A full round runs at startup, after each backup, after a
- * failure, and every hour.
+ * A normal round copies the newest pieces (files) of the log. A full round compares all backups and
+ * pieces, and applies the copy's retention rule. A full round runs at startup, after each backup,
+ * after a failure, and every hour.
  *
  * Invariants
  *   1. An object is never removed from the copy just because it is missing from the source.
- *   2. Each history in the copy holds a single log. The copier claims it for writing, as in the
- *      source, and only if its last entry does not belong to another log.
+ *   2. A history in the copy never mixes two logs. The copier refuses a copy whose last entry is
+ *      from another log. Otherwise it takes the claim, which makes it the only writer.
  *   3. Unless verification is off, retention runs only while the newest backup of the copy is
  *      proven restorable. Damaged objects in the copy are copied again.
  */
@@ -56,7 +56,10 @@ export interface BackupCopierOptions extends CopySettings, OwnLogOptions {
 
 export interface CopySource extends Pick<History, 'repository' | 'claim'> {
   readonly newest: BackupRecord;
-  /** See `prune`. */
+  /**
+   * The last log index that this history may share with a history forked from it, or -1. Retention
+   * takes it into account: see `prune`.
+   */
   readonly sharedTo: number;
   /** Id of the backup that has passed verification. Undefined if the source is not restorable now. */
   readonly proven?: string | undefined;
@@ -78,9 +81,12 @@ interface Progress {
   readonly source: CopySource;
   readonly copy: Repository;
   readonly claim: WriterClaim;
+  /** Whether the copy's retention rule keeps this piece. */
   readonly isWanted: (piece: LogPiece) => boolean;
+  /** When the full round ended, on the monotonic clock. */
   readonly sinceMs: number;
   readonly skipped: BackupError | undefined;
+  /** The log index from which the next round lists pieces. */
   from: number;
 }
 
@@ -228,7 +234,9 @@ export class BackupCopier {
     const from = await transfer.log(0, isWanted);
     for (const backup of older) await transfer.backup(backup, clock.wallMs());
     await this.#checkAndRepair(copy, transfer, isVerification);
-    // Why: only verifying the source can detect that a backup differs from the cluster.
+    // Checking the copy shows that a backup is readable, but not that it matches the cluster. Only
+    // the source is compared with the cluster. So prune only if both checks have passed for the
+    // same backup.
     const isProven = health === undefined || source.proven === health.state.point?.backup;
     const pruned = isProven ? await this.#prune(copy, sharedTo) : NOTHING_PRUNED;
     const remaining = (await copy.backups.list()).backups;
@@ -250,7 +258,8 @@ export class BackupCopier {
       await transfer.backup(newest, clock.wallMs());
       await health.check(copy, { isFull: true });
     }
-    // The loop ends when a replaced piece does not move the proven point forward.
+    // `point` is how far the copy's log is verified. Copy the piece after it again, until the fault
+    // is gone or the point stops advancing.
     let replaced = 0;
     while (health.state.fault !== undefined) {
       const next = (health.state.point?.position.index ?? -1) + 1;
@@ -285,7 +294,8 @@ export class BackupCopier {
     const { clusterId: history, keys } = repository.folder;
     const found = new Repository(target, history, keys);
     const writer = await readWriter(found.folder);
-    // Compare writer claims, not names: links, mounts and endpoints give one location many names.
+    // An equal writer token means that the copy is the source itself. Comparing names would miss
+    // that, because links, mounts and endpoints give one location many names.
     if (writer?.token && writer.token === (await readWriter(repository.folder))?.token) {
       throw new BackupError(
         'TARGET_INVALID',

@@ -1,9 +1,9 @@
 /**
- * Copies backups and pieces of the log from one repository to another, byte for byte and at the same
- * paths: objects are bound to their path.
+ * Copies backups and pieces (files) of the archived log from one repository to another, byte for
+ * byte. Paths stay the same, because an object's checksum covers its path.
  *
  * Invariants
- *   1. A record is written after all its files, and pieces in the order of the log.
+ *   1. A backup's record is written after all its files. Pieces are written in log order.
  *   2. An object that fails its checksums is not stored.
  *   3. A piece of the copy is removed only if another piece of the copy has all its entries.
  */
@@ -16,8 +16,8 @@ import type { Repository } from '../repository/repository.ts';
 import { fileName } from '../repository/stored-files.ts';
 
 /**
- * How many pieces the next call lists again. This is more than the archiver merges at once, so a
- * newly merged piece starts within this window.
+ * The archiver keeps merging recent small pieces of the source into larger ones. To find those,
+ * each call of `log` lists this many pieces again, which is more than one merge covers.
  */
 const RECENT_PIECES = 128;
 const UNREADABLE = new Set(['DAMAGED', 'WRONG_KEY', 'NEWER_FORMAT']);
@@ -52,6 +52,7 @@ export class Transfer {
       // A backup that retention has removed meanwhile does not count as a failure.
       if (!isNotFound(error) || (await this.#isListed(record))) this.#skip(error);
     }
+    // Removes the in-progress marker that `begin` wrote. A completed backup is unaffected.
     await backups.abandon(record.id);
   }
 
@@ -95,6 +96,10 @@ export class Transfer {
     }
   }
 
+  /**
+   * Copies the stored bytes unchanged. They are also decoded with `open`, only to verify them
+   * before they are passed on.
+   */
   async #copyObject(name: string, bytes?: number): Promise<void> {
     const { target, keys } = this.#source.folder;
     const path = this.#source.folder.pathOf(name);

@@ -1,6 +1,7 @@
 /**
  * Tracks whether one destination can be restored from. It runs one check at a time, stores the
- * result in the destination, and tells the repository which files it must not reuse.
+ * result in the destination, and tells the repository which files are damaged, so that new backups
+ * upload them again.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '@kvstore/std';
@@ -25,7 +26,7 @@ export interface HealthOptions {
 export interface HealthState extends HealthRecord {
   /** Undefined until the destination has been checked. */
   readonly isRestorable: boolean | undefined;
-  /** The fault, or the reason why the destination cannot be checked. */
+  /** The reason why the destination cannot be checked, or else the fault that the last check found. */
   readonly error: BackupError | undefined;
 }
 
@@ -111,8 +112,8 @@ export class DestinationHealth {
       await writeHealth(folder, this.#record);
       this.#stored = this.#record;
     } catch (error) {
-      // A failed write is ignored, because a destination that is out of space must still pass the
-      // check, so that retention can run. The next check stores the record.
+      // Ignore a failed write. A full destination must still pass the check, because only then does
+      // retention free space. The next check tries the write again.
       if (!(error instanceof BackupError)) throw error;
     }
   }

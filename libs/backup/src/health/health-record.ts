@@ -20,13 +20,20 @@ const FAULT_CODES = [
 
 const faultSchema = z.object({ code: z.enum(FAULT_CODES), message: z.string() });
 
+/**
+ * A state that can be restored: a backup, plus the archived log up to `position`, whose time is
+ * `timeMs`.
+ */
 const pointSchema = z.object({
   /** Id of a backup whose files were read. */
   backup: z.string(),
   /** The log after that backup was read up to this entry. */
   position: positionSchema,
   timeMs: z.number(),
-  /** The first entry of the piece that continues the backup. Later listings begin there. */
+  /**
+   * The first index of the log file that holds the entry after the backup. Later checks list the
+   * archived log from there.
+   */
   listFrom: z.number(),
 });
 
@@ -46,8 +53,8 @@ const recordSchema = z.object({
   damage: z.record(z.string(), faultSchema),
   damagedBackups: z.array(z.string()),
   /**
-   * Entries at which the log was found damaged. They stay listed after a repair by a new backup,
-   * because their gaps remain.
+   * The log indexes at which the archive was found damaged. A new backup makes the latest state
+   * restorable again, but does not fill these gaps, so they stay listed.
    */
   damagedEntries: z.array(z.number()).optional(),
   /** The most recently resolved fault. */

@@ -35,6 +35,10 @@ const NO_BACKUP: Fault = { code: 'NOT_FOUND', message: 'there is no backup that 
 export class Inspection {
   readonly #repository: Repository;
   readonly #previous: HealthRecord;
+  /**
+   * Faults by the SHA-256 of a file, or by the id of a backup that failed although its files are
+   * intact.
+   */
   readonly #damage: Map<string, Fault>;
   /** The files that this check has read. */
   readonly #checkedFiles = new Set<string>();
@@ -60,6 +64,8 @@ export class Inspection {
     this.#missing = new Set(await files.missing(backups.flatMap(filesOf)));
     if (trial !== undefined) await this.#applyTrial(trial);
     if (isFull && newest !== undefined) await this.#readFiles(newest);
+    // Continue from the point up to which the previous check verified the log. But if the newest
+    // backup has just been read in full, verify its log from the start too.
     const known = this.#hasRead(newest) ? undefined : this.#previous.point;
     const base = await this.#firstIntact(backups, known?.backup);
     const proof =
@@ -81,6 +87,7 @@ export class Inspection {
     };
   }
 
+  /** Returns the log indexes known to be damaged, including the one at which `proof` stopped on damage. */
   #damagedEntries(proof: LogProof | undefined): number[] | undefined {
     const known = this.#previous.damagedEntries;
     if (proof?.fault?.code !== 'DAMAGED') return known;
@@ -145,7 +152,7 @@ function damageKeysOf(backup: BackupRecord): readonly string[] {
   return [backup.id, ...filesOf(backup)];
 }
 
-/** Drops the key-dependent findings if the backup keys have changed. */
+/** Drops the findings that depend on the encryption keys, if those keys have changed. */
 function dropStaleFindings(record: HealthRecord, keyIds: string[]): HealthRecord {
   if (isDeepStrictEqual(record.keyIds, keyIds)) return record;
   const damage = Object.entries(record.damage).filter(([, fault]) => !isSetupFault(fault));

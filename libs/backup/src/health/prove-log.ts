@@ -1,7 +1,7 @@
 /**
  * Proves that the archived log continues a backup: it has no gap, the keys decrypt it, and each
- * entry continues the hash chain. Pieces that an earlier proof has read are only looked up in the
- * listing.
+ * entry continues the hash chain. The log is stored in files called pieces. A piece that an earlier
+ * proof has read is not read again, but must still exist.
  */
 import { decodeEntryHeader } from '@kvstore/contract';
 import { logIndex, nextChain } from '@kvstore/std';
@@ -20,7 +20,11 @@ export interface LogProof {
 /** The archiver merges pieces concurrently, so one listing may show a gap that does not exist. */
 const ATTEMPTS_MAX = 3;
 
-/** The log must reach the entry `archived`. Throws `BackupError` if the target fails. */
+/**
+ * Returns the point up to which the log is intact, and a fault if the log is broken or ends before
+ * the index `archived`. `known` is the point that an earlier proof reached. Throws `BackupError` if
+ * the target fails.
+ */
 export async function proveLog(
   log: LogArchive,
   backup: BackupRecord,
@@ -34,6 +38,8 @@ export async function proveLog(
     let reached = position.index;
     try {
       for await (const step of log.steps(first, undefined, attempt === 1 ? point.listFrom : 0)) {
+        // This piece holds the first entry after the backup, so later proofs can start listing
+        // here.
         if (step.from === first) point = { ...point, listFrom: step.first };
         if (step.last > point.position.index) point = await readPiece(log, step, backup, point);
         reached = step.last;
@@ -44,6 +50,8 @@ export async function proveLog(
     } catch (error) {
       const fault = faultOf(error);
       if (attempt < ATTEMPTS_MAX) continue;
+      // If a piece that was proven earlier has disappeared, the known point is invalid: start over
+      // without it.
       const isProvenPartLost = known !== undefined && reached < point.position.index;
       return isProvenPartLost ? proveLog(log, backup, archived) : { point, fault };
     }

@@ -3,8 +3,8 @@
  * archived again. Any other fault, or a gap that persists, triggers a new backup, which uploads the
  * damaged files again.
  *
- * A wrong key is not repaired: a repair would encrypt the files of older backups with the wrong
- * key.
+ * A fault caused by a wrong encryption key is not repaired. Backups share files, so a new backup
+ * would overwrite the files of older ones, encrypted with that wrong key.
  */
 import type { Timers } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
@@ -24,7 +24,7 @@ export interface RepairerOptions {
 
 /** Limits repair backups, so that they do not fill a destination that corrupts every write. */
 const BACKUPS_MAX = 3;
-/** How long to wait for a refill. The archiver writes a piece after one second. */
+/** How long to wait for a refill. The archiver buffers entries for one second before it writes them. */
 const REFILL_MS = 3_000;
 
 export class Repairer {

@@ -1,6 +1,7 @@
 /**
  * Stops a backup service from using a destination that has the expected name but is actually a
- * different one.
+ * different one, such as the same path on another disk. The cluster keeps a registry of the newest
+ * backup in each destination. A destination is recognized by containing that backup.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { backoffMs, type Clock } from '@kvstore/std';
@@ -43,7 +44,9 @@ export class DestinationGuard {
     this.#remembered = undefined;
     this.#known = (await registry.list()).find(({ place }) => place === name);
     if (this.#known && (await recognize(this.#target, this.#known, location)) === 'emptied') {
-      // Why: a first backup that is interrupted leaves a folder that is neither empty nor known.
+      // The destination was emptied, so forget its record now. Otherwise an interrupted first
+      // backup would leave a folder that is no longer empty and lacks the recorded backup, and
+      // could be refused.
       await registry.delete(name).catch(ignoreBackupError);
       this.#known = undefined;
     }

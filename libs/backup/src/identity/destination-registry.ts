@@ -17,13 +17,13 @@ const knownSchema = z.object({
    * ignores them.
    */
   clusterId: z.string(),
-  /** `BackupTarget.name`. */
+  /** The destination's folder, or `s3://bucket/prefix` (`BackupTarget.name`). */
   place: z.string(),
   /** Id of the newest backup there. */
   backup: z.string().regex(BACKUP_ID),
   /** Host and data directory of the service that wrote there last. */
   writer: z.string().optional(),
-  /** `FolderFacts.identity`. */
+  /** Identifies the physical directory, whatever its path (`FolderFacts.identity`). */
   folder: z.string().optional(),
 });
 
@@ -42,8 +42,9 @@ export type RegistryClient = Pick<
 >;
 
 /**
- * Released versions store definitions of any kind, and do not mirror kinds with the prefix
- * `region-`. So this kind needs no feature level.
+ * A new kind of definition normally needs a new feature level. This one does not, because older
+ * releases already handle it correctly: they store any kind, and never copy kinds with the prefix
+ * `region-` to a mirror.
  */
 const KIND = 'region-backups';
 const TIMEOUT_MS = 10_000;

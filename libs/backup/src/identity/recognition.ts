@@ -11,10 +11,13 @@ import type { BackupTarget } from '../target/backup-target.ts';
 import type { KnownDestination } from './destination-registry.ts';
 
 /**
- * Resolves to `emptied` if the known backup is gone but backups may start over: either the
- * directory is physically the same, or the operator has created an empty folder for the cluster.
- * `writer` is the location of the calling service. Throws `BackupError`: TARGET_INVALID if this is
- * not the cluster's destination.
+ * Returns `same` if the target has the backup that the cluster remembers, or a newer one.
+ *
+ * Returns `emptied` if that backup is gone but backups may start over: either the directory is
+ * physically the same, or the operator has created an empty folder for the cluster.
+ *
+ * Otherwise throws `BackupError` TARGET_INVALID. `writer` is the host and data directory of the
+ * calling service.
  */
 export async function recognize(
   target: BackupTarget,
@@ -23,7 +26,8 @@ export async function recognize(
 ): Promise<'same' | 'emptied'> {
   const ids = await backupIdsIn(target, known.clusterId);
   if (ids.some((id) => !isOlder(id, known.backup))) return 'same';
-  // Why: the last writer repairs a destination that has lost its newest backup.
+  // Only older backups are left. Accept that from the service that wrote here last, so that it can
+  // replace the lost backup.
   if (ids.length > 0 && writer !== undefined && writer === known.writer) return 'same';
   const folder = await target.folderFacts?.(known.clusterId);
   if (folder && (folder.hasEmptyChild || folder.identity === known.folder)) return 'emptied';
@@ -63,6 +67,10 @@ export async function checkKeys(
   }
 }
 
+/**
+ * A history is one line of backups. The first is named after the cluster, and later ones are called
+ * forks.
+ */
 async function historiesIn(target: BackupTarget, clusterId: string): Promise<Repository[]> {
   const forks = await new Forks(target, clusterId, []).list();
   return [clusterId, ...forks.map(({ id }) => id)].map((id) => new Repository(target, id, []));

@@ -1,6 +1,6 @@
 /**
- * Checks whether a standby node could continue the backups. This file is an entry point of its own,
- * so that such a node does not load the service.
+ * Checks whether a standby node (one that is not running the backup service) could take over the
+ * backups. This file is an entry point of its own, so that such a node does not load the service.
  *
  * Invariant: nothing is written to a destination that is not the cluster's.
  */
@@ -43,6 +43,8 @@ export async function readExpectation({
   const registry = clusterRegistry(client, clusterId);
   try {
     const known = await registry.list();
+    // Ask the active service for its destination. Its list of backups is needed only if the
+    // registry is empty.
     const report = await client.backups(
       { kind: known.length === 0 ? 'list' : 'restore-state' },
       REPLY_TIMEOUT_MS,
@@ -52,8 +54,8 @@ export async function readExpectation({
     if (newest === undefined)
       return { known, inUse: known.find(({ place }) => place === report.target) };
     const inUse = { clusterId, place: report.target, backup: newest.id };
-    // Record the destination here, because a 0.3.0 service does not record its destination, and is
-    // about to be stopped for its upgrade.
+    // A report without `ranges` comes from a 0.3.0 service, which does not record its destination.
+    // Record it here, before that service is stopped for its upgrade.
     if (report.ranges === undefined) await registry.set(inUse);
     return { known, inUse };
   } catch (error) {
@@ -62,7 +64,10 @@ export async function readExpectation({
   }
 }
 
-/** The probe's target stays open, so a folder that hangs blocks only one thread of the process. */
+/**
+ * Tests this node's access to one destination. The target is opened once and reused, so that
+ * repeated checks of a hung folder block only one thread.
+ */
 export class DestinationProbe {
   readonly #isPrimary: boolean;
   readonly #options: StandbyCheckOptions;
@@ -109,6 +114,7 @@ export class DestinationProbe {
     const expected =
       (this.#isPrimary ? inUse : undefined) ?? known.find(({ place }) => place === target.name);
     if (expected === undefined) {
+      // There is no record to compare with, so only test that the target can be listed.
       await backupIdsIn(target, clusterId);
     } else if ((await recognize(target, expected)) === 'same') {
       await checkKeys(target, expected, destinationOf(config, isEncrypted)?.keys ?? []);

@@ -1,7 +1,7 @@
 /**
- * A keyring that uses the backup keys as master keys. They wrap the data keys in a backup of an
- * encrypted store, and the data key of the temporary (scratch) store that a restore uses. So
- * neither needs the cluster's master key.
+ * A keyring that uses the backup keys as master keys, so that a backup can be read without the
+ * cluster's master key. The keyring wraps the data keys in a backup of an encrypted store. It also
+ * provides the data key of the temporary (scratch) store that a restore uses.
  */
 import { randomBytes } from 'node:crypto';
 import {

@@ -14,8 +14,8 @@ export const COMPRESSED_BYTES_MAX = FRAME_BYTES + OVERHEAD_BYTES;
 
 const WINDOW_LOG = 20;
 /**
- * Each output chunk is a round trip through the thread pool. So a frame has one chunk, sized to
- * fit.
+ * Sizes zlib's output buffer to hold a whole frame, because each further chunk costs a round trip
+ * through the thread pool.
  */
 const chunkSizeFor = (outputMax: number): number =>
   Math.min(COMPRESSED_BYTES_MAX, Math.max(16 << 10, outputMax));
@@ -36,6 +36,7 @@ export function compressFrame(bytes: Uint8Array): Promise<Uint8Array> {
 /** Rejects if `bytes` are not valid zstd, or expand to more than a frame. */
 export function decompressFrame(bytes: Uint8Array): Promise<Uint8Array> {
   return decompressAsync(bytes, {
+    // The decompressed size is unknown, so assume a compression ratio of 4.
     chunkSize: chunkSizeFor(4 * bytes.length),
     maxOutputLength: FRAME_BYTES,
     rejectGarbageAfterEnd: true,

@@ -4,8 +4,8 @@
  *   u32 length of the bytes, its highest bit set in the last frame · bytes · tag
  *
  * With a key, the bytes are encrypted with AES-256-GCM, and the tag has 16 bytes. Without one, the
- * tag is a CRC-32C. Both cover the header of the object, the number of the frame and its length. So
- * frames cannot be reordered, and a truncated object has no last frame.
+ * tag is a CRC-32C. Either tag also covers the header of the object, the number of the frame and
+ * its length. So frames cannot be reordered, and a truncated object has no last frame.
  */
 import { createCipheriv, createDecipheriv } from 'node:crypto';
 import { crc32c } from '@kvstore/std';

@@ -1,10 +1,11 @@
 /**
- * The first bytes of a sealed object:
+ * The first bytes of a sealed (encrypted or checksummed) backup object:
  *
- *   `KVBACKUP` · u8 version · u8 compression · u8 encryption · u8+key id · 32 bytes salt
+ *   `KVBACKUP` · u8 version · u8 compression · u8 encryption · u8 length · key id · 32 bytes salt
  *
- * The salt has 16 random bytes, then 16 bytes of the SHA-256 of those random bytes and the object's
- * path. So a swapped object can be distinguished from a damaged one, even without a key.
+ * The salt starts with 16 random bytes. Its other 16 bytes come from the SHA-256 of those bytes and
+ * the object's path. So an object at the wrong path can be told from one with damaged content, even
+ * without a key.
  */
 import { createHash, randomBytes } from 'node:crypto';
 import { ByteReader, ByteWriter, equalBytes } from '@kvstore/std';
@@ -77,6 +78,7 @@ export function decodeObjectHeader(path: string, bytes: Uint8Array): ObjectHeade
     throw damaged(path, 'is truncated within its header');
   if (bytes.length > HEADER_START_BYTES + restBytes) throw damaged(path, 'has a damaged header');
   const reader = new ByteReader(bytes);
+  // The magic, the version and the encryption byte are skipped: `headerRestBytes` has checked them.
   reader.raw(MAGIC.length + 1);
   const compression = reader.u8() as ObjectCompression;
   reader.u8();

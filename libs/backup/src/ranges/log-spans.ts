@@ -24,8 +24,8 @@ export interface LogSpan<Backup> {
 }
 
 /**
- * Both lists and the result are in the order of the log. `archiveEnd` is the last archived index,
- * counting unusable pieces too.
+ * `backups`, `pieces` and the result are in log order. `archiveEnd` is the last archived index,
+ * including damaged pieces that were left out of `pieces`.
  */
 export function logSpans<Backup extends Positioned>(
   backups: readonly Backup[],

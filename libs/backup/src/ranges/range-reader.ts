@@ -1,6 +1,7 @@
 /**
- * Determines the time ranges that can be restored from a destination. It lists all backups and
- * pieces, and reads only the pieces at the ends of ranges and those that were found damaged before.
+ * Determines the time ranges that can be restored from a destination. It lists all backups and all
+ * pieces (files) of the archived log, and reads only the pieces at the ends of ranges and those
+ * that were found damaged before.
  *
  * Invariant: either end of a range is a valid target time for a restore, unless the two ends are
  * equal.
@@ -41,6 +42,7 @@ export class RangeReader {
       const pieces = await repository.log.listWithSizes();
       for (const index of damage?.damagedEntries ?? []) {
         const suspects = pieces.filter(({ first, last }) => first <= index && index <= last);
+        // Read only for the side effect: a piece that is still damaged is added to `#unreadable`.
         for (const piece of suspects) await this.#stampOf(repository, piece, index);
       }
       const unreadableBefore = this.#unreadable.size;
@@ -69,8 +71,8 @@ export class RangeReader {
     const createdMs = Date.parse(backup.time);
     if (pieces === undefined)
       return { backup: backup.id, fromMs: createdMs, toMs: createdMs, endsAtGap };
-    // Use the next entry's time, because a snapshot may have writes from after the time in its
-    // record.
+    // A backup may contain writes made after its recorded time. So the range starts no earlier than
+    // the first log entry after the backup.
     const nextMs = await this.#stampOf(repository, pieces.first, backup.position.index + 1);
     const lastMs = await this.#stampOf(repository, pieces.last, pieces.last.last);
     const fromMs = Math.max(createdMs, nextMs);

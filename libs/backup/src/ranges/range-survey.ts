@@ -1,8 +1,8 @@
 /**
  * Keeps the restorable ranges of one destination up to date, and reports each gap once.
  *
- * A year of log has hundreds of thousands of pieces. So the longer a survey (a scan of the
- * destination) takes, the longer the pause before the next one.
+ * A survey (a scan of the destination) can be slow, because a year of log has hundreds of thousands
+ * of files. So the pause between surveys grows with their duration.
  */
 import type { RestoreRange } from '@kvstore/contract';
 import type { Clock } from '@kvstore/std';
@@ -48,7 +48,10 @@ export class RangeSurvey {
     return this.#ranges;
   }
 
-  /** Begins a survey if one is due, or joins the one in progress. Rejects only on a bug. */
+  /**
+   * Begins a survey if one is due. If one is already running, a `request` waits for it, and a
+   * `background` call returns at once. Rejects only on a bug.
+   */
   async refresh(cause: keyof typeof PAUSES): Promise<void> {
     const { factor, msMin, msMax } = PAUSES[cause];
     const pauseMs = Math.min(Math.max(factor * Math.min(...this.#durationsMs), msMin), msMax);

@@ -52,7 +52,10 @@ export class BackupRecords {
     await this.#folder.writeJson(unfinishedName(id), { sinceMs: nowMs, files }, this.#folder.key);
   }
 
-  /** Abandons the backup. Its uploaded files are reused by the next backup, or removed. */
+  /**
+   * Removes the in-progress marker. If the backup has no record, its uploaded files are later
+   * reused by the next backup, or removed.
+   */
   async abandon(id: string): Promise<void> {
     await this.#folder.remove([unfinishedName(id)]);
   }

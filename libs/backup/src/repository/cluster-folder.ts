@@ -72,7 +72,10 @@ export class ClusterFolder {
     await this.target.put(this.pathOf(name), parts, bytes);
   }
 
-  /** Call after writing an object that extends the history. */
+  /**
+   * Must be called after writing a backup record or a log file. Removes that object and throws if
+   * another writer has taken over the folder meanwhile.
+   */
   async confirm(name: string): Promise<void> {
     await this.#guard?.confirm(name);
   }
@@ -95,7 +98,7 @@ export class ClusterFolder {
   }
 }
 
-/** History ids have the same form. */
+/** Whether the text has the form of a cluster id. History ids have the same form, and pass too. */
 export function isClusterId(text: string): boolean {
   return /^[0-9a-f-]{32,36}$/.test(text);
 }

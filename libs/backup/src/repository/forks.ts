@@ -1,7 +1,8 @@
 /**
- * An index of a cluster's forks, in `histories/<cluster id>/<history id>.json`. A fork is a new
- * backup history, started because the previous one could not be continued. The index avoids listing
- * the whole target. An entry is ignored if an operator has removed its history.
+ * An index of a cluster's forks, in `histories/<cluster id>/<history id>.json`. A history is one
+ * line of backups with their archived log. A fork is a new history, started because the previous
+ * one could not be continued. The index avoids listing the whole target. An entry is ignored if an
+ * operator has removed its history.
  */
 import * as z from 'zod';
 import { BackupError } from '../backup-error.ts';
@@ -36,7 +37,10 @@ export class Forks {
     this.#keys = keys;
   }
 
-  /** Must be called after the new history has been claimed. */
+  /**
+   * Must be called after the new history has its `writer.json`, because `list` treats a history
+   * without one as removed.
+   */
   async add({ id, ...fields }: Fork): Promise<void> {
     const path = `${this.#prefix}${id}.json`;
     const bytes = encodeCheckedJson(path, fields, this.#keys[0]);

@@ -46,6 +46,7 @@ export class Repository {
     this.backups = new BackupRecords(this.folder, this.files);
   }
 
+  /** Writes `about.json`. */
   async introduce(about: About): Promise<void> {
     await this.folder.writeJson(ABOUT, about, this.folder.key);
   }

@@ -41,9 +41,9 @@ export class StoredFiles {
   }
 
   /**
-   * Whether the file is already stored and encrypted like new files, so that it need not be
-   * uploaded. After a key change, the next backup therefore uploads everything again and depends
-   * only on the new key.
+   * Whether the file is already stored with the current encryption key (or unencrypted, if there is
+   * no key), so that it need not be uploaded. After a key change, the next backup therefore uploads
+   * everything again and depends only on the new key.
    */
   async has(sha256: string): Promise<boolean> {
     if (this.#distrusted.has(sha256)) return false;
@@ -89,8 +89,8 @@ export class StoredFiles {
    * Reads a segment from byte offset `from`, verifying only the frame checksums. The receiving
    * store checks the SHA-256 of the file on disk, in another thread.
    *
-   * A part stays valid while the next part is read, and no longer. Buffers are reused because
-   * allocating one per part causes page faults and full garbage collections.
+   * Two buffers alternate, so a yielded part is overwritten by the second part after it. Buffers
+   * are reused because allocating one per part causes page faults and full garbage collections.
    */
   getSegment(sha256: string, from: number): AsyncIterable<Uint8Array> {
     const path = this.#folder.pathOf(fileName(sha256));

@@ -1,6 +1,7 @@
 /**
- * Records which service writes to a history: `writer.json` holds the token of one running service.
- * Writing the file claims the history, taking it over from the previous writer.
+ * Records which service writes to a history (a folder of backups and archived log): `writer.json`
+ * holds the token of one running service. Writing the file claims the history, taking it over from
+ * the previous writer.
  *
  * Targets have no locks, so the claim is read before every change, and again after writing each log
  * piece or backup record. A new writer claims first and reads the end of the history second. So if
@@ -61,13 +62,17 @@ export class WriterClaim implements WriteGuard {
     if (found?.token !== this.#writer.token) throw this.#lose(found);
   }
 
+  /**
+   * Called after the object `name` was written. Throws if the claim is lost, and removes the object
+   * if another writer holds the claim.
+   */
   async confirm(name: string): Promise<void> {
     const found = await readWriter(this.#folder);
     if (found?.token === this.#writer.token) return;
     if (found !== undefined) {
       await this.#folder.remove([name]);
-      // Invalidate the other writer's claim, so that it checks its history again: this write may
-      // have replaced one of its objects.
+      // The object just removed may have overwritten one of the other writer's. Invalidate that
+      // writer's claim, so that it checks the history again.
       await this.#folder.writeJson(
         WRITER,
         { ...found, token: UNKNOWN_WRITER.token },

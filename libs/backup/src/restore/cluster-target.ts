@@ -56,8 +56,8 @@ const EMPTY = new Uint8Array(0);
 /** Origin of store-wide commands. The namespace is a placeholder, because every write must name one. */
 const STORE_ORIGIN = { ...ORIGIN, namespace: 'default' } as const;
 /**
- * The most revisions that a new store consumes without any user write: two for each gateway whose
- * etcd port is used, and one for an index.
+ * A store above this revision is never considered new. Even without user writes, a store uses a few
+ * revisions: two for each gateway whose etcd port is used, and one for an index.
  */
 const INTERNAL_REVISIONS_MAX = 256;
 const PUT_TRIES_MAX = 10;
@@ -248,15 +248,17 @@ export class ClusterTarget implements RestoreTarget {
   async #pauseKind(kind: string, pause: RestorePause): Promise<void> {
     const definitions = await this.definitions(kind);
     const claimExpiries = await Promise.all(definitions.map(({ id }) => this.#pause(id, pause)));
-    // A gateway notices the pause within a second, or at the latest when it fails to renew its
-    // claim on the definition.
+    // Wait until no gateway runs these definitions. A gateway holds an expiring claim on each one
+    // that it runs. It usually notices the pause within a second, and at the latest when renewing
+    // the claim fails.
     const waitMs = Math.min(Math.max(0, ...claimExpiries) - this.#clock.wallMs(), pause.claimMs);
     if (waitMs > 0) await sleep(waitMs);
   }
 
   /**
-   * Returns the expiry time of the definition's claim. A conflict with the gateway that stores the
-   * cursor is retried.
+   * Pauses a definition, such as a sink. Returns when the claim of the gateway that runs it
+   * expires, or 0. That gateway also writes its progress to the definition, so a version conflict
+   * is retried.
    */
   #pause(id: DefinitionId, pause: RestorePause): Promise<number> {
     return this.#retrier.until(async () => {
@@ -276,7 +278,10 @@ export class ClusterTarget implements RestoreTarget {
     return featureLevel < level && upgradePending.length > 0;
   }
 
-  /** Each write is conditional on the revision that it replaces, so that it never overwrites a leased key. */
+  /**
+   * Returns false if a leased key has this name. Each write is conditional on the revision that it
+   * replaces, so that it never overwrites a leased key.
+   */
   async #put(live: LiveKey): Promise<boolean> {
     const { namespace, key, value, bytes, contentType, contentEncoding, tags, expiresAt } = live;
     const keepsMetadata = !this.#isBelowLevel(RESTORED_METADATA_LEVEL);
@@ -308,11 +313,14 @@ export class ClusterTarget implements RestoreTarget {
         continue;
       }
       if (keepsMetadata || expiresAt === undefined || done.expiresAt === undefined) return true;
+      // An older cluster takes only a relative TTL. If the resulting expiry is too far off, write
+      // again with the measured clock skew.
       this.#clockSkewMs = done.updatedAt - sentMs;
       if (Math.abs(done.expiresAt - expiresAt) <= EXPIRY_TOLERANCE_MS) return true;
       replaces = done.revision;
     }
-    // If the key differs from the backup, the final comparison reports it.
+    // Give up without an error. The restore ends by comparing all keys with the backup, and reports
+    // this key if it differs.
     return true;
   }
 

@@ -42,7 +42,7 @@ const CHUNK_CONCURRENCY = 4;
 const TRANSIENT_CODES: readonly RejectCode[] = [RejectCode.uploadNotFound, RejectCode.uploadsFull];
 const VERSION_REMEDY =
   'Check that all cluster processes run the same version of kvstore as the restore.';
-/** Remedies for refusals that concern a single key, other than refusals caused by a definition. */
+/** Remedies for refusals of a single key. Definitions, such as quotas, supply their own remedies. */
 const REMEDIES: Partial<Record<RejectCode, string>> = {
   [RejectCode.featureLevel]: VERSION_REMEDY,
   [RejectCode.invalidArgument]: VERSION_REMEDY,
@@ -145,6 +145,8 @@ export async function removeUnleased(
     }
     const { succeeded, failed } = expectOutcome(client, outcome, 'transaction');
     if (succeeded) break;
+    // `place` is the index of a failed comparison, and so of a leased key. Retry without those
+    // keys.
     const leased = new Set(failed.map(({ place }) => place));
     keys = keys.filter((_, place) => !leased.has(place));
   }
@@ -197,7 +199,8 @@ export async function uploadValue(
   const send = async (n: number, piece: Uint8Array): Promise<void> => {
     const chunk = { kind: 'upload-chunk', ...origin, upload, n, bytes: piece } as const;
     const { chunks } = await write(client, chunk, 'upload');
-    // An earlier chunk was late, e.g. after a leader change. The whole value is sent again.
+    // `chunks` is the number of chunks that the cluster has accepted. It excludes this one if an
+    // earlier chunk was late, e.g. after a leader change. The retry sends the whole value again.
     if (chunks <= n) {
       const reason = 'the cluster received the chunks of a value out of order';
       throw new BackupError('NO_SOURCE', reason, 'Restore again.');

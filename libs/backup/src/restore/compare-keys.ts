@@ -14,7 +14,7 @@ export interface Compared {
 
 export interface CompareOptions {
   readonly target: Pick<RestoreTarget, 'read'>;
-  /** The keys that `copyKeys` skipped because a live lease holds them. */
+  /** The ids of the keys that were not restored, because the cluster has a leased key of the same name. */
   readonly held: ReadonlySet<string>;
   readonly nowMs: () => number;
   readonly onCompared: (keys: number) => void;

@@ -1,8 +1,10 @@
 /**
  * Copies the live keys of a scratch store (the temporary store that holds the backup) into a
- * cluster, in order. After an interruption it resumes after the last key up to which all writes
- * were acknowledged, so some keys are rewritten with the same values. A key that the cluster
- * refuses does not stop the copy: the old keys have already been removed.
+ * cluster, in order.
+ *
+ * An interrupted copy resumes from its last recorded progress, so some keys may be written twice.
+ * If the cluster refuses a key, the copy continues: the old keys are already removed, so stopping
+ * would leave more keys missing.
  */
 import type { LiveKey } from '../scratch/live-keys.ts';
 import { inOrder } from './in-order.ts';

@@ -6,11 +6,18 @@
 import { randomInt } from 'node:crypto';
 import { REVISIONS_AHEAD } from '@kvstore/state-machine';
 
-/** Two clusters with a million writes each overlap with a chance of one in two million. */
+/**
+ * The size of the range from which the revision is drawn. If two restored clusters make a million
+ * writes each, their revisions overlap with a chance of one in two million.
+ */
 const SPREAD = 2 ** 42;
 /** The highest revision that `advance-revision` accepts. */
 const REVISION_MAX = 2 ** 52;
 
+/**
+ * `known` is the highest revision known to have been issued. `REVISIONS_AHEAD` is a margin for
+ * later writes that no backup has.
+ */
 export function firstRevisionAfter(known: number): number {
   const lowest = known + REVISIONS_AHEAD;
   // Use only a fraction of the remaining range, to leave room for later restores.

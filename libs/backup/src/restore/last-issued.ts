@@ -1,9 +1,10 @@
 /**
- * Finds the highest revision and id that the old cluster issued, even after the restored point.
+ * Finds the highest revision and the highest id (as of a lease) that the old cluster issued, even
+ * after the restored point. The restored cluster must not reuse them.
  *
- * A restore advances the revision by a safety margin. That covers ordinary writes, but not the
- * revisions that the old cluster skipped when it was itself restored or converted into a mirror.
- * The records of later backups reveal most skips, and the archived log reveals the rest.
+ * A restore adds a safety margin to the revision, which covers ordinary writes. But the old
+ * cluster's revision may also have jumped ahead, when that cluster was itself restored or became a
+ * mirror. The records of later backups reveal most jumps, and the archived log reveals the rest.
  *
  * Invariant: an unreadable log after the restored point never fails a restore. The damage may be
  * why that point was chosen.
@@ -22,8 +23,8 @@ export interface LastIssued {
 }
 
 /**
- * Limits read failures: each one causes a new listing, and every piece fails if the log is
- * encrypted with another key.
+ * The scan gives up after this many unreadable pieces (files) of the log. Each failure costs a new
+ * listing, and with a wrong key every piece would fail.
  */
 const FAILURES_MAX = 16;
 
@@ -38,8 +39,8 @@ export async function lastIssued(
   signal: AbortSignal,
 ): Promise<LastIssued> {
   const recorded = source.backups.reduce((last, each) => Math.max(last, each.revision), 0);
-  // Start from an earlier backup, because the newest backup's record does not show a skip unless a
-  // write followed it.
+  // A backup records the revision of its last write, and so misses a jump after that write.
+  // Therefore scan the log from the newest backup that has a lower revision.
   const earlier = source.backups.find((each) => each.revision < recorded);
   const index = logIndex(Math.max(machine.appliedIndex, earlier?.position.index ?? 0));
   const start = { ...backup, position: { ...backup.position, index } };

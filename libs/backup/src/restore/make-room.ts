@@ -2,7 +2,8 @@
  * Prepares the cluster for the keys of a restore: removes the existing keys in the range, and skips
  * the revisions and ids that clients of the old cluster may remember.
  *
- * Invariant: nothing here refuses the restore, because the first step already changes the cluster.
+ * Invariant: all checks that can refuse a restore run before `makeRoom`, whose first step already
+ * changes the cluster.
  */
 import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -39,9 +40,12 @@ export async function makeRoom(
   const isFullRestore = range.namespace === undefined;
   const current = await cluster.revision();
   const old = foreign?.revision ?? current;
-  // A cluster that is in use keeps its revisions and its history, unless everything is restored.
+  // The revision jumps ahead only in a full restore or a new cluster. A partial restore into a
+  // cluster in use keeps its revisions and its history.
   const startsOver = isFullRestore || (await cluster.isNew());
   const first = startsOver ? firstRevisionAfter(Math.max(old, current)) : undefined;
+  // `note` is the checkpoint, whose values a resumed restore reuses. `base` is the revision to jump
+  // to, and `undo` is the point to restore in order to undo this restore.
   const { base = first, undo = { history: clusterId, revision: current } } = progress.note;
   await progress.save({ isChanging: true, undo, base });
   // Detach and pause first. Otherwise sinks and mirrors would get the removal of every key, and
@@ -79,7 +83,10 @@ async function removeKeys(
   progress.update({ keptKeys });
 }
 
-/** Fallback for clusters below feature level 18. If clients keep writing, the cluster keeps its revisions. */
+/**
+ * Fallback for clusters below feature level 18, which can advance their revision only while they
+ * are empty. If clients keep writing, this gives up and the revision is not advanced.
+ */
 async function advanceWhenEmpty(
   options: PrepareOptions,
   range: KeySelection,

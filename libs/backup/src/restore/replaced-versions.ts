@@ -1,7 +1,7 @@
 /**
- * A restored key that replaces a live one gets a version above both. The live keys are removed
- * before the first restored key is written, so their versions are saved in a file of the scratch
- * folder.
+ * A restored key that replaces a live one gets a version above both its backed-up version and the
+ * live key's version. The live keys are removed before the first restored key is written, so their
+ * versions are saved in a file of the scratch folder.
  *
  *   for each key of the backup, in the order of `LiveKeys`: u64 version of the live key (0: none)
  *

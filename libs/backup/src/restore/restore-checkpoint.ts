@@ -15,7 +15,10 @@ export interface RestoreCheckpoint {
   readonly state: RestoreState;
   /** True once the restore may have modified the cluster. */
   readonly isChanging?: boolean;
-  /** The revision from which the cluster continues. It is checkpointed before being sent to the cluster. */
+  /**
+   * The revision that the cluster jumps to before the keys are written. It is saved first, so that
+   * a resumed restore uses the same one.
+   */
   readonly base?: number | undefined;
   /** The range has been emptied, so it holds only keys written by this restore. */
   readonly isEmptied?: boolean;

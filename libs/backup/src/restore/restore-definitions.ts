@@ -2,9 +2,9 @@
  * Restores stored definitions, such as quotas, indexes and schemas.
  *
  * Invariants
- *   1. A full restore adds the definitions missing from the cluster, without gateways' claims. The
- *      cluster keeps its own. Kinds with a `pause` are paused before a key is removed. A partial
- *      restore changes none.
+ *   1. A full restore adds the definitions that the cluster lacks, and keeps those that it has.
+ *      Gateways' claims to run a definition are not restored. Definitions that can be paused, such
+ *      as sinks, are paused before any key is removed. A partial restore changes no definitions.
  *   2. Definitions are added after the keys, so that a namespace which was above its quota comes
  *      back whole.
  *   3. A warning lists definitions that the cluster refuses or already has with different content.
@@ -21,8 +21,9 @@ const WRITE_CONCURRENCY = 64;
 const LISTED_MAX = 20;
 
 /**
- * Predicts the outcomes for the definitions, assuming that the cluster accepts every definition
- * that it does not have yet.
+ * Predicts what the restore will report for each kind of definition, such as `restored` or `kept`.
+ * Assumes that the cluster accepts every new definition. `scratch` is the temporary store that
+ * holds the backup.
  */
 export async function planDefinitions(
   scratch: ScratchStore,
@@ -41,7 +42,10 @@ export async function planDefinitions(
   return outcomes;
 }
 
-/** Returns warnings, and the outcomes that are not as planned. Safe to repeat. */
+/**
+ * Adds the backup's definitions to the cluster. Returns warnings, and corrections to the outcomes
+ * that `planDefinitions` predicted. Safe to repeat.
+ */
 export async function copyDefinitions(
   scratch: ScratchStore,
   cluster: RestoreTarget,

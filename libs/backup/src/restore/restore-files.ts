@@ -89,9 +89,12 @@ export async function restoreFiles(options: RestoreFilesOptions): Promise<Restor
 }
 
 /**
- * A replay can stop only between commands, so it may overshoot `at`. Extra expiries are harmless,
- * because expired keys are not restored. But a write to an expired key uses two revisions, one for
- * the expiry and one for the write, and the replay cannot stop between them.
+ * Throws if the replay has applied a write after the requested revision `at`.
+ *
+ * A replay stops only between commands, and one command can use several revisions. Overshooting by
+ * expiries is harmless, because expired keys are not restored. But a write to an expired key uses
+ * one revision for the expiry and the next for the write. If `at` is that expiry, the write was
+ * applied too.
  */
 function expectNoWriteAfter(scratch: ScratchStore, at: Revision): void {
   const { revision: last } = scratch.machine;
@@ -99,7 +102,7 @@ function expectNoWriteAfter(scratch: ScratchStore, at: Revision): void {
   const all = { namespace: '', from: new Uint8Array(0), to: undefined, bytesMax: 0 };
   const { changes } = scratch.ask({ kind: 'changes', ...all, at: { revision: last, taken: 0 } });
   const record = changes[0]?.record;
-  // A revision without a change is an indexing step.
+  // A revision without a change was used by an index build, and is harmless too.
   if (record === undefined || (record.kind === 'tombstone' && record.cause === 'expire')) return;
   throw new BackupError(
     'OUT_OF_RANGE',

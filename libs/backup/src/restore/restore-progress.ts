@@ -18,10 +18,12 @@ export class RestoreProgress {
     this.#clock = clock;
   }
 
+  /** The current checkpoint, including changes that are not saved yet. */
   get note(): RestoreCheckpoint {
     return this.#checkpoint;
   }
 
+  /** Starts a phase. `of` is the total that `done` counts up to, if known. */
   begin(phase: RestorePhase, of?: number): void {
     this.update({ phase, done: 0, of });
   }

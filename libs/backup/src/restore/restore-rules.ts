@@ -17,6 +17,7 @@ import type { PresentKey, RestoreTarget } from './restore-target.ts';
 
 export interface PlannedRestore {
   readonly cluster: Pick<RestoreTarget, 'definitions' | 'entries'>;
+  /** The temporary store that holds the backup. Its keys are read at revision `at`. */
   readonly scratch: ScratchStore;
   readonly at: Revision;
   readonly range: KeySelection;
@@ -77,6 +78,10 @@ function survivesRestore({ key, record }: PresentKey, { prefix = EMPTY }: KeySel
   return record.lease !== undefined || !startsWith(key, prefix);
 }
 
+/**
+ * Returns the record that the key would have. For a chunked value only the size is real: the rest
+ * are placeholders.
+ */
 function asStored({ value, bytes, tags, contentEncoding }: LiveKey) {
   if (value instanceof Uint8Array) return { value, tags, contentEncoding };
   return { value: EMPTY, tags, contentEncoding, chunks: { upload: 0, count: 0, bytes } };

@@ -7,7 +7,10 @@ import type { RestoreProgress } from './restore-progress.ts';
 import type { RestoreTarget } from './restore-target.ts';
 import { planSettings, type Settings } from './settings-plan.ts';
 
-/** A few retries are enough, because access rules are changed by hand. */
+/**
+ * Attempts to write the access rules despite concurrent changes. Such changes are made by hand, so
+ * a few attempts are enough.
+ */
 const TRIES_MAX = 10;
 
 /** `definitions` is included in the progress report, but not applied here. Throws `BackupError`. */
@@ -44,7 +47,11 @@ export async function restoreSettings(
 
 const UNPROTECTED_WARNING = 'every client that can connect may read and write them';
 
-/** A backup does not say whether a token or a certificate protected its keys, so every open store gets a warning. */
+/**
+ * Warns if keys are restored into a store without authentication. A backup without users gets a
+ * warning too: a token or a certificate may have protected its keys, and backups do not record
+ * that.
+ */
 export function accessWarnings(
   { users }: RestoredSettings,
   { isProtected }: Pick<RestoreRequest, 'isProtected'>,

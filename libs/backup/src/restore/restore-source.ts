@@ -1,4 +1,8 @@
-/** Finds the cluster and the backups from which a restore can begin. */
+/**
+ * Finds the cluster and the backups from which a restore can begin. A cluster's backups and
+ * archived log form a history. If its log diverges, as after a rollback, a new history branches off
+ * (a fork). Each history is offered as a separate source cluster.
+ */
 import { BackupError } from '../backup-error.ts';
 import type { BackupKey } from '../objects/backup-key.ts';
 import type { BackupRecord } from '../repository/backup-record.ts';
@@ -10,7 +14,7 @@ import type { BackupTarget } from '../target/backup-target.ts';
 export interface SourceOptions {
   readonly target: BackupTarget;
   readonly keys: readonly BackupKey[];
-  /** Id of the target cluster's current history. */
+  /** Id of the current history of the cluster that is restored into. */
   readonly clusterId: string;
   /** No user has written to the cluster, so its own backups have nothing to restore. */
   readonly isNew: boolean;
@@ -75,8 +79,8 @@ export async function sourceCluster(options: SourceOptions): Promise<SourceClust
 }
 
 /**
- * A cluster's id names its first history, which does not include the writes that were archived
- * after a fork.
+ * Warns if other histories have branched from `source`. A user who passes a cluster's id gets its
+ * first history, which lacks the writes archived after a fork.
  */
 async function branchWarnings(
   { target, keys, clusterId }: SourceOptions,

@@ -37,13 +37,13 @@ export interface RestoreTarget {
    */
   remove(range: KeySelection, onRemoved: (keys: number) => void): Promise<number>;
   /**
-   * Advances the revision and the id base to at least these values. Returns false if older
-   * processes prevent it.
+   * Advances the revision to at least `to`, and the counter for new ids (such as lease ids) to at
+   * least `idBase`. Returns false if processes of an older version prevent it.
    */
   skipAhead(to: Revision, idBase: number): Promise<boolean>;
   /**
-   * Advances the revision in a cluster with older processes. Returns false if the cluster has keys
-   * without a lease.
+   * The fallback for `skipAhead` while processes of an older version run. Returns false if the
+   * cluster has any key that is not attached to a lease.
    */
   advanceRevision(to: Revision): Promise<boolean>;
   settings(): Promise<Settings>;
@@ -75,5 +75,8 @@ export interface RestoreTarget {
   read(key: LiveKey): Promise<KeptValue | undefined>;
 }
 
-/** Tolerance for expiry times, which below feature level 26 depend on the time of the write. */
+/**
+ * How far a restored expiry time may be off. Below feature level 26 a write can carry only a
+ * relative TTL, so the expiry depends on when the write is applied.
+ */
 export const EXPIRY_TOLERANCE_MS = 2_000;

@@ -40,6 +40,8 @@ const METADATA_WARNING =
 /** Rejects with `BackupError`, or with the reason of the signal. */
 export async function runRestore(options: RestoreOptions): Promise<void> {
   const { progress, scratch: scratchOptions } = options;
+  // `note` is the checkpoint. `isEmptied` means that an earlier attempt has already cleared the
+  // range.
   const { request, isEmptied, state } = progress.note;
   const isUntouched = progress.note.isChanging !== true && isEmptied !== true;
   const range = rangeOf(request);
@@ -48,7 +50,11 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
   if (isUntouched) await expectEmpty(options, range);
   const isRollback = state.source === undefined && looksLikeRollback(request);
   const source = await sourceOf(options, isRollback);
-  /** Throws SEVERAL_CLUSTERS if the backups of another cluster may have been meant. */
+  /**
+   * A rollback assumes the cluster's own backups. If they have nothing to restore, the user may
+   * have meant another cluster's. Choosing again without that assumption throws SEVERAL_CLUSTERS if
+   * there are any.
+   */
   const expectNoOtherSource = async (): Promise<void> => {
     if (isRollback) await sourceOf(options, false);
   };
@@ -74,8 +80,8 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
     progress.update({
       source: { clusterId: id, cluster, backup: backup.id, revision: at, time, ...state.source },
     });
-    // Not needed for the cluster's own history, because a cluster never reuses its own revisions
-    // and ids.
+    // The last revision and id that the backup's cluster issued, which this cluster must skip. Not
+    // needed for its own backups, because a cluster never reuses its own revisions and ids.
     const foreign =
       isEmptied === true || id === options.clusterId
         ? undefined

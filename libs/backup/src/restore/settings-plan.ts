@@ -45,7 +45,8 @@ export function planSettings(
 ): SettingsPlan {
   const [old, own] = [rulesOf(backup, 'backup'), rulesOf(cluster, 'cluster')];
   const restoresRules = isFullRestore && own.users.length === 0;
-  // The backup's role wins, because restored users must keep their permissions.
+  // If both have a role of the same name, the backup's wins, because restored users must keep their
+  // permissions.
   const ownRoles = own.roles.filter(({ name }) => !old.roles.some((role) => role.name === name));
   const oldLimits = old.limits.filter(
     ({ namespace }) => !own.limits.some((limit) => limit.namespace === namespace),

@@ -14,7 +14,10 @@ export interface RetentionRule {
   readonly monthly: number;
   /** The time zone that defines day boundaries, e.g. `Europe/Berlin`. */
   readonly timeZone: string;
-  /** A backup is removed only if it would also be removed without these clock jumps. */
+  /**
+   * A forward clock jump makes backups look older than they are. So `prune` also applies the rule
+   * with these jumps subtracted, and keeps the backups of both results.
+   */
   readonly jumps?: readonly ClockJump[];
 }
 

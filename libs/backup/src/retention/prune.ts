@@ -29,14 +29,15 @@ export interface Pruned {
  */
 const BATCH = 1_000;
 /**
- * Minimum retention, whatever the rule says. Otherwise the second backup of a day would delete the
- * first, which may have been made to undo a change.
+ * Backups younger than this are kept, whatever the rule says. Otherwise the second backup of a day
+ * would delete the first, which may have been made as a safeguard before a risky change.
  */
 const RECENT_MS = 24 * 3_600_000;
 
 /**
- * Nothing up to entry `sharedTo` is removed, because another history shares that part. Throws
- * `BackupError` if the target fails.
+ * Nothing up to the log index `sharedTo` is removed, because a line of backups that has forked from
+ * this one (another history) shares that part. -1 means that there is no fork. Throws `BackupError`
+ * if the target fails.
  */
 export async function prune(
   repository: Repository,
@@ -63,6 +64,8 @@ export function retainedBackups(
 ): ReadonlySet<BackupRecord> {
   const oldestMs = Math.min(...backups.map(({ time }) => Date.parse(time)));
   const jumps = (rule.jumps ?? []).filter(({ atMs }) => atMs > oldestMs);
+  // A forward jump of the clock makes backups look older than they are. So the rule is also applied
+  // to times with the jumps subtracted, and a backup survives if either pass keeps it.
   const withoutJumps = (timeMs: number): number =>
     jumps.reduce((left, { atMs, ms }) => (atMs < timeMs ? left - ms : left), timeMs);
   const steadyTime = ({ time }: BackupRecord): number => withoutJumps(Date.parse(time));

@@ -2,9 +2,10 @@
  * The clock that retention uses to age backups: log time (the cluster's clock), together with its
  * jumps (ADR 42).
  *
- * A jump is an advance of log time without a matching advance of the monotonic clock. A single-node
- * store has no other node's clock to check against, so its downtime between two runs of the service
- * also counts as a jump.
+ * A jump is an advance of log time without a matching advance of the monotonic clock. Retention
+ * discounts jumps, so that a wrong clock cannot expire backups. A single-node store cannot tell
+ * downtime from a clock that was set ahead while it was down, so its downtime also counts as a
+ * jump.
  *
  * Invariant: a reading includes every jump up to its `nowMs`.
  */
@@ -31,8 +32,8 @@ export interface RetentionClockOptions {
 }
 
 /**
- * The longest time between two readings. It is well below the smallest jump, so backups on both
- * sides of a jump can be told apart.
+ * The longest time between two readings. It is well below `JUMP_MS_MIN`, so the midpoint of two
+ * readings separates the backups made before a jump from those made after it.
  */
 export const RETENTION_CLOCK_MS = 5 * 60_000;
 const JUMP_MS_MIN = 15 * 60_000;
@@ -95,8 +96,9 @@ export class RetentionClock {
     try {
       const times = (await backups()).map(({ time }) => Date.parse(time));
       const newestMs = times.find((ms) => ms < startMs - JUMP_MS_MIN) ?? startMs;
-      // An earlier version, which wrote no state file, may have run for a day after its last
-      // backup.
+      // Older versions wrote no state file, so the last backup stands in for the time of shutdown.
+      // The service may have run for a day after that backup, so only a longer gap counts as a
+      // jump.
       return { nowMs: startMs - newestMs > DAY_MS ? newestMs : startMs, jumps: [] };
     } catch (error) {
       if (error instanceof BackupError) return undefined;

@@ -6,13 +6,16 @@ import { sha256OfName } from '../repository/stored-files.ts';
 export type KeptBackup = Pick<BackupRecord, 'position' | 'manifest' | 'files'>;
 
 /**
- * Returns a predicate that tells from an object's name whether it can be removed. Only files and
- * log pieces are ever removed.
+ * Returns a predicate that tells from an object's name whether it can be removed. Only snapshot
+ * files and pieces of the archived log are ever removed. `unfinished` holds the files of backups in
+ * progress.
  *
  * The log is kept from the oldest kept backup on, so that any later point can be restored. If there
- * is no backup, the whole log is kept. `sharedTo` is the last index shared with a forked history. A
- * backup that is kept only for the fork (it is not in `keptByRule`) protects the log only up to
- * `sharedTo`.
+ * is no backup, the whole log is kept.
+ *
+ * Another line of backups may have forked from this one, and shares its log up to the index
+ * `sharedTo`. Some backups are then kept only for that fork: they are in `kept`, but not in
+ * `keptByRule`. They need the log only up to `sharedTo`.
  */
 export function unneededObjects(
   kept: readonly KeptBackup[],

@@ -1,4 +1,7 @@
-/** Counts the keys of a scratch store that were live at a revision, including leased keys. */
+/**
+ * Counts the keys of a scratch store (a backup restored to a temporary folder) that were live at a
+ * revision, including leased keys.
+ */
 import type { NamespacesPosition, RangeQuery } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
 import type { KeySelection } from './live-keys.ts';

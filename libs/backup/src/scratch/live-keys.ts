@@ -1,6 +1,7 @@
 /**
- * The keys of a scratch store that were live at a revision, with all the attributes that a restore
- * preserves. They are read page by page, and large values chunk by chunk, so memory is bounded.
+ * The keys of a scratch store (a backup restored to a temporary folder) that were live at a
+ * revision, with all the attributes that a restore preserves. They are read page by page, and large
+ * values chunk by chunk, so memory is bounded.
  *
  * As in every read at a revision, only removals hide a key. So a key that had expired but was not
  * removed yet is included.
@@ -52,7 +53,7 @@ export interface LeftOut {
 
 const EMPTY = new Uint8Array(0);
 const PAGE_KEYS = 1_000;
-/** Deliberately above the query's own page size limit. */
+/** Above the size limit that range queries apply themselves, so that pages are as large as possible. */
 const PAGE_BYTES = 1024 * 1024;
 
 /** The live keys in order of namespace and key. Can be read once. */

@@ -1,7 +1,7 @@
 /**
- * Remembers which snapshot a scratch store was built from, and how far back its history reaches.
- * This is kept in `origin.json`. Without that file, the store's content is unknown, and the
- * snapshot is installed again.
+ * Remembers which snapshot a scratch store (the temporary store of a restore) was built from, and
+ * how far back its history reaches. This is kept in `origin.json`. Without that file, the store's
+ * content is unknown, and the snapshot is installed again.
  *
  * Invariant: if the file exists, the store has that snapshot, and perhaps entries after it. So the
  * file is removed before a snapshot is installed, and written afterwards.

@@ -1,7 +1,7 @@
 /**
- * Brings a scratch store to the requested point, by installing the newest backup before that point
- * and replaying the log. If that backup is damaged or incomplete, falls back to an older backup and
- * replays more of the log.
+ * Brings a scratch store (the temporary store of a restore) to the requested point, by installing
+ * the newest backup before that point and replaying the log. If that backup is damaged or
+ * incomplete, falls back to an older backup and replays more of the log.
  */
 import type { LogEntry, RestoreRequest } from '@kvstore/contract';
 import { logTimeMs, revision } from '@kvstore/std';
@@ -44,8 +44,9 @@ export async function rebuild(scratch: ScratchStore, options: RebuildOptions): P
   const { source, request } = options;
   const point = pointOf(request);
   const backups = await backupsBefore(source, request, point);
-  // Get the proven point before reading the log, because the service may prove a later point
-  // meanwhile.
+  // `proven` is how far the last health check found the log intact. A replay that ends earlier has
+  // lost entries. Read it before the replay: a later check might cover newer entries, and cause a
+  // false warning.
   const isLatest = point.kind === 'end' && request.backup === undefined;
   const proven = isLatest ? (await readHealth(source.repository.folder)).point : undefined;
   let failure: unknown;
@@ -59,8 +60,9 @@ export async function rebuild(scratch: ScratchStore, options: RebuildOptions): P
         error instanceof BackupError && BACKUP_SPECIFIC_CODES.includes(error.code);
       if (!isBackupSpecific) throw error;
       failure ??= error;
-      // OUT_OF_RANGE does not count as a bad backup: the record of an empty cluster that skipped
-      // revisions understates its revision.
+      // OUT_OF_RANGE means that the backup is intact but newer than the point, so it gets no
+      // warning. Its record showed too low a revision, which happens if the revision of an empty
+      // cluster had jumped ahead.
       if (error.code !== 'OUT_OF_RANGE') skipped.push({ backup, error });
       continue;
     }

@@ -1,6 +1,6 @@
 /**
- * Applies the archived log to a scratch store, as the storage service does (`Applier`), up to the
- * requested point.
+ * Applies the archived log to a scratch store (the temporary store of a restore), as the storage
+ * service does (`Applier`), up to the requested point.
  *
  * Invariants
  *   1. An entry is applied only at `applied + 1`, and only if it continues the chain of the backup. So
@@ -23,7 +23,10 @@ import type { ScratchStore } from './scratch-store.ts';
 
 /** Where a replay has ended. */
 export interface Replayed {
-  /** The revision to read. The last entry may also contain later revisions. */
+  /**
+   * The revision at which to read the restored keys. The store may be past it, because one entry
+   * can hold several revisions.
+   */
   readonly revision: Revision;
   /** The last entry that was applied. */
   readonly index: LogIndex;
@@ -48,7 +51,8 @@ export async function replay(
   revision ??= await applyUpTo(scratch, entries, point).catch((error: unknown) => {
     throw withLastIntactRevision(error, scratch);
   });
-  // Flush now, because copying the keys may take long and be interrupted.
+  // Flush now, so that the replay need not be repeated if the restore is interrupted during its
+  // next step, the long copy of the keys.
   await scratch.flush();
   return { revision, index: scratch.applied.index, logTime: scratch.machine.logTime };
 }

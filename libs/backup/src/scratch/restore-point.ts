@@ -28,8 +28,9 @@ export function expectNotBefore({ origin }: ScratchStore, point: RestorePoint): 
 }
 
 /**
- * An entry has brought the store from revision `before` to `wanted` or above. Throws `BackupError`
- * OUT_OF_RANGE if it skipped revisions, and `wanted` is among them.
+ * Throws `BackupError` OUT_OF_RANGE if the revision `wanted` never existed, because an earlier
+ * restore jumped over it. Such a jump also moves the oldest retained revision past `wanted`.
+ * `before` is the revision before the entry that was just applied.
  */
 export function expectNotSkipped(
   { machine }: ScratchStore,
@@ -64,8 +65,8 @@ export function pastEndError(
 }
 
 /**
- * The revision that was current at `time`, which is between the log times of the snapshot and of
- * the last applied entry. Revisions are in the order of time.
+ * Finds the revision that was current at `time`, by binary search. `time` must lie between the log
+ * times of the snapshot and of the last applied entry.
  */
 export function revisionAt(scratch: ScratchStore, time: LogTimeMs): Revision {
   const { machine, origin } = scratch;
@@ -87,8 +88,8 @@ export function revisionAt(scratch: ScratchStore, time: LogTimeMs): Revision {
 }
 
 /**
- * Returns the time of the first change at or after this revision. Indexing steps have no changes,
- * and may fill whole pages.
+ * Returns the time of the first change at or after this revision. Building an index uses revisions
+ * without changing keys, so a page of changes may be empty.
  */
 function changeTime(scratch: ScratchStore, revision: Revision): number {
   const all = { namespace: '', from: new Uint8Array(0), to: undefined, bytesMax: 0 };

@@ -53,8 +53,8 @@ function failed(message: string, remedy: string, cause: unknown): BackupError {
 }
 
 /**
- * Waits for `step`, which waits for flushes. Rejects with `DiskError` once flushes have been
- * failing for half a minute. `failure` returns the last flush error.
+ * Awaits `step`, an operation that blocks until the engine has flushed. Rejects with `DiskError`
+ * once flushes have been failing for half a minute. `failure` returns the last flush error.
  */
 export async function whileFlushing(
   step: Promise<void>,
@@ -63,8 +63,8 @@ export async function whileFlushing(
   let failingMs = 0;
   let timer: NodeJS.Timeout | undefined;
   const timedOut = new Promise<never>((_, reject) => {
-    // Uses `setInterval`, because `Timers` do not keep the process alive, and nothing else runs
-    // between attempts.
+    // A native timer keeps the process alive between flush attempts, when nothing else is pending.
+    // The `Timers` port would not.
     timer = setInterval(() => {
       const why = failure();
       failingMs = why === undefined ? 0 : failingMs + POLL_MS;

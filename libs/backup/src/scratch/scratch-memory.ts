@@ -1,4 +1,7 @@
-/** Keeps a scratch store within the memory limit of its container, which it may share with a serving node. */
+/**
+ * Keeps a scratch store (the temporary store of a restore) within the memory limit of its
+ * container, which it may share with a serving node.
+ */
 import type { LsmConfig } from '@kvstore/lsm';
 import type { EntryMonitor } from '@kvstore/replica';
 import { type StateMachine, WORK_LIMIT_MAX, workLimitFor } from '@kvstore/state-machine';
@@ -15,8 +18,8 @@ const SIZE_MAX = 32 * MIB;
 const SIZE_MIN = 2 * MIB;
 const MEMORY_DIVISOR = 128;
 /**
- * An entry that needs this multiple of the work limit would run the process out of memory. The work
- * limit itself is lower, to leave room for caches and requests.
+ * The work limit caps the bytes that applying a command may take, and leaves room for caches and
+ * requests. An entry that takes this multiple of the limit would run the process out of memory.
  */
 const FATAL_LIMIT_FACTOR = 3;
 
@@ -38,9 +41,9 @@ export function scratchSizes(memoryBytes: number): Partial<LsmConfig> {
 }
 
 /**
- * Aborts a replay at an entry that a larger machine accepted, but that would run this process out
- * of memory. A restore resumes at each start, so without this guard the node would never serve
- * again. Entries within this machine's own limit always pass.
+ * Aborts the replay of the archived log before an entry runs this process out of memory. A cluster
+ * with more memory may have written such an entry. A restore resumes at each start, so without this
+ * guard the node would crash in a loop.
  */
 export function replayGuard(
   machine: Pick<StateMachine, 'workLimit'>,
@@ -52,8 +55,11 @@ export function replayGuard(
     threshold: ownLimit < WORK_LIMIT_MAX ? FATAL_LIMIT_FACTOR * ownLimit : Infinity,
     begin(next) {
       index = next;
+      // True would request an estimate of the entry's work before it is applied.
       return false;
     },
+    // Called when an entry's work exceeds `threshold`. The entry still passes if the cluster that
+    // wrote it had a work limit no higher than this process's.
     onHeavy() {
       if ((machine.workLimit?.bytes ?? Infinity) <= ownLimit) return;
       throw new BackupError(

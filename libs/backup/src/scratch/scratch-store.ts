@@ -213,16 +213,17 @@ export class ScratchStore {
   }
 
   /**
-   * Makes the content the first state of a new cluster (`startOver` of the state machine), durably, and encrypts
-   * all of it if the storage has a key. Afterwards the store can only be closed.
+   * Turns the restored content into the durable initial state of a new cluster (see `startOver` of
+   * the state machine). If the new storage has a master key, any unencrypted files are encrypted.
+   * Afterwards the store can only be closed.
    */
   async startOver(start: NewStart): Promise<StartedOver> {
     const store = this.#store;
     await this.#guarded(() => removeOrigin(this.#disk));
     this.#content = undefined;
     const steps = startOver(store, this.#options.features, start);
-    // The revision goes into the chain, so that two restores of one backup become different
-    // histories.
+    // Each step is recorded as a synthetic log entry with this body. The new revision is random, so
+    // two restores of one backup get different chains, and cannot be mistaken for each other.
     const body = encodeUtf8(`restored at ${start.revision}`);
     try {
       let step = steps.next();
@@ -321,6 +322,7 @@ async function openIn(options: ScratchStoreOptions, lock: DirectoryLock): Promis
     clock,
     keys: KEY_RULES,
     config: { ...scratchSizes(containerMemory()), ...config },
+    // A damaged directory fails the open, instead of being moved aside.
     setsAside: false,
     ...(thread && { thread }),
     onFatal: (error) => {

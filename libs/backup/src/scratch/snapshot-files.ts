@@ -34,7 +34,11 @@ export async function receiveFiles(snapshot: Incoming, read: ReadFile): Promise<
   }
 }
 
-/** Receives a file again, because a power failure may have damaged the parts received earlier. */
+/**
+ * Handles a file that failed verification. If its download was resumed, a power failure may have
+ * damaged the earlier parts, so it is downloaded once more from the start. Otherwise, or if it
+ * fails again, the backup is damaged.
+ */
 async function receiveAgain(snapshot: Incoming, file: number, read: ReadFile): Promise<void> {
   const { sha256, received } = snapshot.files[file] as ReceivedSnapshot['files'][number];
   if (received > 0) {

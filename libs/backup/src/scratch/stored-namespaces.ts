@@ -1,7 +1,8 @@
 /**
- * Lists the namespaces of a scratch store, in order. The query for namespaces also counts their
- * keys, which would read everything twice. So the query runs in short slices, each starting after
- * the last namespace found.
+ * Lists the namespaces of a scratch store (the temporary store of a restore), in order. The
+ * `namespaces` query scans all keys to count them, which is not needed here. So each query is
+ * stopped as early as possible, and the next one skips the rest of the namespace in which it
+ * stopped.
  */
 import type { NamespacesPosition } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
@@ -15,6 +16,7 @@ export function* storedNamespaces(scratch: ScratchStore, revision: Revision): Ge
   const at = { revision, logTime: undefined };
   let resumeAt: NamespacesPosition | undefined;
   do {
+    // The callback says that time is up, which ends the page early.
     const found = scratch.ask({ kind: 'namespaces', at, resumeAt }, () => true);
     const last = found.resumeAt?.namespace;
     for (const { name } of found.namespaces) if (name !== last) yield name;

@@ -1,6 +1,7 @@
 /**
- * Finds the end of an archive: the contiguous end after a backup, from which an archiver resumes,
- * and the overall end.
+ * Finds where the archived log ends. The log is stored in files called pieces, and may have gaps.
+ * `resumePoint` finds the end of the gapless part after a backup. `lastEntryOf` finds the last
+ * entry of all.
  */
 import { logIndex, type LogPosition } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
@@ -22,12 +23,14 @@ export async function resumePoint(
   older: readonly Base[],
 ): Promise<LogPosition> {
   const reached = await repository.log.end();
+  // Start from the newest backup that the archived log has reached.
   const base = [newest, ...older].find(({ position }) => position.index <= reached);
   try {
     return await archiveEnd(repository, base ?? older.at(-1) ?? newest);
   } catch (error) {
     const code = error instanceof BackupError ? error.code : undefined;
     if (code !== 'WRONG_KEY' && code !== 'NEWER_FORMAT') throw error;
+    // This service cannot read the older log, so continue from the newest backup.
     return archiveEnd(repository, newest);
   }
 }

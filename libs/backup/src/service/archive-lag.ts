@@ -17,13 +17,16 @@ interface SeenCommit {
  */
 const SEEN_COMMITS_MAX = 1_000;
 /**
- * How long a mark may be overdue, beyond the idle period that the previous mark announced. This is
- * longer than an election takes.
+ * Missing marks count as lag after this time, which is longer than an election. An idle leader
+ * announces a pause (`restMs`), which is added.
  */
 const SILENCE_MS_MAX = 10_000;
 
 export class ArchiveLag {
-  /** The commit indexes received, in order. Only the first can already be archived. */
+  /**
+   * The commit indexes that the archive has yet to reach, oldest first, each with the time when it
+   * was first seen.
+   */
   readonly #seenCommits: SeenCommit[] = [];
   #archived = 0;
   #committed = 0;

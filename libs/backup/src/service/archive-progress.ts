@@ -18,7 +18,7 @@ interface ArchiveProgressOptions extends Pick<LogTailOptions, 'marked'> {
 export class ArchiveProgress {
   /** The last entry that is in the target. */
   end: LogIndex | undefined;
-  /** The highest `end` so far, which does not fall when the archive resumes at a gap. */
+  /** The highest `end` so far. `end` itself moves back when archiving restarts at a gap. */
   endMax = 0;
   readonly #options: ArchiveProgressOptions;
   readonly #lag: ArchiveLag;
@@ -46,8 +46,9 @@ export class ArchiveProgress {
   }
 
   /**
-   * Records the last archived entry. Returns true if the archive has advanced or caught up.
-   * Otherwise the target is only known to be readable, and may still refuse writes.
+   * Records the last archived entry. Returns true, and clears the archive's error, if the archive
+   * has advanced or caught up. A call without progress clears nothing: the position was merely read
+   * from the target, which may still refuse writes.
    */
   archived(last: LogIndex): boolean {
     this.#lag.archived(last, this.#options.clock.monotonicMs());

@@ -62,7 +62,10 @@ export class BackupCycle {
   last: BackupRecord | undefined;
   /** Verification and retention after the last backup. */
   followUp: Promise<void> = Promise.resolve();
-  /** The target was unavailable and its state is unknown, so a backup is due once the target recovers. */
+  /**
+   * Set when the backup target was found missing or invalid. It may have lost data meanwhile, so
+   * the service makes a backup once the target is back.
+   */
   wasAway = false;
   made = 0;
   sentBytes = 0;
@@ -83,7 +86,8 @@ export class BackupCycle {
     const { schedule, clock, runner } = this.#options;
     if (schedule === undefined) return undefined;
     const lastMs = this.last === undefined ? clock.wallMs() : Date.parse(this.last.time);
-    // An earlier version may have dated the last backup by a clock that was ahead.
+    // A backup dated in the future would postpone the next one, so back up now. Older versions
+    // could write such a date if their clock was ahead.
     const isMisdated = lastMs > clock.wallMs() + MISDATED_MS;
     const nextMs = isMisdated ? clock.wallMs() - OVERDUE_MS : schedule.nextAt(lastMs);
     return nextMs && Math.max(nextMs, runner.retryAtMs);
@@ -99,7 +103,7 @@ export class BackupCycle {
     return this.#queued;
   }
 
-  /** Forgets the last backup, because another history has begun. */
+  /** Forgets the last backup, because the service has switched to another history (line of backups). */
   reset(): void {
     this.last = undefined;
     this.#unverified = undefined;
@@ -107,8 +111,8 @@ export class BackupCycle {
 
   tick(): void {
     const { clock, jobs } = this.#options;
-    // No backup is due until the list has been read, because the time of the last backup is
-    // unknown.
+    // `last` is undefined until the target's backups have been listed. No backup is due before
+    // then.
     const isDue = this.last !== undefined && clock.wallMs() >= (this.nextAtMs ?? Infinity);
     // The job has already reported any error.
     if (isDue && jobs.isIdle) this.make().catch(() => undefined);
@@ -155,6 +159,7 @@ export class BackupCycle {
     await this.#options.check();
     if (health?.state.isRestorable === false) return;
     const { id, repository } = await histories.checked();
+    // Histories forked from this one share its log up to this index, so that part must be kept.
     const sharedTo = sharedEnd(await histories.readForks(), id);
     const { nowMs = clock.wallMs(), jumps = [] } = (await retentionClock?.read()) ?? {};
     const pruned = await prune(repository, { ...retention, jumps }, () => nowMs, sharedTo);

@@ -1,4 +1,7 @@
-/** The events that a backup service reports. */
+/**
+ * The events that a backup service reports. A target is the folder or bucket that stores backups. A
+ * history is one line of backups in it, with their archived log.
+ */
 import type { RestoreState } from '@kvstore/contract';
 import type { BackupError } from '../backup-error.ts';
 import type { BackupRecord } from '../repository/backup-record.ts';
@@ -38,7 +41,10 @@ export type BackupNotice =
   | { readonly kind: 'not-restorable'; readonly target: string; readonly error: BackupError }
   | { readonly kind: 'repaired'; readonly target: string }
   | { readonly kind: 'archive-resumed' | 'copy-resumed'; readonly target: string }
-  /** `toMs` is undefined if no backup follows the gap yet. */
+  /**
+   * The archived log has a gap, so the times from `fromMs` to `toMs` cannot be restored. `toMs` is
+   * undefined if no backup follows the gap yet.
+   */
   | {
       readonly kind: 'gap';
       readonly target: string;

@@ -3,6 +3,10 @@
  * In parallel it archives the log continuously, and copies the backups and the log to a second
  * target.
  *
+ * A target, or destination, is a folder or bucket. A history is one line of backups in it, with
+ * their archived log. A cluster whose data was cloned or rolled back starts a new history, called a
+ * fork.
+ *
  * `clock.wallMs` returns log time (the cluster's clock).
  */
 import { crash, type LogIndex, type Timer, type Timers } from '@kvstore/std';
@@ -52,7 +56,7 @@ const SURVEY_TIMEOUT_MS = 1_500;
 /** Timeout for stopping the service. It leaves the rest of the process time to stop. */
 const STOP_MS = 3_000;
 const STOP_COPY_MS = 1_000;
-/** Interval between scans for histories that copies of the cluster have begun. */
+/** Interval between scans for histories that clones of the cluster have begun. */
 const FORK_SCAN_MS = 30_000;
 
 export class BackupService {
@@ -82,7 +86,8 @@ export class BackupService {
     this.#jobs = options.jobs;
     this.#runner = new JobRunner({
       ...options,
-      // If there is no backup yet, the archive requests the retry, regardless of the schedule.
+      // A failed first backup is retried as early as possible, whatever the schedule: the archive
+      // needs it as a base, and requests it again.
       nextTryAtMs: (earliestMs) => (this.#cycle.last ? this.#cycle.nextAtMs : earliestMs),
     });
     this.#progress = new ArchiveProgress({
@@ -131,6 +136,7 @@ export class BackupService {
         const isTargetError = error instanceof BackupError;
         // Record the outage here, because no health check runs until the backups have been listed.
         if (isTargetError && this.#cycle.last === undefined) this.#health?.fail(error);
+        // `wasAway` requests a fresh backup once the target is back: see `#onArchived`.
         if (isTargetError && error.code === 'TARGET_INVALID') this.#cycle.wasAway = true;
         options.onNotice({ kind: 'archive-failed', error, againInMs });
       },
@@ -263,7 +269,10 @@ export class BackupService {
     return this.#cycle.make();
   }
 
-  /** Throws `BackupError`. */
+  /**
+   * Restores the backup as a trial, compares it with the cluster, and records the result in the
+   * destination's health. Throws `BackupError`.
+   */
   verify(id: string): Promise<Comparison> {
     return this.#runner.run('verification', async () => {
       const { repository } = await this.#histories.checked();
@@ -317,6 +326,7 @@ export class BackupService {
     await health.check(repository, { ...options, archived: this.#progress.endMax });
     if (health.state.fault === undefined) return;
     this.#repairer?.run().catch(this.#options.onFatal);
+    // Refresh the cached list, from which `#newestIntact` picks an undamaged backup.
     await this.#list.whole();
   }
 

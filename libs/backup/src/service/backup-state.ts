@@ -8,9 +8,15 @@ import type { BackupRecord } from '../repository/backup-record.ts';
 import type { Job } from './jobs.ts';
 
 export interface BackupState {
-  /** Id of the history that the service writes to. Undefined until one is chosen. */
+  /**
+   * Id of the history (a line of backups with their archived log) that the service writes to.
+   * Undefined until one is chosen.
+   */
   readonly history: string | undefined;
-  /** Log time of the latest fork of the history, here or in a copy of the cluster. */
+  /**
+   * Log time at which a new history last branched off, whether this service or a clone of the
+   * cluster started it.
+   */
   readonly forkedAtMs: number | undefined;
   readonly running: Job | undefined;
   /** Log time of the next backup. Undefined if there is no schedule. */
@@ -30,7 +36,7 @@ export interface BackupState {
   readonly error: BackupError | undefined;
   /** Undefined if verification is off. */
   readonly health: HealthState | undefined;
-  /** Undefined if the target was not read yet, or cannot be read. */
+  /** The time ranges that can be restored. Undefined if the target was not read yet, or cannot be read. */
   readonly ranges: readonly RestoreRange[] | undefined;
   /** True while `verifyAll` is running. */
   readonly isVerifyingAll: boolean;

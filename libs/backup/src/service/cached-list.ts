@@ -4,7 +4,10 @@ import { BackupError } from '../backup-error.ts';
 import type { BackupList } from '../repository/backup-records.ts';
 import { withTimeout } from './with-timeout.ts';
 
-/** Shorter than the timeout of requests. */
+/**
+ * Shorter than the timeout of a request to the backup service, so that the requester still gets an
+ * answer.
+ */
 const LIST_TIMEOUT_MS = 2_500;
 
 export class CachedList {

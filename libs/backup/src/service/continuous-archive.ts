@@ -1,9 +1,11 @@
 /**
- * Keeps the archive of the log up to date. After every failure it resumes where the archive ends,
- * even if a backup was made meanwhile. Only entries that the cluster no longer has are skipped:
- * archiving then resumes from the next backup, requesting one if needed. The cluster retains
- * entries until they are archived, because this class keeps a hold on the log. Each round continues
- * the history that `Histories` has chosen.
+ * Keeps the archive of the log up to date. A hold asks the cluster to retain entries until they are
+ * archived.
+ *
+ * Archiving runs in rounds, each until a failure or a `restart`. A round continues the history (a
+ * line of backups and their log) that `Histories` has chosen. It starts where the archive ends,
+ * even if a newer backup exists. If the cluster no longer has the next entry, the round starts from
+ * a backup after that entry, which is made if needed.
  */
 import { backoffMs, type LogIndex, logIndex, type Timer, type Timers } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
@@ -32,8 +34,8 @@ interface Monitor {
 
 const CHECK_MS = 5_000;
 /**
- * Delay before holding the log while the archive's position is still unknown. Such a hold makes
- * members on earlier releases log a spurious gap.
+ * If the archive's end is still unknown after this time, the log is held without a position. That
+ * is not done at once, because it makes members of earlier releases log a spurious gap.
  */
 const SLOW_START_MS = 20_000;
 
@@ -139,7 +141,8 @@ export class ContinuousArchive {
       const { index } = tail.position;
       await history.claim.check();
       this.#failures = 0;
-      // Detect a rollback of the cluster: a service in its own process keeps running through one.
+      // A commit index below the entries already read means that the cluster was rolled back while
+      // this service kept running. The history must then be chosen again.
       if ((marked()?.commitIndex ?? index) >= index) return;
       histories.forget(history);
       tail.stop();

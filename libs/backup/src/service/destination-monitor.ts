@@ -1,4 +1,8 @@
-/** The regular background work for one destination, apart from its health checks. */
+/**
+ * The regular background work for one backup destination: reports when it hangs, records its newest
+ * backup in the cluster (`guard`), and scans it for restorable time ranges (`survey`). Health
+ * checks are done elsewhere.
+ */
 import type { RestoreRange } from '@kvstore/contract';
 import { crash } from '@kvstore/std';
 import { DestinationGuard, type GuardOptions } from '../identity/destination-guard.ts';
@@ -22,7 +26,7 @@ export class DestinationMonitor {
   readonly target: BackupTarget;
   readonly guard: DestinationGuard | undefined;
   readonly survey: RangeSurvey;
-  /** Gaps that have appeared since the start of the service. */
+  /** The number of gaps that have appeared in the archived log since the service started. */
   newGaps = 0;
   readonly #onNotice: MonitorOptions['onNotice'];
   #wasStalled = false;

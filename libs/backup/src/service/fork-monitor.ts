@@ -1,6 +1,6 @@
 /**
- * Reports forks: backup histories that a copy of the cluster has started in the same target. Each
- * fork is reported once.
+ * Reports forks, each once. A fork is a separate line of backups (a history) that a clone of this
+ * cluster has started in the same backup target.
  */
 import { ignoreBackupError } from '../backup-error.ts';
 import type { BackupNotice } from './backup-notice.ts';

@@ -6,9 +6,9 @@
  * one cluster can have several histories in a target, each in a folder of its own. The first has
  * the id of the cluster.
  *
- * Invariant: a history is continued only if its last entry is in the cluster's log. If the log is
- * truncated past that entry, the history is continued only if no other service has claimed it since
- * this data directory did.
+ * Invariant: a history is continued only if its last entry is in the cluster's log. That cannot be
+ * checked once the cluster has compacted the entry away. The history is then continued only if no
+ * other service holds its claim.
  */
 import { randomUUID } from 'node:crypto';
 import * as z from 'zod';
@@ -54,7 +54,10 @@ export interface History {
 interface Candidate {
   readonly id: string;
   readonly writer: Writer | undefined;
-  /** Undefined if the history is empty. */
+  /**
+   * The history's last entry, and whether it is from this cluster's log. Undefined if the history
+   * is empty.
+   */
   readonly end: { readonly index: number; readonly ancestry: Ancestry } | undefined;
 }
 
@@ -178,8 +181,11 @@ export class Histories {
       })
       .sort((a, b) => (b.end?.index ?? 0) - (a.end?.index ?? 0));
     if (furthest !== undefined) return furthest;
-    // Why: two services that take an empty history from each other would never finish a backup.
+    // After losing a claim to another service, start a new history. Otherwise the two would keep
+    // taking an empty history from each other, and never finish a backup.
     if (this.#lost?.code === 'SECOND_WRITER') return undefined;
+    // Reuse an empty history that this data directory has begun. Failing that, use the first
+    // history if all are empty.
     const begun = candidates.find(({ id, writer, end }) => id === saved?.history && writer && !end);
     return begun ?? (candidates.some(({ end }) => end) ? undefined : candidates[0]);
   }

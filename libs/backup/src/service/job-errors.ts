@@ -26,8 +26,9 @@ export class JobErrors {
   }
 
   /**
-   * Clears the job's error, and any TARGET_UNREACHABLE error of other jobs. The archive's error is
-   * cleared only when the archive itself succeeds.
+   * Clears the job's error. The success shows that the backup target is reachable, so
+   * TARGET_UNREACHABLE errors of other jobs are cleared too. The log archive is the exception: only
+   * its own success clears its error.
    */
   succeeded(work: Work): void {
     this.#errors.delete(work);

@@ -54,9 +54,12 @@ export interface RestoreServiceOptions {
 
 /** A restore interrupted for longer than this is not resumed, because the cluster may be in use again. */
 const RESUME_MS_MAX = 24 * 3_600_000;
-/** How long the ticket of a restore is valid after the restore has ended. */
+/**
+ * A ticket lets a caller without credentials check a restore's progress. It stays valid this long
+ * after the restore has ended.
+ */
 const TICKET_MS = 10 * 60_000;
-/** How long a request waits to see whether the restore is refused. */
+/** How long `restore` waits before it returns, so that an early refusal reaches its caller as an error. */
 const REFUSAL_MS = 2_000;
 const REFUSAL_POLL_MS = 20;
 /** Timeout for stopping: the target may hang, and the rest of the process also needs time to stop. */
@@ -66,6 +69,7 @@ const READ_ONLY_PHASES: readonly RestorePhase[] = ['waiting', 'choosing', 'readi
 export class RestoreService {
   readonly #options: RestoreServiceOptions;
   readonly #stopping = new AbortController();
+  /** The running or last restore. `note` is its current checkpoint. */
   #progress: RestoreProgress | undefined;
   /** The restore that was interrupted when the previous process exited. */
   #resumed: RestoreProgress | undefined;
@@ -242,8 +246,8 @@ const WAITING = {
 } as const;
 
 /**
- * A restore does not resume after a takeover, because the other node may have restored the cluster,
- * which may be in use again.
+ * The error for an interrupted restore if another node has run the backup service since. Resuming
+ * is unsafe: that node may have restored the cluster, and clients may be using it again.
  */
 function superseded(): BackupError {
   return new BackupError(

@@ -1,10 +1,13 @@
 /**
  * Runs `backup verify`, and decides what the service reports about the health of its destinations.
  *
- * Invariant: a destination is reported as restorable only if its stored objects are verified, it
- * responds, it accepts log pieces, and the verified log covers everything that was committed when
- * the last verification was requested. Retention requires only the first condition, so that a full
- * destination can still be pruned.
+ * Invariant: a destination is reported as restorable only if all of these hold:
+ *   1. Its stored objects are verified.
+ *   2. It responds, and accepts writes to the archived log.
+ *   3. Its verified log has everything committed before the last verification was requested.
+ *
+ * Retention requires only the first, so that a destination that is out of space can still be
+ * pruned.
  */
 import { backoffMs, type Clock, type Timers } from '@kvstore/std';
 import { BackupError, ignoreBackupError } from '../backup-error.ts';
@@ -47,7 +50,10 @@ export class Verifier {
   #running: Promise<void> | undefined;
   #isRequested = false;
   #isStopped = false;
-  /** The commit index at the time when the last completed verification was requested. */
+  /**
+   * The log index that destinations must be verified up to: the commit index when the last
+   * completed verification was requested.
+   */
   #goal = 0;
   /** The error that prevented a trial restore of the newest backup, or left `#goal` unknown. */
   #blockingError: BackupError | undefined;
@@ -78,8 +84,9 @@ export class Verifier {
   }
 
   /**
-   * Records the result of a trial restore of the newest backup. Damaged objects are tracked by the
-   * health record instead.
+   * Records the result of a trial restore of the newest backup. An error that kept the trial from
+   * running schedules a retry. A damaged object (`isFault`) does not, because the destination's
+   * health record tracks it.
    */
   tried(error?: BackupError): void {
     if (error === undefined || isFault(error)) {
@@ -97,7 +104,7 @@ export class Verifier {
     if (this.#blockingError !== undefined) this.#retryAtMs = -Infinity;
   }
 
-  /** Another history has begun, whose log may be shorter. */
+  /** Called when the service switches to another line of backups, whose log may end before `#goal`. */
   forgetGoal(): void {
     this.#goal = 0;
   }
@@ -135,8 +142,8 @@ export class Verifier {
 
   async #verify(): Promise<void> {
     const { target, copy, copier, prove } = this.#options;
-    // Push back the next retry now, so that a run that fails before its trial restore is not
-    // repeated immediately.
+    // Recording the previous error again postpones the next retry. Otherwise a run that fails
+    // before its trial restore would be repeated immediately.
     this.tried(this.#blockingError);
     const goal = await this.#commitIndex();
     await this.#untilArchived(goal ?? 0);

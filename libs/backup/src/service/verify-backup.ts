@@ -30,6 +30,8 @@ export async function verifyBackup(
     );
   }
   const time = new Date(clock.wallMs()).toISOString();
+  // `isFilesOnly` means that the backup was read in full, but its keys were not compared with the
+  // cluster.
   const how = compared.isFilesOnly ? 'read' : 'restored';
   await repository.backups.recordVerified(backup.id, { time, how });
   return compared;

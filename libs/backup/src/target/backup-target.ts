@@ -16,7 +16,7 @@ export interface FolderFacts {
 export interface BackupTarget {
   /** For messages: the folder, or `s3://bucket/prefix`. */
   readonly name: string;
-  /** Set while a call is overdue. Only a `MonitoredTarget` has it. */
+  /** The error to report while a call to the target hangs. Only a `MonitoredTarget` sets it. */
   readonly stall?: BackupError | undefined;
   /**
    * Creates or replaces an object atomically. `path` has segments of letters, digits, `.`, `-` and

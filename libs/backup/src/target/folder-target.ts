@@ -119,7 +119,10 @@ export class FolderTarget implements BackupTarget {
 
   async close(): Promise<void> {}
 
-  /** `directory` is empty or ends with a slash. */
+  /**
+   * Recursively lists the entries of `directory` whose names begin with `start`. `directory` is
+   * empty or ends with a slash.
+   */
   async *#list(directory: string, start: string, after: string): AsyncGenerator<StoredObject> {
     const absolute = join(this.#root, directory);
     const entries = await this.#try('list', () => readdir(absolute, { withFileTypes: true }));
@@ -221,8 +224,8 @@ export class FolderTarget implements BackupTarget {
     try {
       await this.#try('close a file of', () => file.close());
     } catch (error) {
-      // The queued close is skipped while another call hangs, so close directly. Node must not
-      // garbage-collect an open file.
+      // `FileCalls` runs nothing while another call hangs, so the file may still be open. Close it
+      // directly, because Node must not garbage-collect an open file.
       file.close().catch(() => undefined);
       throw error;
     }

@@ -1,8 +1,9 @@
 /**
  * Decides when to scan a target for uploads left by killed processes, and which of them to remove.
  *
- * Invariant: an upload is removed only if it has looked abandoned twice, an hour apart by the monotonic
- * clock. A wall clock that jumps makes a running upload look abandoned, too.
+ * Invariant: an upload is removed only if it has looked abandoned twice, an hour apart by the
+ * monotonic clock. Once is not enough, because a jump of the wall clock can make a running upload
+ * look a day old.
  */
 
 export const ABANDONED_AFTER_MS = 86_400_000;

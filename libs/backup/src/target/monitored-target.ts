@@ -15,8 +15,8 @@ interface Call {
 
 const STALL_MS = 30_000;
 /**
- * An upload gets more time for the bytes that the target may have buffered, at the rate of a slow
- * connection.
+ * The speed of a slow connection. The target may still be sending bytes that it has buffered, so an
+ * upload's deadline is extended by the time they take at this speed.
  */
 const BYTES_PER_MS_MIN = 128;
 const BUFFERED_BYTES_MAX = 32 * 1024 * 1024;

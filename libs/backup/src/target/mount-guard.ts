@@ -33,8 +33,9 @@ export class MountGuard {
   }
 
   /**
-   * Call when the folder is missing. A mount point would still exist, so a directory that appears
-   * here later was created on purpose.
+   * Called when the folder is missing. Unmounting would have left the mount point, so the folder
+   * was deleted. A directory that appears here later was created on purpose, and does not count as
+   * a replacement.
    */
   missed(): void {
     this.#inUse = undefined;
@@ -46,6 +47,7 @@ export class MountGuard {
     const { notePath, clusterId } = this.#options;
     const saved = await readStateFile(notePath, stateSchema);
     const wasMounted = saved?.folder === this.#root && saved.isMounted;
+    // A mounted directory is on a different device than its parent.
     const isMounted = (await stat(dirname(await realpath(this.#root)))).dev !== found.dev;
     const isSuspect = !isMounted && (wasMounted || this.#inUse !== undefined);
     if (isSuspect && !(await readdir(this.#root)).some(isClusterId)) {

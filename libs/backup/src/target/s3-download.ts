@@ -22,7 +22,7 @@ export async function* download(
   let at = offset;
   let IfMatch: string | undefined;
   let failure: unknown;
-  // Progress resets the count. The loop still ends, because the object is finite.
+  // Any received bytes reset `failures`. The loop still ends, because the object is finite.
   for (let failures = 0; failures < attempts; failures++) {
     if (failures > 0) await pause(backoffMs(RETRY, failures - 1));
     let response: GetObjectCommandOutput;

@@ -107,8 +107,8 @@ const DIAGNOSES: ReadonlyMap<string, Diagnosis> = new Map([
   ['RequestTimeTooSkewed', CLOCK],
   ['PreconditionFailed', REPLACED],
   ['InvalidObjectState', ARCHIVED],
-  // The request was damaged or delayed in transit. The last two codes occur when a request is
-  // repeated after a lost response.
+  // The request was damaged or delayed in transit. OperationAborted and NoSuchUpload occur when a
+  // request is repeated after a lost response.
   ['RequestTimeout', UNREACHABLE],
   ['IncompleteBody', UNREACHABLE],
   ['BadDigest', UNREACHABLE],
@@ -174,7 +174,8 @@ function hasS3Code(error: unknown): boolean {
 /** Describes the error in one line, because a proxy's message may be a whole page. */
 function detailOf(error: unknown): string {
   const status = s3Status(error);
-  // For a response that it cannot parse, the SDK has only its own message.
+  // Without an S3 error code, the message only says that the SDK could not parse the response. The
+  // status is more useful.
   if (status !== undefined && !hasS3Code(error)) return `HTTP ${status}`;
   const { name, message } = error as Partial<Record<'name' | 'message', unknown>>;
   const words = [name, message].filter((text) => typeof text === 'string' && text !== '');

@@ -90,8 +90,8 @@ class S3Target implements BackupTarget {
     try {
       etag = (await upload.done()).ETag;
     } catch (error) {
-      // Check where the error came from, because a failed upload also surfaces as an error in the
-      // source.
+      // An error from reading `parts` is rethrown unchanged. Compare by identity, because a failed
+      // upload aborts the source, and so sets `sourceFailure` too.
       throw error === sourceFailure ? error : s3Error(error, this.name);
     }
     if (etag === undefined) throw notS3Error(this.name);
