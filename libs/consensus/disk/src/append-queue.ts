@@ -9,6 +9,10 @@ import type { LogIndex } from '@kvstore/std';
 import type { Entry } from '@kvstore/raft';
 import { recordBytes } from './log-record.ts';
 
+/**
+ * One call of `add`. `acknowledged` is the highest index that the replica had acknowledged by then,
+ * and is stored with each record.
+ */
 interface Append {
   readonly entries: readonly Entry[];
   readonly acknowledged: LogIndex;

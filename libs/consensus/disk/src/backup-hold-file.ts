@@ -12,7 +12,10 @@ const nameOf = (isHeld: boolean): string => (isHeld ? 'backup-hold' : 'no-backup
 export async function openBackupHold(disk: Disk, directory: string): Promise<BackupHoldStore> {
   const pathOf = (isHeld: boolean): string => `${directory}/${nameOf(isHeld)}`;
   const wasHeld = await read();
-  /** The stored state. Becomes undefined after a failure, which may have changed the file. */
+  /**
+   * The flag as it is on disk. Undefined if there is no file, or if a failed save has left the flag
+   * unknown.
+   */
   let stored = wasHeld;
   let isSaving = false;
 

@@ -1,8 +1,8 @@
 /**
  * Handles damage that is found while a log is opened. `onDamage` decides once whether the log may
- * continue without the lost entries. It is asked before anything is written, so that its decision
- * is durable first. The same applies to `onTornTail`, which handles a tail that may or may not be
- * damage.
+ * continue without the lost entries. `onTornTail` is told of an unreadable end of the log, which
+ * may be an interrupted write or damage. Both run before the log is modified, so that they can
+ * durably record the loss first.
  */
 import { LogError } from '@kvstore/sequencer';
 import type { LogIndex } from '@kvstore/std';
@@ -15,8 +15,9 @@ export interface DamageHandlers {
    */
   readonly onDamage?: (error: LogError) => Promise<void>;
   /**
-   * Called before a torn tail is truncated, with the highest index that it can hold. The tail may
-   * be an acknowledged write that was damaged before anything recorded it as durable.
+   * Called before an unreadable end of the log is truncated, with the highest index that it could
+   * hold. The tail may be a write that never completed. It may also be an acknowledged write that
+   * was damaged later, and the two cannot be told apart.
    */
   readonly onTornTail?: (lastIndex: LogIndex) => Promise<void>;
 }

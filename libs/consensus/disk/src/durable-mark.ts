@@ -1,8 +1,8 @@
 /**
  * The durable mark is the sequence number of a log record that is known to be durable. It is stored
- * in a file of its own with two slots (`slot-file.ts`). If no later record proves that the end of
- * the log was durable, this mark does. It distinguishes damage from a torn write (`DESIGN.md`,
- * "Crash points").
+ * in a file of its own with two slots (`slot-file.ts`). Recovery uses it to judge an unreadable
+ * record at the end of the log: up to the mark it is damage, and beyond the mark it may be a torn
+ * write (`DESIGN.md`, "Crash points").
  *
  * Invariants
  *   1. The mark may lag behind the log. It is never ahead of it.

@@ -1,13 +1,14 @@
 /**
- * The durable note is the sequence number of the last durable log record, in a file that is not
- * synced. It is more up to date than its synced counterpart, the durable mark (`durable-mark.ts`).
+ * The durable note is a file with the sequence number of the last durable log record. Recovery uses
+ * it to tell damage from a torn write: an unreadable record at or below that number was damaged.
  *
- * A killed process leaves the note in the page cache, so damage to the last groups (records synced
- * together) is detected, except for groups from the last 20 ms. After a power cut the note may be
- * missing, old or torn; recovery then relies on the mark.
+ * The note is not synced, so it can be written more often than its synced counterpart, the durable
+ * mark (`durable-mark.ts`). It survives a killed process in the page cache. After a power cut it
+ * may be missing, old or torn; recovery then relies on the mark.
  *
  * A note is written after the sync of its record, so it is never ahead of the log. It is written at
- * most every 20 ms, because a note costs half as much as writing and syncing a group.
+ * most every 20 ms, because it costs half as much as a synced write to the log. Records from the
+ * last 20 ms may therefore not be covered.
  *
  *   u64 sequence · u32 CRC-32C of it
  */

@@ -3,8 +3,8 @@
  * the terms, and the last position.
  *
  * Invariants
- *   1. The indexes of the places increase strictly. From each place on, records follow each other
- *      in the file, index by index, up to the next place.
+ *   1. Places are sorted by strictly increasing log index. The records from one place up to the
+ *      next are contiguous in one file, and have consecutive indexes.
  *   2. An entry at or below the last index replaces the old entry there, and cuts off everything
  *      after it.
  *   3. Entries at or below the base are not found. No place is in a segment that was deleted.
@@ -34,7 +34,10 @@ export class EntryIndex {
   readonly #spacingBytes: number;
   readonly #spans: TermSpans;
   #places: Place[] = [];
-  /** Configuration entries are few: one or two for each change of members. */
+  /**
+   * The configuration entries are kept in memory whole, because there are only one or two for each
+   * change of members.
+   */
   #configurations: Entry[] = [];
   #base: LogPosition;
   #last: LogPosition;
@@ -68,7 +71,10 @@ export class EntryIndex {
     return this.#configurations;
   }
 
-  /** The number of truncations so far. A read restarts if this changes while it runs. */
+  /**
+   * Counts how often entries were removed, at either end of the log. A read restarts if this
+   * changes while it runs.
+   */
   get cuts(): number {
     return this.#cuts;
   }

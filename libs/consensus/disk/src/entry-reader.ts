@@ -14,9 +14,9 @@ const CHUNK_BYTES_MIN = 72 << 10;
 const CHUNK_BYTES_MAX = 1 << 20;
 
 /**
- * Reads entries `from` to `to`, in order: at least one, then as many as `maxBytes` of further
- * bodies allow. If the index is truncated meanwhile (`EntryIndex.cuts`), the result must not be
- * used. The bodies belong to the caller.
+ * Reads entries `from` to `to`, in order. The first entry is always returned, and `maxBytes` limits
+ * the total body size of the others. `index.cuts` counts truncations of the log: if it changes
+ * during the read, the caller must discard the result. The bodies belong to the caller.
  */
 export async function readEntries(
   disk: Disk,
@@ -62,7 +62,10 @@ export class EntryCollector {
   }
 }
 
-/** Reads consecutive records of one file, at most up to index `to`. */
+/**
+ * Reads consecutive records of one file, at most up to index `to`. The index is sparse, so the run
+ * may start before the first wanted entry. Those earlier records are skipped.
+ */
 async function readRun(
   disk: Disk,
   { place, until, bytesMax }: Run,

@@ -109,10 +109,18 @@ export class HardStateFile implements HardStateStore {
     return this.#recovered.state;
   }
 
+  /**
+   * The term entered when log entries were last lost, or 0. The replica does not campaign until its
+   * log has an entry of this term or a later one.
+   */
   get repairTerm(): Term {
     return this.#recovered.repairTerm;
   }
 
+  /**
+   * Called before a damaged or rolled-back log is repaired. Enters the first term above both the
+   * current term and `above`, and stores it as `repairTerm`.
+   */
   async beginRepair(above = this.#state.term): Promise<void> {
     assert(this.#state === this.#recovered.state, 'a repair begins before anything is saved');
     const repairTerm = term(Math.max(this.#state.term, above) + 1);
@@ -128,6 +136,10 @@ export class HardStateFile implements HardStateStore {
     return this.#recovered.tornTail;
   }
 
+  /**
+   * Called before an unreadable end of the log is truncated. Records that it may have reached
+   * `index` in the current term, and enters the next term.
+   */
   async recordTornTail(index: LogIndex): Promise<void> {
     assert(this.#state === this.#recovered.state, 'a tail is cut before anything is saved');
     const tornTail = { index, term: this.#state.term };
@@ -204,13 +216,16 @@ export interface Stored {
   readonly tornTail?: LogEnd;
 }
 
-/** u64 term · u8+vote (empty: none) · u64 repair term. */
+/** u64 term · u8 length · vote (empty: none) · u64 repair term. */
 export function encodeStored({ state, repairTerm }: Stored): Uint8Array {
   const vote = encodeUtf8(state.vote ?? '');
   return new ByteWriter(64).u64(state.term).bytes8(vote).u64(repairTerm).finish();
 }
 
-/** The extension of the slot: u64 index · u64 term, or empty. */
+/**
+ * The torn tail goes into the slot's extension, an optional field after the payload: u64 index ·
+ * u64 term, or empty.
+ */
 function encodeTornTail(end: LogEnd | undefined): Uint8Array {
   const writer = new ByteWriter(16);
   return (end === undefined ? writer : writer.u64(end.index).u64(end.term)).finish();

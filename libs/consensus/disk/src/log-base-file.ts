@@ -11,7 +11,8 @@
  *      was read from: the data may have been only in the page cache.
  *
  * Payload: u64 first sequence · the base (`encodeLogBase`). Empty for a log that was never cut.
- * If the base's chain hash is encrypted, a seal follows (`log-cipher.ts`).
+ * If the base's chain hash is encrypted, a seal (the wrapped data key and the encrypted hash)
+ * follows (`log-cipher.ts`).
  */
 import type { DataKey } from '@kvstore/encryption';
 import { assert, ByteReader, ByteWriter, LOG_START } from '@kvstore/std';
@@ -36,7 +37,10 @@ export interface StoredBase {
    * interrupted.
    */
   readonly firstSequence: number;
-  /** Set if the chain of the base is encrypted. That chain is then stored only here. */
+  /**
+   * Set if the log is encrypted. On disk, the base's chain hash is then stored only in the seal,
+   * and the plain field holds `NO_CHAIN`.
+   */
   readonly seal?: Seal | undefined;
 }
 

@@ -3,14 +3,15 @@
  * log) are encrypted, because an unkeyed hash would let an attacker confirm a guessed body. The
  * plain chain fields are then zero.
  *
- *   seal of a file:  u16+wrapped data key · salt (16) · encrypted chain of the file (8) · tag (16)
+ *   seal of a file:  u16 length · wrapped data key · salt (16) · encrypted starting chain (8) · tag (16)
  *   body of a record: nonce (12) · encrypted body and chain · tag (16)
  *
  * The tag of a record also covers its sequence, index, term and kind. All checksums are computed over
  * the encrypted bytes, so damage and a wrong key are never confused.
  *
- * Sequences cannot serve as nonces, because a truncated tail is followed by other records with the
- * same sequences. A nonce is 8 random bytes, drawn when the file is opened, and a counter from 1.
+ * A record's sequence number cannot serve as its nonce, because those numbers are reused after a
+ * torn tail is truncated. A nonce is 8 random bytes, drawn when the file is opened, and a counter
+ * from 1.
  */
 import { randomBytes } from 'node:crypto';
 import {
@@ -38,13 +39,14 @@ export const NO_CHAIN = chain(0);
 /** The bytes that encryption adds to the body of a record. */
 export const CIPHER_OVERHEAD_BYTES = NONCE_BYTES + CHAIN_BYTES + TAG_BYTES;
 
+/** The encryption metadata that is stored once per file. */
 export interface Seal {
   readonly key: WrappedKey;
   readonly salt: Uint8Array;
   readonly encryptedChain: Uint8Array;
 }
 
-/** The result of `openKeys`. */
+/** The unwrapped data keys, by key id. */
 export type OpenedKeys = ReadonlyMap<string, DataKey>;
 
 export class LogCipher {

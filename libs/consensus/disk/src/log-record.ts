@@ -15,9 +15,9 @@
  * In an encrypted segment the chain is zero, and the body has the format described in
  * `log-cipher.ts`.
  *
- * The seed ties a record to its segment: a stale block, or one of another file, fails its checksum.
- * The seed depends on the whole log before the segment, so a client cannot write a body that passes
- * for a record.
+ * The fingerprint is the checksum of the segment's header. As the seed, it ties a record to its
+ * segment: a stale block, or one of another file, fails its checksum. The seed depends on the whole
+ * log before the segment, so a client cannot write a body that passes for a record.
  *
  * The header has its own checksum. So a length is checked before it is used, and testing whether a
  * record begins at some offset costs 64 bytes.

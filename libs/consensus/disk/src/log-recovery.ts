@@ -107,7 +107,10 @@ class LogRecovery {
   readonly #index: EntryIndex;
   #nextSequence: number;
   #acknowledged = 0;
-  /** The newest `synced` in this segment, and the offset of the first record that has it. */
+  /**
+   * `#synced` is the `synced` field of the last accepted record. Records written together (a group)
+   * share that value, so `#groupOffset`, where it last changed, is the start of the last group.
+   */
   #synced = 0;
   #groupOffset = 0;
   #offset = 0;
@@ -158,9 +161,9 @@ class LogRecovery {
   }
 
   /**
-   * Removes the later segments, then everything after the last good record of its own segment. A
-   * crash meanwhile leaves damage, or a log that ends below its mark. The next open recognises
-   * both.
+   * Removes the segments after the damage, then zeroes everything after the last good record. A
+   * crash meanwhile leaves either the damage or a log that ends before its saved durable sequence.
+   * The next open detects both.
    */
   async cutOffDamage(names: readonly string[]): Promise<void> {
     for (const name of names.slice(this.#segments.length).toReversed()) {
@@ -285,6 +288,10 @@ class LogRecovery {
     return { index: entry.index, term: entry.term, chain: entry.chain };
   }
 
+  /**
+   * Examines the bytes after the last good record of the last segment. Throws if anything proves
+   * that a durable record is lost. Otherwise zeroes them as a torn write.
+   */
   async #finishTail(
     segment: LogSegment,
     file: DiskFile,
@@ -323,6 +330,10 @@ class LogRecovery {
     await this.#disk.syncDirectory(this.#directory);
   }
 
+  /**
+   * Rewrites the last records, which may be only in the page cache, unless they are known to be
+   * durable.
+   */
   async #rewriteLastGroup(file: DiskFile): Promise<void> {
     if (this.#markSequence >= this.#nextSequence - 1) return;
     for (let at = this.#groupOffset; at < this.#offset; at += REWRITE_CHUNK_BYTES) {

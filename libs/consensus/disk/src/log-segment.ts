@@ -74,12 +74,12 @@ export async function beginSegment(
 }
 
 /**
- * The newest segment before which the log can be compacted. Undefined if there is none. Three conditions
- * hold for it:
- *   - When it was begun, the log ended at or below `limit`.
- *   - It and the later segments have at least `keptBytes`. `activeBytes` is the used part of the
- *     last one.
- *   - Neither it nor a later segment replaces an entry from before it.
+ * Returns the newest segment such that all segments before it can be deleted, or undefined. The
+ * segment must meet three conditions:
+ *   - The entries before it end at or below the index `limit`.
+ *   - It and the later segments total at least `keptBytes`. Of the last segment only the used part,
+ *     `activeBytes`, counts.
+ *   - Neither it nor a later segment overwrites (after a Raft conflict) an entry from before it.
  */
 export function firstToKeep(
   segments: readonly LogSegment[],
@@ -100,8 +100,9 @@ export function firstToKeep(
 }
 
 /**
- * The oldest segment from `from` on before which the log can be compacted, once it is committed that
- * far. Undefined if there is none.
+ * Returns the oldest segment, from `segments[from]` on, that meets the third condition of
+ * `firstToKeep`, or undefined. The segments before it can be deleted once their entries are
+ * committed.
  */
 export function firstCuttable(
   segments: readonly LogSegment[],

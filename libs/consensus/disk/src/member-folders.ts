@@ -32,7 +32,10 @@ export async function moveMember(standaloneFolder: string, to: string): Promise<
   await new NodeDisk(dirname(to)).syncDirectory('');
 }
 
-/** Call only after the folder's lock is released, because releasing the lock accesses the lock files. */
+/**
+ * Removes the standalone node's leftover files from the moved folder. Call only after the folder's
+ * lock is released, because releasing the lock accesses the lock files.
+ */
 export function clearMember(folder: string): void {
   for (const leftover of [IDENTITY, `${IDENTITY}.new`, 'lock', 'lock-journal']) {
     rmSync(join(folder, leftover), { force: true });

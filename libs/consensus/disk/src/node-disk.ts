@@ -98,7 +98,10 @@ export class NodeDisk implements Disk {
     }
   }
 
-  /** If the root existed, this process may have no access to its parent. */
+  /**
+   * Creates the root and syncs its parent. If the root already existed, a parent that this process
+   * may not access is tolerated.
+   */
   async #makeRoot(): Promise<void> {
     const made = await this.#makeOne(this.#root);
     try {
@@ -153,7 +156,10 @@ class NodeFile implements DiskFile {
   /** The absolute path, for error messages, whose readers may not know the root. */
   readonly #absolute: string;
   readonly #descriptor: number;
-  /** A second descriptor of the same file, for durable writes. Undefined if the system has none. */
+  /**
+   * A second descriptor of the same file, opened with O_DSYNC on first use. Resolves to undefined
+   * if the file cannot be reopened.
+   */
   #durable: Promise<number | undefined> | undefined;
   readonly #calls: FileSystemCalls;
   #syncFailure: DiskError | undefined;
@@ -207,7 +213,7 @@ class NodeFile implements DiskFile {
     }
   }
 
-  /** Reopens the file through its descriptor, because the file may have been renamed. */
+  /** Reopens the file through its descriptor's path in `/proc`, because the file may have been renamed. */
   async #openDurable(): Promise<number | undefined> {
     const same = descriptorPath(this.#descriptor);
     if (same === undefined) return undefined;
@@ -283,7 +289,8 @@ class NodeFile implements DiskFile {
   }
 
   /**
-   * A lack of space or resources does not count: the caller writes and syncs the same bytes again.
+   * Blocks further writes and syncs (invariant 2), unless the sync failed only for lack of space or
+   * resources.
    */
   #syncFailed(error: unknown): void {
     if (error instanceof DiskError && !error.retryable) this.#syncFailure ??= error;

@@ -35,8 +35,8 @@ export async function openSegmentedLog(options: SegmentedLogOptions): Promise<Se
   const open: { close(): Promise<void> }[] = [];
   let fail: (error: unknown) => void = () => undefined;
   try {
-    // Open the durable mark (the last sequence known to be durable) first: if the mark exists and
-    // the segments do not, the log was lost and is not new.
+    // Open the durable mark first. It holds the last record number known to be durable, and so
+    // tells a log that has lost its segments from a new log.
     const mark = await openMark(options, names, damage);
     open.push(mark);
     const base = await openBase(options, names, keys, damage);
@@ -64,8 +64,9 @@ async function recover(
   const durable = Math.max(mark.sequence, note.found);
   const recovered = await recoverSegments({ ...options, keys }, durable, base.stored, damage);
   if (damage.error !== undefined) {
-    // Reset last: after a crash before this, the log ends below its mark, and that is recognised as
-    // damage.
+    // The mark and the note (its unsynced counterpart) say how far the log was durable. Lower them
+    // only after the damage is cut off: after a crash in between, the next open then still detects
+    // the loss.
     await note.reset(recovered.nextSequence - 1);
     await mark.reset(recovered.nextSequence - 1);
   }

@@ -43,9 +43,9 @@ export class RecordWindow {
   }
 
   /**
-   * Searches the file from `offset` on, which must be a possible beginning of a record. Calls
-   * `visit` for every whole record header until it returns true. Returns the offset after the last
-   * non-zero byte seen.
+   * Scans the file for intact record headers from `offset` on, which must be aligned like a record.
+   * Calls `visit` for each until it returns true. Returns the offset after the last non-zero byte
+   * seen.
    */
   async search(
     offset: number,

@@ -72,8 +72,9 @@ export class SegmentFiles {
   }
 
   /**
-   * The lowest index at which a cut leaves only segments under the current master key. Returns
-   * 'none' if all segments already are, or 'new-segment' if a new segment must be started first.
+   * A segment is stale if it is not encrypted with the current master key although it should be.
+   * Returns the lowest index at which a cut removes all stale segments. Returns 'none' if none is
+   * stale, or 'new-segment' if such a cut needs a new segment first.
    */
   get staleUpTo(): LogIndex | 'none' | 'new-segment' {
     const last = this.#segments.findLastIndex(({ cipher }) => this.#isStale(cipher?.seal));
@@ -92,7 +93,10 @@ export class SegmentFiles {
     return seal === undefined ? key() !== undefined : keyring?.isCurrentMaster(seal.key) !== true;
   }
 
-  /** A segment with the same name as the newest segment replaces it. The replaced segment must be empty. */
+  /**
+   * A segment with the same name as the newest segment replaces it. The replaced segment must be
+   * empty (its `lowestIndex` is Infinity).
+   */
   add(segment: LogSegment): void {
     const { newest } = this;
     if (newest?.firstSequence === segment.firstSequence && newest.lowestIndex === Infinity) {
@@ -105,7 +109,11 @@ export class SegmentFiles {
     this.#bytes += segment.bytes;
   }
 
-  /** See `LogStore.cutPlace`. `activeBytes` is the used part of the newest segment. */
+  /**
+   * Returns the highest index, at most `limit`, at which a cut deletes a segment and leaves at
+   * least `keptBytes`. Undefined if there is none. `activeBytes` is the used part of the newest
+   * segment.
+   */
   cutPlace(limit: LogIndex, keptBytes: number, activeBytes: number): LogIndex | undefined {
     const first = firstToKeep(this.#segments, activeBytes, limit, keptBytes);
     return first === undefined || first.previous.index <= this.baseIndex
@@ -130,16 +138,16 @@ export class SegmentFiles {
   }
 
   /**
-   * Replaces the whole log by `base`. `nextSequence` is the sequence that the next record would
-   * have had. `onDurable` gets that record's new sequence.
+   * Replaces the whole log by `base`. Records are numbered in write order, and `nextSequence` is
+   * the next unused number. `onDurable` gets the number at which the new log starts.
    */
   async install(
     base: LogBase,
     nextSequence: number,
     onDurable: (firstSequence: number) => void,
   ): Promise<void> {
-    // Skip one sequence if an empty segment is already named after it, because the next segment
-    // needs a different name.
+    // A segment is named after its first sequence number. If an empty old segment already has the
+    // next number, skip that number, so that the new segment gets a different name.
     const isTailEmpty = this.newest?.firstSequence === nextSequence;
     const firstSequence = isTailEmpty ? nextSequence + 1 : nextSequence;
     await this.#save(base, firstSequence);

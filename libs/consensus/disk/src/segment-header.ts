@@ -6,8 +6,9 @@
  *   in version 2, which is encrypted, a seal (`log-cipher.ts`) · zeros · CRC-32C (4) over all before it
  *
  * This checksum is also the segment's fingerprint, the seed for the checksums of its records. The
- * file is named after its first sequence. That sequence equals the index of its first entry until a
- * suffix is truncated or a base is installed.
+ * file is named after the sequence number of its first record. Sequence numbers count records in
+ * write order. They diverge from log indexes once entries are overwritten or the whole log is
+ * replaced.
  */
 import {
   ByteReader,

@@ -58,10 +58,14 @@ export interface SegmentedLogOptions extends DamageHandlers {
   readonly keyring?: Keyring | undefined;
 }
 
-/** The durable mark is saved at most this long after a group. */
+/** The durable mark (see `SideFiles`) is saved at most this long after a group is written. */
 const MARK_DELAY_MS = 200;
 
-/** The small files beside the segments. */
+/**
+ * The small files beside the segments. `mark` and `note` both hold the number of the last durable
+ * record, by which recovery tells damage from a torn write. The mark is synced. The note is not,
+ * and is written more often.
+ */
 export interface SideFiles {
   readonly mark: DurableMark;
   readonly note: DurableNote;
@@ -196,9 +200,12 @@ export class SegmentedLog implements LogStore {
   }
 
   /**
-   * Encrypts the base and all future writes under the current master key. Resolves to the index up
-   * to which the log must be cut to remove all other files, to 'none' if no cut is needed, or to
-   * 'new-segment' if there is no space for the required new segment. Safe to repeat.
+   * Encrypts the base and all future writes under the current master key. Existing segments are not
+   * rewritten: those in plain text or under an old key are stale, and must be compacted away. Safe
+   * to repeat.
+   *
+   * Resolves to the index up to which to compact, to 'none' if no segment is stale, or to
+   * 'new-segment' if there is no space for the new segment that must be started first.
    */
   async encrypt(): Promise<LogIndex | 'none' | 'new-segment'> {
     assert(this.#options.keyring !== undefined, 'encryption needs a keyring');
@@ -367,7 +374,10 @@ export class SegmentedLog implements LogStore {
 
   // --- compaction -------------------------------------------------------------------------------
 
-  /** An error fails the whole log, because what is on the disk is then uncertain. */
+  /**
+   * Runs changes of the base one at a time. An error fails the whole log, because the state on disk
+   * is then uncertain.
+   */
   #rebase(work: () => Promise<void>): Promise<void> {
     const done = this.#rebasing.then(async () => {
       this.#assertUsable();
@@ -398,7 +408,10 @@ export class SegmentedLog implements LogStore {
     this.#pumping = undefined;
   }
 
-  /** The rest of the active segment is given up only if the waiting entries do not need that room. */
+  /**
+   * Starts a new segment for `encrypt` before the active one is full. That wastes the rest of the
+   * active segment, so it is done only if the queued entries fit into the new one.
+   */
   async #beginSegmentEarly(): Promise<void> {
     if (this.#failure !== undefined) throw this.#failure;
     const hasRoom = this.#spare.readyBytes >= SEGMENT_HEADER_BYTES + this.#queue.bytes;

@@ -1,7 +1,7 @@
 /**
- * Retries an operation that was refused for lack of space or resources, every second or as soon as
- * `retryNow` is called. It waits for space without limit, and for resources for a minute. Other
- * errors are passed on.
+ * Retries an operation that was refused for lack of disk space or of resources (memory, file
+ * descriptors), every second or as soon as `retryNow` is called. It waits for space without limit,
+ * and for resources for a minute. Other errors are passed on.
  *
  * A retried operation must repeat its writes, not just the sync. After a sync that failed for lack
  * of space, the kernel may have dropped earlier writes, and another sync alone would still report

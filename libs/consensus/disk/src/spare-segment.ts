@@ -16,7 +16,8 @@ import type { SpaceRetry } from './space-retry.ts';
 const SPARE = 'spare';
 const UNFINISHED = 'spare.tmp';
 /**
- * The zeros are synced in pieces of this size, so that the sync of an append never waits for more.
+ * The zeros are synced in pieces of this size, so that a concurrent log append never waits behind a
+ * large flush.
  */
 const CHUNK_BYTES = 1 << 20;
 

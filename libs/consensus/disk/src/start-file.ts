@@ -3,9 +3,10 @@
  * detected (`disk-starts.ts` in the sequencer). Each start is identified by a mark: a counter and a
  * random token. The file holds two checksummed copies.
  *
- * If the newest copy is damaged, the previous copy is used, so this start may be announced under an
- * older mark. The other members then treat this disk as rolled back, which costs a repair but loses
- * no data.
+ * A member announces its mark at each start. If another member remembers a mark that the disk does
+ * not know, the disk was rolled back. If the file's newest copy is damaged, the previous copy is
+ * used, so this start may be announced under an older mark. The other members then treat this disk
+ * as rolled back, which costs a repair but loses no data.
  *
  * If neither copy is intact, or the file does not exist (as in directories of the first version),
  * no start is known.
@@ -46,8 +47,11 @@ const NODES_MAX = 64;
 
 export interface StoredStarts {
   readonly mark: StartMark;
+  /** The previous mark. */
   readonly after: StartMark | undefined;
+  /** Whether this start has taken part in Raft. If not, the next start reuses its mark. */
   readonly tookPart: boolean;
+  /** Whether other evidence has shown that the log lacks entries that this member acknowledged. */
   readonly isDoubted: boolean;
   readonly others: ReadonlyMap<NodeId, StartMark>;
 }
@@ -133,10 +137,12 @@ class StartFile implements StartStore {
   remember(node: NodeId, mark: StartMark): Promise<void> {
     const others = new Map(this.#stored.others);
     others.delete(node);
+    // Keep the most recently updated nodes, leaving room for this one.
     const kept = [...others].slice(1 - NODES_MAX);
     return this.save({ others: new Map([...kept, [node, mark]]) });
   }
 
+  /** Gives this disk a mark later than `after`. Called before a rolled-back disk is repaired. */
   renew(after: StartMark): Promise<void> {
     if (after.at < this.#stored.mark.at) return Promise.resolve();
     return this.save({ mark: { at: after.at + 1, token: this.#newToken() } });
@@ -146,6 +152,10 @@ class StartFile implements StartStore {
     return this.save({ tookPart: true, isDoubted: false });
   }
 
+  /**
+   * Gives a running member a new mark, so that a copy of its disk made during this run is detected
+   * too.
+   */
   next(): Promise<void> {
     const { mark } = this.#stored;
     const next = { at: mark.at + 1, token: this.#newToken() };
@@ -175,7 +185,12 @@ class StartFile implements StartStore {
   }
 }
 
-/** u8 flags · mark · mark before (u8 0: none) · u8 count · (u8+node · mark)*; a mark is u64 · u8+token. */
+/**
+ * Layout: u8 flags (1: `tookPart`, 2: `isDoubted`) · `mark` · u8 1 and `after`, or u8 0 · u8 count
+ * · that many pairs of node and mark.
+ *
+ * A mark is a u64 counter and a token. Tokens and nodes have a u8 length prefix.
+ */
 export function encodeStarts(stored: StoredStarts): Uint8Array {
   const { mark, after, tookPart, isDoubted, others } = stored;
   const writer = new ByteWriter(256).u8(Number(tookPart) + 2 * Number(isDoubted));

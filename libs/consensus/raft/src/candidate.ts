@@ -14,6 +14,7 @@ import { addressTo, otherVotersOf, type ReplicaState } from './replica-state.ts'
 export class Candidate {
   readonly kind: 'pre-candidate' | 'candidate';
   readonly #state: ReplicaState;
+  /** True if the leader asked for this election, so that voters must not ignore it as disruptive. */
   readonly #forced: boolean;
   readonly #votes = new Map<NodeId, boolean>();
   #hasRequestedVotes = false;
@@ -55,8 +56,9 @@ export class Candidate {
 }
 
 /**
- * Sends pre-vote requests, but only if the term is durable: voters with a torn tail rely on the
- * sender never returning to an earlier term.
+ * Sends pre-vote requests, but only once this replica's term is durable. A voter that has lost the
+ * end of its log (`torn-tail.ts`) takes the request as proof that the sender accepts no more
+ * entries from earlier terms. A crash must not undo that.
  */
 export function requestPreVotes(state: ReplicaState, voters: Iterable<NodeId>): void {
   if (!state.hardState.isTermDurable) return;

@@ -3,8 +3,8 @@
  *
  * `#elapsed` counts ticks since the last leader message, granted vote or change of role. It decides
  * when to campaign. `#sinceLeader` counts ticks since the last message from a leader, or since
- * startup, because such a message may have arrived just before. While it is below one minimum
- * election timeout, this replica does not help to replace that leader.
+ * startup, because such a message may have arrived just before a restart. Until that count reaches
+ * the minimum election timeout, this replica ignores candidates.
  */
 import type { Random } from '@kvstore/std';
 
@@ -14,7 +14,10 @@ export class ElectionTimer {
   #elapsed = 0;
   #sinceLeader = 0;
   #timeout: number;
-  /** A reluctant replica campaigns only after all other replicas have had time to do so. */
+  /**
+   * Set if this replica should lead only as a last resort, as with a full disk. Its timeout is then
+   * extended, so that all other replicas campaign first.
+   */
   isReluctant = false;
 
   constructor(electionTicks: number, random: Random) {
@@ -34,7 +37,7 @@ export class ElectionTimer {
     this.#timeout = this.#randomTimeout();
   }
 
-  /** Starts again with a timeout that is longer than that of any replica which does not hold back. */
+  /** Restarts with a timeout above the normal range, so that other replicas campaign first. */
   holdBack(): void {
     this.#elapsed = 0;
     this.#timeout = 2 * this.#ticksMin + this.#randomTimeout();
@@ -55,7 +58,10 @@ export class ElectionTimer {
     return this.#sinceLeader < this.#ticksMin;
   }
 
-  /** Counters are capped where further ticks make no difference. */
+  /**
+   * Returns the state for diagnosis and model checking. Counters are capped where further ticks
+   * make no difference, so that equivalent states compare equal.
+   */
   inspect(): readonly number[] {
     const elapsed = Math.min(this.#elapsed, this.#limit);
     return [elapsed, Math.min(this.#sinceLeader, this.#ticksMin), this.#limit];

@@ -15,8 +15,8 @@ export class Follower {
   readonly #state: ReplicaState;
   #leader: NodeId | undefined;
   /**
-   * The log equals the leader's up to here, and the acceptance waits for the disk. 0 if no
-   * acceptance is pending.
+   * The index to acknowledge to the leader once the entries up to it, and the term, are durable. 0
+   * if no acknowledgement is pending.
    */
   #owedAcceptance = logIndex(0);
 
@@ -60,7 +60,10 @@ export class Follower {
     }
   }
 
-  /** If this log already holds the base, nothing is dropped: the base only says what is committed. */
+  /**
+   * Replaces the log by the leader's base. If this log already has the entry at the base, it is
+   * kept and only committed up to there.
+   */
   onBaseRequest({ from, base }: BaseRequest): void {
     const { log } = this.#state;
     const { index, term: baseTerm, chain } = base.position;
@@ -75,8 +78,8 @@ export class Follower {
   }
 
   onHeartbeatRequest(request: HeartbeatRequest): void {
-    // The leader never sends a commit index above what this replica has acknowledged. If the log is
-    // shorter, it has lost entries.
+    // The leader never sends a commit index above what this replica has acknowledged. So a shorter
+    // log has lost entries, and `commitTo` throws.
     this.#state.log.commitTo(request.commitIndex);
     answerHeartbeat(this.#state, request.from, request.round);
   }

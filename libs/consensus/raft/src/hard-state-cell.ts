@@ -3,7 +3,7 @@
  *
  * Invariants
  *   1. The term never goes down. A vote is cast once per term and never taken back.
- *   2. current ≥ handed to the driver ≥ durable
+ *   2. A state is first `#current`, then `#taken` by the driver for saving, then `#durable`.
  *
  * Before sending a message that depends on the term or vote, callers check here that it is durable.
  */
@@ -61,7 +61,10 @@ export class HardStateCell {
     return this.#current;
   }
 
-  /** Reports may come out of order, or for a state that was superseded meanwhile. */
+  /**
+   * Records that `state` is durable. Reports may come out of order, or for a state that was
+   * superseded meanwhile.
+   */
   persisted(state: HardState): void {
     assert(!isNewer(state, this.#taken), 'a hard state is durable that was never handed out');
     if (isNewer(state, this.#durable)) this.#durable = state;

@@ -78,13 +78,14 @@
  *   storage have caught up.
  * - The base of a cut log is a position and a configuration. Chapter 5 ships the state as well; here state
  *   goes from storage to storage.
- * - A replica may lose the end of its log (not in the thesis): see `repairTerm`. Its higher term
- *   deposes any leader that still relies on the lost entries, and it does not vote for a candidate
- *   with an older log.
+ * - A replica may lose the end of its log (not in the thesis): see `repairTerm`. The replica enters
+ *   a higher term, which deposes any leader that still relies on the lost entries. It then votes
+ *   only for candidates whose log has reached that term.
  * - A torn tail counts as possibly acknowledged (`torn-tail.ts`). A replica that may not campaign
  *   still sends pre-vote requests while there is no leader, to report where its log ends.
  * - Priorities move leadership by transfer (3.10) and do not influence elections.
- * - A sole voter campaigns at its first tick, unless a member was removed before.
+ * - A sole voter campaigns at its first tick. If a member was ever removed, it waits for the
+ *   election timeout instead, because that member may still hold a lease.
  */
 export type { LogEnd } from './torn-tail.ts';
 export { EntryKind } from './entry.ts';

@@ -41,7 +41,12 @@ export class Leader {
   readonly #replication: Replication;
   readonly #reads = new ReadRounds();
   readonly #lease: Lease;
+  /**
+   * Carries out membership changes. Its `hasCommitted` says whether an entry of this term is
+   * committed.
+   */
   readonly #steering: Steering;
+  /** Chooses a voter that should lead instead of this replica. */
   readonly #preference: Preference;
   #transfer: Transfer | undefined;
   #tick = 0;
@@ -144,6 +149,10 @@ export class Leader {
     if (best !== undefined) this.#sendTimeoutNow(best.node);
   }
 
+  /**
+   * Prefers a voter that is not reluctant (fit to lead only as a last resort, as with a full disk),
+   * then the longer log.
+   */
   #isBetter(one: Progress, other: Progress): boolean {
     const { reluctant } = this.#state;
     const isReluctant = reluctant.has(one.node);
@@ -196,8 +205,8 @@ export class Leader {
     if (progress === undefined) return false;
     const { log } = this.#state;
     if (result.kind === 'rejected') {
-      // The leader's side of skipping by term: its entries with a term above the hint's cannot
-      // match.
+      // The hint is the follower's last entry that may match. This leader's entries with a higher
+      // term than the hint's cannot match, so skip them all at once.
       const agreed = log.lastAtMost(result.hintIndex, result.hintTerm);
       progress.rejected(result.rejectedIndex, agreed);
     } else if (result.matchIndex <= log.last.index && progress.acknowledged(result.matchIndex)) {
@@ -210,6 +219,7 @@ export class Leader {
   onHeartbeatResponse({ from, round }: HeartbeatResponse): boolean {
     const progress = this.#recordContact(from);
     if (progress === undefined) return false;
+    // A round that this leader has not sent confirms nothing.
     const sent = round <= this.#round ? round : 0;
     progress.answeredHeartbeat(sent, this.#state.log.last.index, this.#tick);
     this.#confirmRounds();
@@ -267,6 +277,8 @@ export class Leader {
 
   #maybeTransfer(): void {
     const preferred = this.#preference.tick(this.#tick);
+    // `relief` names a successor if this leader is reluctant. That outranks `preferred`, a voter of
+    // higher priority.
     const handoverTarget = this.#steering.hasCommitted
       ? this.#preference.relief(this.#tick)
       : undefined;

@@ -44,8 +44,8 @@ export interface RaftConfig {
   /** Appends sent to one follower and not yet acknowledged; at least 1. */
   readonly inflightAppendsMax: number;
   /**
-   * Bytes of entries that are not yet committed or not yet durable on this replica. `propose` refuses an entry that
-   * would exceed it, unless there are none yet.
+   * The limit on the bytes of entries that are not yet committed or not yet durable on this
+   * replica. `propose` refuses an entry that would exceed it, unless no other entry is pending.
    */
   readonly uncommittedBytesMax: number;
   /** Bytes of durable and committed entries that are kept in memory for followers. */
@@ -67,9 +67,9 @@ export interface RestoredState {
    */
   readonly repairTerm: Term;
   /**
-   * How far the log may have reached before its last torn tail was cut off: the replica's term at
-   * that time, and the highest index that the tail can have held. Undefined if no tail was ever cut
-   * off. See `torn-tail.ts`.
+   * A torn tail is an unreadable end of the log, which may have held acknowledged entries
+   * (`torn-tail.ts`). This is how far the last one may have reached: its highest possible index,
+   * and the replica's term when it was cut off. Undefined if there never was one.
    */
   readonly tornTail?: LogEnd | undefined;
   readonly base: LogBase;

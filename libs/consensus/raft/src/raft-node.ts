@@ -104,8 +104,9 @@ export class RaftNode {
   }
 
   /**
-   * Makes this leader campaign for the next term at once; it keeps leading there if a majority votes for it.
-   * Returns false, without effect, when it does not lead, hands leadership over, or may not campaign.
+   * Makes this leader campaign for the next term at once; it keeps leading there if a majority
+   * votes for it. Returns false, without effect, if this replica is not the leader, is transferring
+   * leadership, or may not campaign.
    */
   standAgain(): boolean {
     return this.#roles.standAgain();
@@ -124,16 +125,17 @@ export class RaftNode {
   /**
    * The leader's lease, or undefined if this replica has none. No other replica can lead before it
    * expires, so linearizable reads need no heartbeat round and only wait for its index. The caller
-   * checks the expiry, and discards its copy before sending anything from the next `Ready`.
+   * checks the expiry. It must discard a cached lease before sending the messages of the next
+   * `Ready`, which may announce a new commit index or transfer leadership.
    */
   get lease(): HeldLease | undefined {
     return this.#roles.leading?.lease;
   }
 
   /**
-   * Sets whether `node`, this replica or another one, should lead only when no other replica can,
-   * as with a full disk. Such a leader hands over to a voter that keeps up, and leadership does not
-   * move to such a voter by itself.
+   * Marks `node` (this replica or another one) as reluctant: it should lead only when no other
+   * replica can, as with a full disk. A reluctant leader hands over to an up-to-date voter.
+   * Priorities never move leadership to a reluctant voter.
    */
   setReluctant(node: NodeId, isReluctant: boolean): void {
     this.#roles.setReluctant(node, isReluctant);

@@ -35,9 +35,15 @@ export type ChangeRefusal =
   | 'pending'
   /** The change does not fit the configuration, changes nothing, or brings back an id that was removed. */
   | 'invalid'
-  /** The storages that hold the change point would not be a quorum. */
+  /**
+   * Too few of the voters' storages have reached `RaftStatus.changePoint` to form a quorum after
+   * the change.
+   */
   | 'storages-behind'
-  /** The log, or the storage, of a learner to be promoted has not caught up. */
+  /**
+   * A learner cannot be promoted yet, because its log ('log-behind') or its own storage
+   * ('storage-behind') has not caught up.
+   */
   | 'log-behind'
   | 'storage-behind'
   | 'transferring';

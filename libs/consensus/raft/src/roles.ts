@@ -143,7 +143,10 @@ export class Roles {
     this.#stepDownIfDismissed();
   }
 
-  /** Called when a hard state has become durable, which may not be the current one. */
+  /**
+   * Called when a term and vote have become durable, though perhaps not the current ones. Sends the
+   * responses that were waiting for the disk (the owed ones).
+   */
   onHardStateDurable(): void {
     const { hardState, log } = this.#state;
     if (this.#role.kind === 'follower' && this.#role.owedAcceptance <= log.durableIndex) {
@@ -164,7 +167,10 @@ export class Roles {
     return voters.length === 1 && voters[0] === config.id;
   }
 
-  /** True for a sole voter if no member was ever removed. Then no other leader can still hold a lease. */
+  /**
+   * True for a sole voter if no member was ever removed. No other leader can then hold a lease, so
+   * this replica need not wait for the election timeout.
+   */
   get #wasAlwaysAlone(): boolean {
     return this.#isSoleVoter && this.#state.membership.configuration.removed.length === 0;
   }
@@ -178,6 +184,10 @@ export class Roles {
     return membership.mayLead(config.id, log.commitIndex);
   }
 
+  /**
+   * A torn tail is an unreadable end of the log that was cut off at startup. True if there was
+   * none, or if the log provably has every committed entry that it may have held.
+   */
   get #coversTornTail(): boolean {
     const { log, tornTail } = this.#state;
     return tornTail.isCoveredBy(log.last, otherVotersOf(this.#state));
@@ -228,9 +238,10 @@ export class Roles {
   }
 
   /**
-   * Called once per timeout on a replica that may not campaign, because a voter with a torn tail
-   * needs to know where every log ends. Pre-vote requests carry that, and their responses are not
-   * counted.
+   * Tells the other voters, and `requesters`, where this log ends. A voter with a torn tail may
+   * need that from every other voter before an election can succeed. Pre-vote requests carry the
+   * log end, so a replica that may not campaign still sends them once per timeout, and ignores the
+   * responses.
    */
   #reportLogEnd(requesters: readonly NodeId[]): void {
     requestPreVotes(this.#state, new Set([...otherVotersOf(this.#state), ...requesters]));
@@ -287,6 +298,7 @@ export class Roles {
   #onPreVoteRequest(request: PreVoteRequest): void {
     const { from, term, lastIndex, lastTerm } = request;
     const { timer, tornTail } = this.#state;
+    // A pre-vote request names the term after the sender's current one.
     tornTail.report(from, term - 1, { index: lastIndex, term: lastTerm });
     if (request.term >= this.#term && this.#ignoresVotes) return;
     this.#voter.answerPreVote(request, this.leader);

@@ -7,8 +7,8 @@
  * Invariant: a candidate's log is accepted only if it holds every entry that was committed with
  * this replica's acknowledgement. Either of these proves that:
  *   1. The log reaches at least as far as the torn tail may have.
- *   2. The log reaches at least as far as that of every other voter, as each reported it in a later
- *      term.
+ *   2. Every other voter has reported its log end in a term after the tail's, and the log reaches
+ *      at least as far as all of them.
  */
 import type { LogIndex, NodeId, Term } from '@kvstore/std';
 
@@ -21,8 +21,8 @@ export class TornTail {
   /** How far the torn tail may have reached. Undefined if no tail was ever cut off. */
   readonly #end: LogEnd | undefined;
   /**
-   * The log ends that other replicas reported in a later term, when no leader of the tail's term
-   * could extend them any more.
+   * The log ends that other replicas have reported. Only reports from a term after the torn tail's
+   * count, because until then the old leader could still extend the reporter's log.
    */
   readonly #reported = new Map<NodeId, LogEnd>();
 

@@ -64,6 +64,8 @@ export class Voter {
     const isFree = hardState.vote === undefined && leader === undefined;
     if (term === hardState.term && hardState.vote !== from && !isFree) return false;
     if (!log.isUpToDate(lastIndex, lastTerm)) return false;
+    // A torn tail that was truncated from this log may have held acknowledged entries, so the
+    // candidate's log is checked against that tail too.
     return tornTail.isCoveredBy({ index: lastIndex, term: lastTerm }, otherVotersOf(this.#state));
   }
 }

@@ -20,7 +20,10 @@ export interface SequencerOptions {
   readonly secret: FrameSecret;
   /** See `FrameIdentity`. */
   readonly localTag?: Uint8Array | undefined;
-  /** The founders. Empty if this node is not one of them: its configuration then comes with the log. */
+  /**
+   * The members that founded the cluster. Empty if this node joined later: it then learns the
+   * configuration from the log.
+   */
   readonly voters: readonly NodeId[];
   readonly lanes: Lanes;
   readonly log: LogStore;
@@ -64,8 +67,9 @@ export interface SequencerConfig {
   /** How long a voter of higher priority has to keep up with the leader before leadership moves to it. */
   readonly yieldTicks: number;
   /**
-   * Bytes of durable, committed entries in memory. Small, so that bodies are freed early: those
-   * that survive two garbage collections are freed only by collections of the whole heap.
+   * The maximum bytes of durable, committed entries that stay in memory. The limit is small so that
+   * entry bodies are freed early. A body that survives two garbage collections is freed only by a
+   * collection of the whole heap.
    */
   readonly tailBytesMax: number;
   /** Number of entries by which the median voting storage may lag behind the commit index. */

@@ -34,8 +34,8 @@ export interface SequencerCounters {
  */
 export type ClockNotice =
   /**
-   * A majority's clocks are ahead of log time. Log time catches up at once, or slowly if that
-   * happens too often.
+   * A majority's clocks are ahead of log time. If `isFollowed`, log time jumps forward to match
+   * them. Otherwise there were too many jumps recently, and it catches up slowly.
    */
   | { readonly kind: 'clocks-ahead'; readonly aheadMs: number; readonly isFollowed: boolean }
   /** A majority's clocks were set back. Log time runs slower until they have caught up. */

@@ -4,7 +4,8 @@
  * It proposes the batches of gateways (`proposer.ts`) and executes the core's effects in their
  * order. Committed entries are broadcast to the storages (the "live lane"), and their proposers are
  * answered. The leader announces its commit index in periodic "marks". Storages pull the entries
- * that they missed, and report their state in "beacons". All frames go through `wire.ts`.
+ * that they missed, and report their state in "beacons". All frames go through `wire.ts`, where
+ * 'near' addresses the storage of this process and 'far' those of other processes.
  *
  * Invariants
  *   1. Nothing is published, answered or served above this replica's commit index. That index is
@@ -152,8 +153,9 @@ export class Sequencer {
     this.#raft = createCore(options, this.#config, this.#headers, clusterClock);
     this.#reads = new ReadRequests(this.#raft);
     this.#readBarrier = new ReadBarrier(clock, timers, (requests) => {
-      // Notify the live lane now, not when a request arrives: the read index also covers entries
-      // that were committed while the request was held.
+      // The barrier holds read-index requests so that they share a round. `asked` flushes the live
+      // lane, so that storages get the entries that the reads wait for. Call it now, not when a
+      // request arrives, because more entries may be committed while the request is held.
       for (const { gateway } of requests) this.#liveLane?.asked(gateway);
       this.#requestReads(requests.map(({ answer }) => answer));
     });
@@ -322,8 +324,8 @@ export class Sequencer {
   }
 
   /**
-   * Cuts the log up to `index` as soon as no reader needs those entries, even if that leaves less than
-   * the reserve. Returns a reader that still needs them.
+   * Cuts the log up to `index` as soon as no reader needs those entries, even if that leaves less
+   * than `logReserveBytes`. Returns a reader that still needs them.
    */
   cutWithoutReserve(index: LogIndex): LogReader | undefined {
     return this.#cutter.cutWithoutReserve(index, this.#options.clock.monotonicMs());
@@ -486,6 +488,7 @@ export class Sequencer {
     });
   }
 
+  /** Resolves to true if a majority confirms this node as leader within `timeoutMs`. */
   async #confirm(timeoutMs: number): Promise<boolean> {
     return new Promise((resolve) => {
       const timeout = this.#options.timers.after(timeoutMs, () => resolve(false));
@@ -542,8 +545,9 @@ export class Sequencer {
   }
 
   /**
-   * Probes both connections, because a missing leader may mean that nats-server is down. An idle
-   * connection takes seconds to notice, so the log would first blame unresponsive members.
+   * Probes both connections, because a missing leader may mean that nats-server is down. Without a
+   * probe, an idle connection takes seconds to notice that, and operators would first be told that
+   * members are unresponsive.
    */
   #probeLanes(): void {
     const { data, control } = this.#options.lanes;
@@ -624,8 +628,8 @@ export class Sequencer {
     for (const entry of entries) {
       this.#headers.committed(entry);
       const routes = this.#proposer.committed(entry.index);
-      // Only the leader publishes the entry, because it has the routes. A follower waits for the
-      // commit notice, which carries them.
+      // Only the leader publishes the entry, because only it knows the routes (where each batch's
+      // outcomes go). A follower waits for the leader's commit notice, which carries the routes.
       if (!leads) continue;
       this.#wire.live(this.#liveLane === undefined ? 'far' : 'near', entry, routes);
       this.#liveLane?.publish(entry, routes);
@@ -783,7 +787,9 @@ export class Sequencer {
       },
       readIndex: (gateway, isBusy, answer) => this.#readBarrier.add({ gateway, isBusy, answer }),
       pull: (pull, { role, name }, reply) => {
+        // A pull from index 0 asks for no entries: with it, a storage reports that it has readers.
         if (role === SenderRole.storage && pull.from === 0) this.#liveLane?.hasReaders(name);
+        // With a pull of 0 bytes, a backup service reports its position.
         if (role === SenderRole.backup && pull.maxBytes === 0) {
           this.#cutter.backedUp(name, pull.from, clock.monotonicMs());
         }
@@ -841,8 +847,8 @@ export class Sequencer {
 
   /**
    * Called when another member suspects that the leader is down, because a gateway got no answer
-   * from it. An idle leader does not notice that its connection for entries is dead while its
-   * heartbeats get through, so that connection is probed.
+   * from it. The data lane may be dead while heartbeats still pass on the control lane. An idle
+   * leader would not notice that, so the data lane is probed.
    */
   #missed(): void {
     this.#ticker.wake();

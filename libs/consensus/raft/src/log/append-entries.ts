@@ -43,7 +43,8 @@ export function appendEntries(log: RaftLog, request: AppendRequest): AppendOutco
     if (log.termAt(entry.index) === entry.term) {
       assertSameChain(log, entry);
     } else {
-      // Why a copy: the log keeps this position, and the entry itself would keep its body in memory.
+      // `previous` may be a whole entry. Copy only its position, so that the log does not keep its
+      // body in memory.
       if (log.last.index > previous.index) log.truncate(positionOf(previous));
       log.append(entry);
     }
@@ -58,8 +59,9 @@ function lastOf({ previousIndex, entries }: AppendRequest): LogIndex {
 }
 
 /**
- * The hint skips every entry whose term is above the leader's term at the rejected index: the
- * leader cannot have it.
+ * Rejects the request, with a hint at the last entry that may still match. Up to `previousIndex`
+ * the leader has no term above `previousTerm`, so the hint skips all local entries with a higher
+ * term.
  */
 function reject(log: RaftLog, request: AppendRequest): Rejected {
   const { previousIndex, previousTerm } = request;

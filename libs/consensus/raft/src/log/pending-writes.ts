@@ -1,11 +1,12 @@
 /**
  * Appends that were handed to the driver and not yet reported durable, oldest first.
  *
- * Why a queue: it is not enough to ask whether the log has the reported term at the reported index.
- * An entry can be appended, overwritten by another leader's, and appended again before the first
- * report arrives. That report is about the first write, and a later write, still in progress, cuts
- * the entry off again. Counting the report would acknowledge an entry that a crash could lose. So
- * each pending write records the index up to which it proves the log durable, and a truncation
+ * The driver reports a write by the index and term of its last entry. Finding that entry in the log
+ * does not prove it durable. Suppose write 1 appends entry E, write 2 overwrites E for another
+ * leader, and write 3 appends E again. When write 1 is reported, the log has E, but a crash after
+ * write 2 would lose it.
+ *
+ * So each pending write records the index up to which it proves the log durable, and a truncation
  * lowers that index. A report is matched to the oldest pending write with its position.
  */
 import type { LogIndex, Term } from '@kvstore/std';

@@ -14,6 +14,9 @@
  *   6. `configurations` has the base's configuration, plus one per configuration entry still in the
  *      log.
  *
+ * "Handed out" means returned to the driver by a `take` method. Settled entries stay in memory only
+ * as a cache for followers.
+ *
  * After a restart no entry is in memory, and the commit index is that of the base until a leader reports more.
  */
 import {
@@ -47,6 +50,10 @@ export class RaftLog {
   readonly #options: LogOptions;
   readonly #spans: TermSpans;
   readonly #writes = new PendingWrites();
+  /**
+   * The term that this replica entered when it lost the end of its log to damage. 0 if nothing was
+   * lost.
+   */
   readonly #repairTerm: Term;
   /** `#tail[#head]` is the entry after `#before`. */
   #tail: (Entry | undefined)[] = [];
@@ -155,8 +162,9 @@ export class RaftLog {
   }
 
   /**
-   * Whether a log that ends at this index and term is as complete as this one (thesis 3.6.1), lost
-   * entries included.
+   * Whether a candidate's log, which ends at this index and term, is at least as up to date as this
+   * one (thesis 3.6.1). A log that ends before the repair term never is: it may lack entries that
+   * this replica has lost.
    */
   isUpToDate(lastIndex: LogIndex, lastTerm: Term): boolean {
     if (lastTerm < this.#repairTerm) return false;
@@ -210,8 +218,9 @@ export class RaftLog {
   }
 
   /**
-   * Cuts the log up to `position`, all of which is durable here and was handed out as committed. Returns the new base,
-   * which the driver makes durable before it cuts its files.
+   * Compacts the log up to `position`. The dropped entries must be durable here, and handed out as
+   * committed. Returns the new base, which the driver makes durable before it deletes files. `note`
+   * is opaque data that the driver stores with the base.
    */
   cut(position: LogPosition, note: Uint8Array): LogBase {
     const { index } = position;

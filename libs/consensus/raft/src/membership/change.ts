@@ -15,8 +15,9 @@ import {
 
 export type Change =
   /**
-   * The node joins as a learner, and votes once its log and storage have caught up. `disk` is the disk that its id
-   * stands for from now on; ignored if the node is a learner already.
+   * The node is listed as `joining`: a learner that is promoted once its log and storage have
+   * caught up. `disk` binds the node's id to one disk for good, and is ignored if the node is a
+   * learner already.
    */
   | { readonly kind: 'add-voter'; readonly node: NodeId; readonly disk?: string }
   /** A learner, joining or not, becomes a voter now. Refused while it has not caught up. */
@@ -71,6 +72,7 @@ export function leaveJoint(joint: Configuration): Configuration {
   };
 }
 
+/** Applies the change to `lists`. Returns false if it is not allowed or would have no effect. */
 function applyChange(lists: Lists, removed: readonly NodeId[], change: Change): boolean {
   const { voters, learners, joining, priorities, disks } = lists;
   const { node } = change;

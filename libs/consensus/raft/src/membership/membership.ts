@@ -64,8 +64,9 @@ export class Membership {
   }
 
   /**
-   * Whether `node` may campaign. A voter of the configuration in effect may. So may a node that loses its vote by
-   * an entry which is not known to be committed: it may be the only one that can finish that change (thesis 4.2.2).
+   * Whether `node` may campaign. Current voters may. So may a former voter whose removal or
+   * demotion is not known to be committed, because it may be the only node that can finish that
+   * change (thesis 4.2.2).
    */
   mayLead(node: NodeId, commitIndex: LogIndex): boolean {
     if (votesIn(this.configuration, node)) return true;
@@ -110,17 +111,21 @@ export class Membership {
   }
 
   /**
-   * Called when this replica becomes leader, with a log that ends at `lastIndex`. Cut points that
-   * it computed before were never published. It may not know those of earlier leaders, nor which
-   * logs have been or will be cut there. But they were committed indexes, so all of them are within
-   * this log.
+   * Called when this replica becomes leader, with a log that ends at `lastIndex`. The cut point is
+   * reset, because a follower's cut point is never published.
+   *
+   * Members may compact their logs to cut points of earlier leaders, which this replica may not
+   * know. Those cut points were committed, so `lastIndex` is an upper bound for all of them.
    */
   beginLeading(lastIndex: LogIndex): void {
     this.#cutPoint = logIndex(0);
     this.#inheritedIndex = lastIndex;
   }
 
-  /** A storage counts for a change of voters if it holds everything up to here. Called only on a leader. */
+  /**
+   * Returns the change point: an upper bound for the cut points of this leader and all earlier
+   * ones. Meaningful only on a leader.
+   */
   changePoint(log: LogBounds): LogIndex {
     return logIndex(Math.max(this.cutPoint(log), this.#inheritedIndex));
   }

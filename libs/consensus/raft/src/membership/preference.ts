@@ -1,9 +1,11 @@
 /**
- * Priorities work by transfer, not by election. Any up-to-date voter may be elected; then leadership moves to a voter of
- * higher priority. So a preferred voter that is down, slow or half connected prevents no election.
+ * Chooses the voter to which the leader should transfer leadership. Priorities do not affect
+ * elections. Any up-to-date voter may be elected; then leadership moves to a voter of higher
+ * priority. So a preferred voter that is down, slow or half connected prevents no election.
  *
- * Hysteresis: the preferred voter must have kept up at every tick for `yieldTicks`, and as long again before the next
- * attempt. A new leader starts to measure again, so leadership cannot bounce.
+ * A voter keeps up if it responds and has everything that was committed at the previous tick. The
+ * preferred voter must keep up for `yieldTicks` ticks in a row. The count restarts after each
+ * transfer attempt and under each new leader, so leadership cannot bounce.
  *
  * A reluctant leader (one that should lead only as a last resort, as with a full disk) does not
  * wait that long: it hands over to any voter that keeps up and is not reluctant. If all voters are
@@ -35,8 +37,8 @@ export class Preference {
     const { config, membership, log } = this.#state;
     const { configuration } = membership;
     if (config.yieldTicks === 0 || configuration.priorities.length === 0) {
-      // Start over, because a member that kept up when priorities were last set may have been down
-      // since.
+      // Nothing is measured while priorities are off. Drop the old measurements, which would be
+      // stale when priorities are set again.
       this.#keepsUpSince.clear();
       return undefined;
     }
@@ -56,7 +58,8 @@ export class Preference {
   relief(tick: number): NodeId | undefined {
     const { config, membership, reluctant, log } = this.#state;
     if (!reluctant.has(config.id)) return undefined;
-    // Why the pause: a target that does not take over costs an election timeout without proposals.
+    // Pause between attempts, because a failed transfer blocks proposals for a whole election
+    // timeout.
     const pauseTicks = HANDOVER_PAUSE_TIMEOUTS * config.electionTicks;
     if (this.#lastHandover !== undefined && tick - this.#lastHandover.atTick < pauseTicks)
       return undefined;

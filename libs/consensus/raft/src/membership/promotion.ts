@@ -2,10 +2,11 @@
  * Decides when a learner is ready to vote, once per tick of the leader. Joining learners are promoted by the leader
  * then; other learners only on request.
  *
- * The log of a learner has caught up when a round was short (thesis 4.2.1): within one election
- * timeout it acknowledged everything that the leader had at the start of the round. Its storage has
- * caught up when it durably holds the change point (see `membership.ts`). Otherwise a majority of
- * storages could end up missing entries that the logs no longer hold.
+ * Catching up is measured in rounds (thesis 4.2.1). A round ends when the learner has acknowledged
+ * everything that the leader had at its start. The learner's log has caught up if a round is short:
+ * under one election timeout. Its storage has caught up when it durably holds the change point (see
+ * `membership.ts`). Otherwise a majority of storages could end up missing entries that the logs no
+ * longer hold.
  */
 import type { LogIndex, NodeId } from '@kvstore/std';
 import type { ReplicaState } from '../replica-state.ts';
@@ -14,7 +15,7 @@ import type { Tracker } from '../tracker/tracker.ts';
 interface Round {
   readonly target: LogIndex;
   readonly beganAtTick: number;
-  /** Whether the previous round finished within one election timeout. */
+  /** Whether the previous round was short. Cleared once this round has taken too long. */
   readonly followsShort: boolean;
 }
 
@@ -43,6 +44,10 @@ export class Promotion {
     return this.#isStorageCaughtUp(node) ? undefined : 'storage-behind';
   }
 
+  /**
+   * Starts a new round if the current one is complete. Returns whether the learner's log has caught
+   * up.
+   */
   #advanceRound(node: NodeId, tick: number): boolean {
     const { config, log } = this.#state;
     const match = this.#tracker.of(node)?.matchIndex ?? 0;

@@ -82,8 +82,8 @@ export class Steering {
       return { kind: 'refused', reason: 'pending' };
     }
     if (next === undefined) return { kind: 'refused', reason: 'invalid' };
-    // Only joint configurations need the check: if the voters are unchanged, their storages still
-    // hold what they held before.
+    // Check invariant 4 for both the joint configuration and the final one. If `next` is not joint,
+    // the voters are unchanged and need no check.
     const halves = isJoint(next) ? [next, leaveJoint(next)] : [];
     if (!halves.every((half) => membership.holdsChangePoint(half, log))) {
       return { kind: 'refused', reason: 'storages-behind' };

@@ -15,7 +15,10 @@
 import type { LogIndex } from '@kvstore/std';
 
 const LEASE_SHARE = 0.9;
-/** Rounds whose time of sending is kept. Dropping the oldest only shortens the lease. */
+/**
+ * The number of unconfirmed heartbeat rounds whose send time is remembered. Dropping the oldest is
+ * safe: it can only shorten the lease.
+ */
 const ROUNDS_MAX = 256;
 
 interface SentRound {

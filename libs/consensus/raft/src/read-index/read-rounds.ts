@@ -21,6 +21,7 @@ export const WAITING_READS_MAX = 4096;
 
 interface Round {
   readonly index: LogIndex;
+  /** The caller's opaque ids of the reads in this round. */
   readonly contexts: readonly number[];
   /** The number of the first heartbeat round sent after this read round started. */
   readonly heartbeats: number;

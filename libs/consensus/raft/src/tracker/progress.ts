@@ -9,7 +9,8 @@
  *   1. match < next. match never goes down within a leadership.
  *   2. In probe, at most one append is in flight until an answer or a heartbeat response arrives.
  *   3. At most `inflightBytesMax` bytes are in flight. Only a single entry larger than `appendBytesMax` may exceed that.
- * All transitions happen here. The leader only asks and reports.
+ *
+ * This class makes all mode transitions. The leader only queries it and reports events to it.
  */
 import { assert, logIndex, type LogIndex, type LogPosition, type NodeId } from '@kvstore/std';
 import { entryBytes, positionOf, type Entry } from '../entry.ts';
@@ -73,7 +74,10 @@ export class Progress {
     return this.#inflights.hasRoom;
   }
 
-  /** A new commit index alone is no reason for an append: it travels with the next append or heartbeat. */
+  /**
+   * Whether an append should be sent now, given the leader's last index. A new commit index alone
+   * does not trigger one: it travels with the next append or heartbeat.
+   */
   wantsAppend(last: LogIndex): boolean {
     if (this.#loadingFrom !== undefined) return false;
     if (this.#isAppendDue) return true;
@@ -104,8 +108,8 @@ export class Progress {
     const hasAdvanced = match > this.#matchIndex;
     this.#matchIndex = match;
     this.#inflights.release(match);
-    // In probe, a match below the probed index is from an earlier append, or only a part became
-    // durable.
+    // Probing ends only when the probed index is acknowledged. A lower match answers an earlier
+    // append, or one that is only partly durable.
     if (this.#mode === 'probe' && match + 1 >= this.#nextIndex) this.#becomeReplicate();
     else if (match >= this.#nextIndex) this.#moveNext(logIndex(match + 1));
     return hasAdvanced;
@@ -123,8 +127,9 @@ export class Progress {
   }
 
   /**
-   * The follower answered a heartbeat, so an append that was sent before and is still unanswered may be lost. Checked
-   * once per tick, because read rounds send heartbeats far more often than appends get lost.
+   * Records a heartbeat response. The follower is reachable, so if it is still behind, an earlier
+   * append may have been lost, and another one becomes due. That happens at most once per tick,
+   * because linearizable reads cause many extra heartbeats.
    */
   answeredHeartbeat(round: number, last: LogIndex, tick: number): void {
     if (round > this.#confirmedRound) this.#confirmedRound = round;

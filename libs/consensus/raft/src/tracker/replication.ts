@@ -3,8 +3,9 @@
  * limits, and a follower that needs compacted entries gets the log's base instead. Entries that are
  * no longer in memory are loaded through the driver.
  *
- * Appends are built when a `Ready` is taken, not when an entry is proposed. So everything proposed in one turn of the
- * driver travels together, with the newest commit index.
+ * The driver is the code that runs the Raft core and does its IO. Appends are built when it takes a
+ * `Ready` (the core's pending effects), not when an entry is proposed. So everything proposed in
+ * one turn of the driver travels together, with the newest commit index.
  */
 import { logIndex, type LogPosition, type NodeId } from '@kvstore/std';
 import { entriesThatFit, type Entry } from '../entry.ts';

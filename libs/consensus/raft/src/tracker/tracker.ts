@@ -24,7 +24,10 @@ export class Tracker {
     return this.#followers.get(node);
   }
 
-  /** New members are probed from `next` on, and count as active at `tick`. */
+  /**
+   * Updates the tracked replicas to match `configuration`. For a new member, probing starts at
+   * index `next`, and `tick` counts as its last contact.
+   */
   follow(configuration: Configuration, next: LogIndex, tick: number): void {
     const replicas = replicasOf(configuration);
     for (const node of this.#followers.keys()) {

@@ -11,6 +11,10 @@ const CLIENTS_MAX = 1_024;
 export class ClientClocks {
   readonly #reports = new Map<string, { readonly aheadMs: number; readonly atMs: number }>();
 
+  /**
+   * Records a reported clock. `majorityMs` is the wall time of the voters' majority, and `nowMs` is
+   * monotonic time.
+   */
   hear({ name, wallMs }: ProcessClock, majorityMs: number, nowMs: number): void {
     if (this.#reports.size >= CLIENTS_MAX && !this.#reports.has(name)) return;
     this.#reports.set(name, { aheadMs: wallMs - majorityMs, atMs: nowMs });

@@ -24,8 +24,8 @@ const ELECTION_EVERY_MS = 60_000;
 /** Reply timeout. The request is retried while this node leads. Without a majority, it soon steps down. */
 const REPLY_TIMEOUT_MS = 500;
 /**
- * After this long without a check, or a wall clock jump of this size, a write checks the clocks
- * itself. Ticks are more frequent.
+ * The clocks are normally checked on each tick. A write triggers an extra check if the last one is
+ * this old, or if the wall clock has since jumped by this much.
  */
 const UNCHECKED_MS_MAX = 2_000;
 
@@ -55,11 +55,13 @@ export class ClockMonitor {
   #checkedAtMs = Number.NEGATIVE_INFINITY;
   #offsetMs = 0;
   /**
-   * The offset of the local wall clock from log time that has already been checked with the other
-   * voters. Goes negative if the clock is set back, so that its next forward jump is still checked:
-   * all clocks may have jumped with it.
+   * How far the local wall clock is already known to be ahead of log time. Only a jump beyond this
+   * value makes the leader ask the other voters. If the clock is set back, the value follows it
+   * down, even below 0. So the next forward jump is still checked, since all clocks may have jumped
+   * with it.
    */
   #knownAheadMs = 0;
+  /** A token bucket that enforces invariant 3. */
   #electionTokens = ELECTIONS_MAX;
   #tokensRefilledAtMs = 0;
   /**
@@ -157,9 +159,12 @@ export class ClockMonitor {
   }
 
   /**
-   * Answers from a majority suffice only if its time is ahead. With three clocks, the majority may
-   * consist of this leader's and one that was set back, as in a machine without a battery. Then
-   * only the third clock shows which of them is right.
+   * Whether the request for the other voters' time is still open. Closes the request once enough is
+   * known.
+   *
+   * If the first majority to answer confirms the jump, that is enough. Otherwise the remaining
+   * voters are awaited until the timeout, because one that answered may have been set back, as in a
+   * machine without a battery. Of three clocks, only the third then shows which is right.
    */
   #awaitsAnswers(): boolean {
     if (this.#timeRequest === undefined) return false;
@@ -171,11 +176,14 @@ export class ClockMonitor {
     const isKnown = clusterClock.aheadMs > JUMP_MS || this.#options.hasClocksSince(askedAtMs);
     if (!isKnown && !isLate) return true;
     this.#timeRequest = undefined;
+    // The next check lowers this value to the actual offset, so the same jump is not asked about
+    // twice.
     this.#knownAheadMs = Number.POSITIVE_INFINITY;
     this.#checkedAtMs = Number.NEGATIVE_INFINITY;
     return false;
   }
 
+  /** Starts an election, so that log time steps forward. Returns true if one was started. */
   #followJump(aheadMs: number): boolean {
     if (!this.#mayElect()) {
       this.#reportOnce({ kind: 'clocks-ahead', aheadMs, isFollowed: false });

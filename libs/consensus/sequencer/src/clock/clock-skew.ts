@@ -5,7 +5,10 @@
  * Invariant: a member is reported once while its clock is off, and at most every ten minutes.
  */
 
-/** A smaller difference is corrected by slewing log time, by at most 10 %. */
+/**
+ * The threshold above which a clock counts as skewed or as having jumped. Log time absorbs a
+ * smaller difference by running up to 10 % faster or slower.
+ */
 export const JUMP_MS = 60_000;
 export const REPORT_EVERY_MS = 600_000;
 /**

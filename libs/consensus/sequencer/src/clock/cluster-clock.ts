@@ -9,7 +9,8 @@
  *      in its log.
  *   2. While one leader leads, log time runs on its monotonic clock and is slewed by at most 10 %
  *      towards the reference. So a wall clock that jumps has no sudden effect.
- *   3. Between two reads of the clock, log time moves by at most 33 s, however long the process stalled.
+ *   3. Between two reads of the clock, log time moves by at most 33 s (`GAP_MS_MAX` plus 10 %),
+ *      however long the process stalled.
  *   4. Log time steps only when a leader is elected, once and only forward. `clock-monitor.ts`
  *      calls elections for that.
  */
@@ -17,9 +18,10 @@ import { type Clock, logTimeMs, type LogTimeMs } from '@kvstore/std';
 
 const SLEW_MAX = 0.1;
 /**
- * A leader reads the clock at least once a second. If the process stalled for longer than this, log
- * time lags behind afterwards, as after a jump of the wall clocks. Otherwise sessions of 60 s,
- * which are extended every 20 s, would expire at once.
+ * The most elapsed time that one read adds to log time. A leader reads the clock at least once a
+ * second, so a longer gap is a stall. Counting a long stall in full would expire all sessions at
+ * once: they last 60 s and are extended every 20 s. Instead, log time lags behind afterwards, as
+ * after a jump of the wall clocks.
  */
 const GAP_MS_MAX = 30_000;
 

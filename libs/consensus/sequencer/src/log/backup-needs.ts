@@ -1,8 +1,8 @@
 /**
  * Tracks the first log entry that backup services still need. Each service reports its position to
  * every member every few seconds. After an hour of silence a service is *absent*: it may come back,
- * or backups may have been turned off. The same holds after an upgrade from 0.2.0, which did not
- * store whether there is a service.
+ * or backups may have been turned off. A member that was upgraded from 0.2.0 also starts in the
+ * absent state, because that version did not store whether there is a service.
  *
  * Invariants
  *   1. A service's hold on the log survives a restart. Its position is not stored, so the whole log
@@ -52,8 +52,8 @@ export class BackupNeeds {
   }
 
   /**
-   * `needs` is 0 if the service cannot read its position from its destination. Its last known
-   * position is then used.
+   * Records a service's report. `needs` is the first entry that it needs, or 0 if it cannot read
+   * its position from the backup destination. For 0, its last known position is used.
    */
   hear(service: string, needs: LogIndex, nowMs: number): void {
     this.#isExpected = true;

@@ -1,7 +1,8 @@
 /**
- * A replica with a full disk should not lead while another one can: it would refuse writes that the
- * others have room for. The core is notified, and the other members learn of it from heartbeat
- * responses. Faults found by the disk probe are handled the same way.
+ * Tracks whether this member's disk is full. Such a member should not lead while another one can,
+ * because it would refuse writes that the others have room for. The state reaches the Raft core
+ * through `MemberDisks`, and the other members through heartbeat responses. Faults found by the
+ * disk probe (test writes) are handled the same way.
  *
  * The disk counts as full for another `yieldTicks` after space is freed. Otherwise leadership would
  * flap between nearly full disks, where each log compaction frees a little space.

@@ -12,9 +12,9 @@
  *      storages' positions from their beacons (status messages).
  *   4. The newest `logReserveBytes` (the "reserve") are kept, except for entries up to the index
  *      passed to `cutWithoutReserve`.
- *   5. While a backup service is absent (see `backup-needs.ts`), `cutWithoutReserve` has no effect,
- *      and the reserve grows to `logLagBytesMax` unless the log nears `logBytesMax`. That lasts
- *      until the service is certainly overtaken.
+ *   5. While a backup service is absent (it may exist, but does not report), `cutWithoutReserve`
+ *      has no effect, and the reserve grows to `logLagBytesMax` unless the log nears `logBytesMax`.
+ *      That lasts until the service is certainly overtaken.
  */
 import { decodeEntryHeader } from '@kvstore/contract';
 import type { RaftNode } from '@kvstore/raft';
@@ -54,7 +54,10 @@ export class LogCutter {
   #cutPoint: LogIndex = logIndex(0);
   #archiveFrom: LogIndex = logIndex(0);
   #withoutReserveTo: LogIndex = logIndex(0);
-  /** An absent backup service has archived nothing after this entry. */
+  /**
+   * The last durable index when the backup service was found absent. The service cannot have
+   * archived anything later, so a cut beyond this index certainly overtakes it.
+   */
   #absentAfter: LogIndex | undefined;
   readonly #overtaken = new Set<string>();
   #isFull = false;
@@ -106,9 +109,9 @@ export class LogCutter {
 
   /** Records the values from a leader's mark, which may be this node's own. */
   marked(cutPoint: LogIndex, archiveFrom: LogIndex): void {
-    // Keep the highest: a cut point stays valid for ever. Voters change only if a majority of the
-    // new voters' storages holds every cut point that earlier leaders may have published
-    // (`changePoint` of the core).
+    // Keep the highest, because a cut point stays valid for ever, even across membership changes.
+    // Before voters change, a majority of the new voters' storages must hold everything up to any
+    // cut point that may have been published (`changePoint` of the core).
     if (cutPoint > this.#cutPoint) this.#cutPoint = cutPoint;
     this.#archiveFrom = archiveFrom;
   }
@@ -245,7 +248,8 @@ export class LogCutter {
 
 /**
  * Returns the index at which to cut. Keeps the reserve and all entries that a reader needs, up to
- * `logLagBytesMax`.
+ * `logLagBytesMax`. The result is the higher of two cuts: one that spares all readers, and one that
+ * this size limit forces.
  */
 export function cutIndex(
   log: Pick<LogStore, 'cutPlace'>,
@@ -255,6 +259,8 @@ export function cutIndex(
 ): LogIndex | undefined {
   const needed = Math.min(...readers.map(({ needs }) => needs));
   const unneeded = logIndex(Math.max(0, Math.min(limit, needed - 1)));
+  // `cutPlace` returns the highest possible cut, up to the given index, that leaves the given
+  // number of bytes in the log.
   const kind = log.cutPlace(unneeded, logReserveBytes);
   const hard = log.cutPlace(limit, Math.max(logReserveBytes, logLagBytesMax));
   return hard === undefined || (kind !== undefined && kind > hard) ? kind : hard;

@@ -34,8 +34,9 @@ export interface LogStore {
    * Appends contiguous entries. If the first index is not above the log's last, the log is
    * truncated there first. Resolves when the entries are durable; until then their bytes belong to
    * the store. Calls are executed in order, several per fsync. `acknowledged` is the highest index
-   * that this replica has acknowledged or counted so far; it is stored with the records. Rejects
-   * with `LogError` FSYNC_FAILED, after which the process must stop.
+   * that this replica has acknowledged so far, or counted towards a majority as leader; it is
+   * stored with the records. Rejects with `LogError` FSYNC_FAILED, after which the process must
+   * stop.
    */
   append(entries: readonly Entry[], acknowledged: LogIndex): Promise<void>;
   /**
@@ -48,9 +49,9 @@ export interface LogStore {
     index: LogIndex,
   ): Promise<{ readonly term: Entry['term']; readonly chain: Chain } | undefined>;
   /**
-   * The highest index, at or below `limit`, at which a cut frees disk space and leaves at least
-   * `keptBytes` of files; undefined when there is none. It stays valid unless entries at or below
-   * it are truncated, which the core never does below its commit index.
+   * Returns the highest index, at or below `limit`, at which a cut frees disk space and leaves at
+   * least `keptBytes` of files. Returns undefined if there is none. The result stays valid unless
+   * entries at or below it are truncated, and the core never truncates committed entries.
    */
   cutPlace(limit: LogIndex, keptBytes: number): LogIndex | undefined;
   /**
@@ -72,7 +73,10 @@ export interface LogStore {
 /** Term and vote. `save` resolves when they are durable. Calls are executed in order. */
 export interface HardStateStore {
   readonly recovered: HardState;
-  /** See `RestoredState.repairTerm`; 0 when the log never lost anything. */
+  /**
+   * The term in which the last repair of the log began, or 0 if the log never lost anything. See
+   * `RestoredState.repairTerm`.
+   */
   readonly repairTerm: Term;
   /**
    * Begins the repair of a log that is damaged or an older copy. Advances to the first term above
@@ -81,7 +85,10 @@ export interface HardStateStore {
    * Resolves when durable.
    */
   beginRepair(above?: Term): Promise<void>;
-  /** See `RestoredState.tornTail`. */
+  /**
+   * How far the log may have reached before a torn (partly written) tail was truncated. See
+   * `RestoredState.tornTail`.
+   */
   readonly tornTail: LogEnd | undefined;
   /**
    * Records, with the current term, that a torn tail which may reach up to `index` is about to be

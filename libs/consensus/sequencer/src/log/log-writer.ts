@@ -1,7 +1,7 @@
 /**
- * Persists the durable part of a `Ready` in the order that the core requires: term and vote, then
- * the base, then the entries. The core is notified when each is durable. A disk error that is not
- * transient is fatal: the process must stop.
+ * Persists the durable part of a `Ready` (the Raft core's pending effects) in the order that the
+ * core requires: term and vote, then the base, then the entries. The core is notified when each is
+ * durable. A disk error that is not transient is fatal: the process must stop.
  */
 import type { Entry, LogBase, RaftNode, Ready } from '@kvstore/raft';
 import { assert } from '@kvstore/std';
@@ -69,7 +69,8 @@ export class LogWriter {
   }
 
   async #install(base: LogBase): Promise<void> {
-    // The core ignores reports of pending appends by now, but the store must finish them first.
+    // The base replaces the whole log, so the core no longer needs the pending appends. But the
+    // store requires that none is in flight during an install.
     await this.#lastAppend;
     await this.#log.install(base);
     const { index, term } = base.position;

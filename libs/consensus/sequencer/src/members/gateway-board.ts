@@ -1,7 +1,7 @@
 /**
- * Lets gateways exchange their feature levels. Each gateway registers its session here when it
- * requests the status of a consensus process, and reads the others' from the reply. An entry never
- * becomes stale, because a session belongs to one process.
+ * Lets gateways exchange their feature levels. Each gateway registers a claim (its session and
+ * feature level) here when it requests the status of a consensus process, and reads the others'
+ * from the reply. An entry never becomes stale, because a session belongs to one process.
  */
 import {
   type ConsensusStatus,
@@ -16,7 +16,10 @@ const CLAIMS_MAX = 1_024;
 export class GatewayBoard {
   readonly #bySession = new Map<number, GatewayClaim>();
 
-  /** Adds the feature level of this build and the known gateways to the status. */
+  /**
+   * Records the claim of the asking gateway. Returns the status with all claims, and with the
+   * feature level that this build supports (`knows`).
+   */
   answer({ gateway }: StatusRequest, status: ConsensusStatus): ConsensusStatus {
     if (gateway !== undefined) this.#write(gateway);
     return { ...status, knows: FEATURE_LEVEL, gateways: [...this.#bySession.values()] };

@@ -16,7 +16,10 @@ export class MemberDisks {
     this.#members = members;
   }
 
-  /** A member with a full or faulty disk leads only if no other member can. */
+  /**
+   * Records a member's disk state. A full or faulty disk makes the member "reluctant": it leads
+   * only if no other member can.
+   */
   set(node: NodeId, state: DiskState): void {
     this.#raft.setReluctant(node, state !== 'ok');
     if (state === 'ok' || state === 'disk-full') this.#faults.delete(node);
@@ -39,6 +42,8 @@ export class MemberDisks {
     if (!active.some((node) => isDirectoryFault(this.faultOf(node)))) return false;
     const persists = (voter: NodeId): number =>
       Number(active.includes(voter) && !this.#faults.has(voter));
+    // Each voter scores 1 or 0, so a result of 0 means that the voters that persist entries are not
+    // a majority.
     return this.#members.reachedByMajority(persists) === 0;
   }
 }

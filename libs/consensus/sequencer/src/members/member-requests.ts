@@ -10,7 +10,8 @@
  *      heartbeat round that began after the request arrived.
  *   2. A change is answered with success only when the configuration in force is committed, not
  *      joint, and as requested.
- *   3. After a change was proposed the answer is never a refusal: it is success or "unsettled".
+ *   3. After a change was proposed the answer is never a refusal: it is success or "unsettled"
+ *      (outcome unknown).
  *   4. A member is added only with the disk id that its node reports, only if that disk was never
  *      used, and only after that node has checked the master key.
  *   5. No change leaves a configuration whose majority does not answer (`member-steps.ts`).
@@ -123,6 +124,7 @@ export class MemberRequests {
     let timeoutFailure = busy('Another membership change is in progress.');
     for (;;) {
       const step = this.#step(request, disk);
+      // 'so' means that the requested state is reached.
       if (step.kind === 'so') return this.#list();
       // This check must follow the success check above: a removed leader no longer leads once its
       // removal is committed.
@@ -168,7 +170,10 @@ export class MemberRequests {
     this.#awaitingStorages -= 1;
   }
 
-  /** Chooses the next step from the settled configuration, so that changes run one after another. */
+  /**
+   * Chooses the next step only from a settled (committed, not joint) configuration, so that changes
+   * run one after another.
+   */
   #step(request: ChangeRequest, disk: string | undefined): Step {
     const settled = this.#of.members.settled;
     if (settled === undefined) return { kind: 'wait' };
@@ -178,7 +183,10 @@ export class MemberRequests {
     return stepTo(request, settled.configuration, { ...status, progress }, disk);
   }
 
-  /** Returns undefined if the change was appended. */
+  /**
+   * Returns undefined if the change was appended. 'later' and 'storages-behind' mean that the
+   * caller should wait and retry.
+   */
   #propose(change: Change): MemberReply | 'later' | 'storages-behind' | undefined {
     const proposed = this.#of.raft.changeMembers([change]);
     if (proposed.kind === 'appended') return undefined;
@@ -234,8 +242,8 @@ export class MemberRequests {
         if (refused !== undefined) return refused;
         hasStarted = raft.transferLeadership(to) === 'started';
         if (hasStarted) {
-          // Advance only after starting a transfer: `advance` wakes all waiting requests, and they
-          // would wake each other for ever.
+          // Advance only after starting a transfer. `advance` wakes all waiting requests, so if it
+          // ran on every pass, they would wake each other for ever.
           this.#of.advance();
           continue;
         }

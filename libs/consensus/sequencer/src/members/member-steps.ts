@@ -124,7 +124,8 @@ export function refusalToTransfer(
   if (!canStore) {
     return failure('CONDITION_FAILED', `${to} cannot write its log: see its health in the status.`);
   }
-  // The transfer is allowed if the leader's disk is full too, because leadership then stays with
+  // A member with a full disk is "reluctant" to lead, and would hand leadership straight back. Such
+  // a target is accepted only if the leader's disk is full too, because leadership then stays with
   // the target.
   const leaderStatus = progress.find(({ node }) => node === leader);
   if (!target.isReluctant || leaderStatus?.isReluctant === true) return undefined;
@@ -147,7 +148,10 @@ export function storagesBehind({ changePoint }: RaftStatus): Failure {
   );
 }
 
-/** Returns 'later' if the cause is transient. */
+/**
+ * Translates the core's refusal of a change. 'later' and 'storages-behind' are transient: the
+ * caller should wait and retry.
+ */
 export function refusalOf(
   reason: ChangeRefusal,
   node: NodeId,
@@ -185,6 +189,8 @@ export function memberList(
 ): MemberList {
   const { term, leader, progress } = status;
   const { index, configuration } = status.configuration;
+  // For members with a higher priority than the leader: when they will take over, or what holds
+  // them back.
   const predictions = prospects(status, time);
   const { voters, outgoing, joining } = configuration;
   return {

@@ -1,7 +1,8 @@
 /**
  * Predicts the effect of priorities, from the leader's view: which member gets leadership and when,
- * or why a member of higher priority does not. The decision itself is the core's (`preference.ts`
- * of `@kvstore/raft`).
+ * or why a member of higher priority does not. A voter of higher priority takes over once it has
+ * kept up with the log for `yieldTicks`. The decision itself is the core's (`preference.ts` of
+ * `@kvstore/raft`).
  */
 import type { HeldBack } from '@kvstore/contract';
 import { type MemberStatus, priorityOf, type RaftStatus } from '@kvstore/raft';
@@ -45,7 +46,8 @@ export function prospects(
   if (next === undefined || highest === undefined) return predictions;
   predictions.set(next.node, { kind: 'leads', inMs: next.leftTicks * tickMs });
   if (highest.priority > next.priority) {
-    // A new leader restarts the measurement.
+    // Leadership moves twice: `next` takes over first, and `highest` must then keep up with that
+    // new leader for a full `yieldTicks`.
     const inMs = (next.leftTicks + yieldTicks) * tickMs;
     predictions.set(highest.node, { kind: 'leads', inMs });
   }

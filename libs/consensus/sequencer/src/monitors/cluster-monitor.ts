@@ -95,6 +95,8 @@ export class ClusterMonitor {
     const { node, members, onNotice } = this.#options;
     const isResponsive = (other: NodeId): boolean =>
       other === node || nowMs - (this.#lastSeenMs.get(other) ?? -SILENT_MS) < SILENT_MS;
+    // Each voter scores 1 or 0, so a result of 0 means that the responsive voters are not a
+    // majority.
     if (members.reachedByMajority((voter) => Number(isResponsive(voter))) !== 0) return;
     const { voters, outgoing } = members.inForce;
     const silent = [...new Set([...voters, ...outgoing])]

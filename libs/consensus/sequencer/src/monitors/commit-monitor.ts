@@ -5,7 +5,8 @@
  *
  * Policy only: after `timeoutTicks` without progress it returns 'reconnect', after twice that
  * 'resign'. A leader whose connection for entries is known to be down resigns after the first
- * `timeoutTicks`. It need not have entries to commit: no gateway can reach it to propose any.
+ * `timeoutTicks`. That leader resigns even if no entries are pending, because no gateway can reach
+ * it to propose any.
  */
 import type { LogIndex } from '@kvstore/std';
 

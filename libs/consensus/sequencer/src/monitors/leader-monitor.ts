@@ -51,8 +51,9 @@ export class LeaderMonitor {
     const isBlocked = this.#isBlockedByFullDisks;
     if (isBlocked) this.#commits.reset();
     else this.#checkCommits();
-    // Check `spaceError` too: a disk still counts as full for a while after space is freed, and may
-    // stall meanwhile.
+    // Excuse this disk's lack of progress only while it really has no space (`spaceError`).
+    // `isBlocked` stays true for a while after space is freed, and would hide a real stall during
+    // that time.
     if (isBlocked && this.#options.log.spaceError !== undefined) this.#disk.reset();
     // A single voter cannot hand leadership to another one.
     else if (this.#hasOtherVoters) this.#checkDisk();
@@ -64,6 +65,7 @@ export class LeaderMonitor {
    */
   get #isBlockedByFullDisks(): boolean {
     const { progress } = this.#raft.status();
+    // `isReluctant` marks a member whose disk is full or faulty.
     if (!progress.some((each) => each.isReluctant)) return false;
     const withRoom = new Map(progress.map((each) => [each.node, each.isReluctant ? 0 : 1]));
     return this.#members.reachedByMajority((voter) => withRoom.get(voter)) === 0;

@@ -1,6 +1,7 @@
 /**
- * Reports the logs and storages that answer the leader but make no progress. It uses only data that
- * members already send, so it also covers members on earlier versions.
+ * Reports the logs and storages that answer the leader but make no progress. A "part" is a member's
+ * log (its consensus process) or its storage. The monitor uses only data that members already send,
+ * so it also covers members on earlier versions.
  *
  * Invariants
  *   1. A log or storage is stuck only if it has lacked committed entries at every check and has not
@@ -27,6 +28,7 @@ export interface ProgressMonitorOptions {
 
 interface Standstill {
   readonly index: number;
+  /** The number of consecutive checks that found `index` unchanged. */
   readonly looks: number;
 }
 

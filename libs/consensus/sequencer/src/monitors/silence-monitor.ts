@@ -1,6 +1,7 @@
 /**
  * Reports the member processes that have stopped responding to the leader while a majority remains:
- * nothing fails yet, but fault tolerance is reduced.
+ * nothing fails yet, but fault tolerance is reduced. A "part" is one of a member's two processes,
+ * consensus or storage.
  *
  * Invariants
  *   1. Each silence is reported once, and so is its end.

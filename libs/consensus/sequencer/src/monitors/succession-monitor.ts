@@ -8,10 +8,17 @@ import { backoffMs, type NodeId } from '@kvstore/std';
 import type { SequencerNotice } from '../sequencer-report.ts';
 import { type Prospect, prospects, type YieldTime } from '../members/succession.ts';
 
-/** Longer than a new leader takes to find out who answers. */
+/**
+ * How long a state must hold before it is reported. Longer than a new leader takes to find out who
+ * answers.
+ */
 const SETTLED_MS = 500;
 const REPORT_BACKOFF = { pauseMsMin: 10_000, pauseMsMax: 600_000 };
 
+/**
+ * A member's current state. `what` is 'leads' if the member will take over, and otherwise the
+ * reason why it will not.
+ */
 interface Seen {
   readonly what: string;
   readonly sinceMs: number;

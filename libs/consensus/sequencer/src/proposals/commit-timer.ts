@@ -2,6 +2,10 @@
 import { type CommitTimes, RecentTimes } from '@kvstore/contract';
 import type { Clock, LogIndex } from '@kvstore/std';
 
+/**
+ * The timings of one entry. It was proposed at `atMs`, after queueing for `waitMs`. `syncMs` and
+ * `commitMs` are the times from `atMs` until it was locally durable and until it was committed.
+ */
 interface Proposed {
   readonly waitMs: number;
   readonly atMs: number;

@@ -36,7 +36,10 @@ export class Proposals {
     return this.#queueBytes;
   }
 
-  /** Takes a batch into this turn's queue. Returns whether it is the first one. */
+  /**
+   * Adds a batch to this turn's queue, or refuses it if the queue is full. Returns true if it is
+   * now the only queued batch, so that the caller schedules a `drain`.
+   */
   take(proposal: Proposal): boolean {
     if (this.#queueBytes + proposal.batch.length > this.#queueBytesMax) {
       proposal.answer({ kind: 'refused', reason: RefusalReason.overloaded });
@@ -52,6 +55,7 @@ export class Proposals {
     const entries: (readonly Proposal[])[] = [];
     let rest: readonly Proposal[] = this.#queue;
     while (rest.length > 0) {
+      // `cutEntry` returns how many of the leading batches fit into one entry.
       const count = cutEntry(rest.map((proposal) => proposal.batch));
       entries.push(rest.slice(0, count));
       rest = rest.slice(count);

@@ -139,6 +139,8 @@ export class Proposer {
     if (commitIndex < this.#lastClockEntry || commitIndex === 0) return;
     const expiry = storages.expiry(clusterClock.now(), this.#lastClockEntry, nowMs);
     if (expiry === 'idle') return;
+    // 'unheard' means that no storage has sent a beacon recently. The next expiry is then unknown,
+    // so clock entries are proposed at a fixed interval.
     if (expiry === 'unheard' && nowMs - this.#lastClockEntryAtMs < CLOCK_ENTRY_PERIOD_MS) return;
     const index = this.#proposeEmpty(() => this.#of.headers.next());
     if (index === undefined) return;
@@ -199,8 +201,9 @@ export class Proposer {
   }
 
   /**
-   * `proposedBytes` were proposed earlier in this turn. The log does not have them yet, so its room does not show them.
-   * Returns the bytes that this entry adds.
+   * Proposes one entry, and returns the bytes that it adds to the log (0 if refused).
+   * `proposedBytes` is the size of this turn's earlier entries. They have not reached the log yet,
+   * so the check for room must add them.
    */
   #proposeEntry(proposals: readonly Proposal[], proposedBytes: number): number {
     const { headers, raft, counters } = this.#of;
@@ -226,6 +229,8 @@ export class Proposer {
   }
 
   #refusal(bytes: number): RefusalReason | undefined {
+    // Refuse if the majority depends on a member whose data directory is gone, because that member
+    // persists nothing.
     if (this.#of.disks.needsLostDirectory) return RefusalReason.directoryLost;
     const refusal = this.#room.refusal(bytes);
     if (refusal !== undefined) return refusal;

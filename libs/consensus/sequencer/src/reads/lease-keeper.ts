@@ -18,11 +18,14 @@ export class LeaseKeeper {
   readonly #board: LeaseBoard;
   readonly #raft: Pick<RaftNode, 'lease'>;
   readonly #ticksMax: number;
-  /** The most recent ticks. A lease from an older tick has expired. */
+  /**
+   * The most recent ticks. A lease runs from the tick whose heartbeats a majority has answered, so
+   * a lease from an older tick has expired.
+   */
   readonly #ticks: Tick[] = [];
   #given: HeldLease | undefined;
 
-  /** A lease is shorter than `electionTicks`. */
+  /** A lease lasts less than `electionTicks`, which therefore bounds how many ticks are remembered. */
   constructor(board: LeaseBoard, raft: Pick<RaftNode, 'lease'>, electionTicks: number) {
     this.#board = board;
     this.#raft = raft;
@@ -32,8 +35,9 @@ export class LeaseKeeper {
   }
 
   /**
-   * Called just before the core ticks, so before the tick's heartbeats are sent. The wall clock is
-   * recorded here to detect a machine that is suspended between the heartbeats and their responses.
+   * Records the time of a tick. Called just before the core ticks and sends its heartbeats. The
+   * wall clock is recorded here to detect a machine that is suspended between the heartbeats and
+   * their responses.
    */
   ticks(tickedAtMs: number): void {
     this.#ticks.push({ tickedAtMs, ...this.#board.now() });

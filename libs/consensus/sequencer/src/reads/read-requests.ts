@@ -1,6 +1,6 @@
 /**
- * Requests that wait for a ReadIndex round of this leader. Each has a number, which the core returns with the result.
- * Every request is answered once. The core bounds how many wait.
+ * Requests that wait for a ReadIndex round of this leader. Each has a number (`context`), which the
+ * core returns with the result. Every request is answered once. The core bounds how many wait.
  */
 import type { ReadIndexReply } from '@kvstore/contract';
 import type { RaftNode } from '@kvstore/raft';

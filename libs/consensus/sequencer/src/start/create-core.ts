@@ -33,9 +33,12 @@ export function createCore(
       id: node,
       electionTicks: config.electionTicks,
       heartbeatTicks: config.heartbeatTicks,
+      // The shortest possible tick: the timer may fire up to `TICK_EARLY_MS` early.
       tickMs: config.tickMs - TICK_EARLY_MS,
       yieldTicks: config.yieldTicks,
       random,
+      // Called when this node becomes leader. Log time is set first, because the opening entry is
+      // stamped with it.
       openingBody: () => {
         clusterClock.lead();
         return encodeEntryBody(headers.next(), []);

@@ -38,6 +38,7 @@ export interface StartStore {
   tookPart(): Promise<void>;
   /** Renews the mark of a running member. */
   next(): Promise<void>;
+  /** Sets `isDoubted`. */
   doubt(): Promise<void>;
   close(): Promise<void>;
 }
@@ -58,6 +59,10 @@ export async function answerStart(
   return undefined;
 }
 
+/**
+ * Whether the announcing disk has forgotten `known`, the start that this member remembers of it.
+ * `mark` is that disk's current start, and `after` its previous one. Marks are ordered by `at`.
+ */
 function isForgotten(known: StartMark, { mark, after }: OwnStart): boolean {
   if (isSame(known, mark)) return false;
   // There is no previous mark if the disk last ran an earlier version, which did not use marks.

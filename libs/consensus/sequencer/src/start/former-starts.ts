@@ -4,7 +4,7 @@
  */
 import type { Sender } from '@kvstore/contract';
 
-/** Exceeds the number of current and removed members combined. */
+/** The maximum number of tracked senders. Exceeds the number of current and removed members combined. */
 const NAMES_MAX = 512;
 
 export class FormerStarts {

@@ -23,6 +23,7 @@
 import type { MemberHello } from '@kvstore/contract';
 import type { NodeId } from '@kvstore/std';
 
+/** The disk id of each founding member. In a decision, 'found' means that this disk is one of them. */
 export type Founders = Readonly<Record<NodeId, string>>;
 
 export type Founding =
@@ -66,7 +67,10 @@ export function decideFounding(
   return { kind: 'found', founders };
 }
 
-/** The result is empty if `reporter` has not joined a cluster either. */
+/**
+ * Returns the decision that follows from one node's answer, or an empty list if that node
+ * (`reporter`) belongs to no cluster yet.
+ */
 function decideByMember(
   self: NodeId,
   disk: string,
@@ -92,8 +96,9 @@ export type RejoinDecision =
   | { readonly kind: 'foreign'; readonly reporter: NodeId };
 
 /**
- * Whether a disk that belongs to a cluster may take part when `initial` are the configured nodes. If those are not the
- * founders of its cluster, one of them has to confirm that it belongs to the same cluster, or all have to be new.
+ * Decides whether a disk that already belongs to a cluster may take part ('ours'). It may if the
+ * configured nodes (`initial`) are its cluster's founders. Otherwise one of the other nodes must
+ * confirm that it is in the same cluster, or all must answer that they are in none.
  */
 export function decideRejoin(
   self: NodeId,

@@ -2,10 +2,11 @@
  * The startup handshake. Before its replica votes or acknowledges anything, a member announces the
  * start to the others, and learns from them whether its disk is an older copy (`disk-starts.ts`).
  *
- * An older copy is repaired as a damaged log is (`libs/consensus/raft/DESIGN.md`). Its repair term has to be
- * above every term in which the newer copy promised something. That copy did so together with a
- * majority, so some other member has entered that term, too. Every other member has to answer,
- * since it is not known which one that was.
+ * An older copy is repaired as a damaged log is (`libs/consensus/raft/DESIGN.md`). The copy has
+ * forgotten the votes and acknowledgements that the member gave after it was made, so the repair
+ * must move to a term above all of theirs. They were given together with a majority, so some other
+ * member has reached the highest of those terms. Which member is unknown, so every other member has
+ * to answer.
  */
 import {
   type Bus,
@@ -90,8 +91,8 @@ async function announceStart(
 }
 
 /**
- * Resolves when the replica may begin. Never times out: a member that waits for half of the other voters could not be part of a
- * majority either.
+ * Resolves when the replica may begin. That takes answers from half of the other voters. There is
+ * no timeout, because with fewer this member could not be part of a majority anyway.
  */
 export async function takePart(options: TakePartOptions): Promise<void> {
   const { bus, subjects, frames, clusterId, timers, starts } = options;
@@ -113,6 +114,7 @@ export async function takePart(options: TakePartOptions): Promise<void> {
 interface Answer {
   /** Undefined if the member runs an earlier version. */
   readonly term: number | undefined;
+  /** A start of this node that the member remembers but this disk does not. */
   readonly forgotten: StartMark | undefined;
 }
 
@@ -137,13 +139,17 @@ class MemberStart {
     for (const member of members) this.#members.add(member);
   }
 
-  /** Asks the members that have not answered. */
+  /**
+   * Asks the members that have not answered yet, and begins the repair if this disk is an older
+   * copy. Returns true once the replica may take part.
+   */
   async mayBegin(): Promise<boolean> {
     const { node, configuration, starts } = this.#options;
     const { voters, outgoing } = configuration;
     await Promise.all(this.#missing.map((member) => this.#ask(member)));
     const reporter = [...this.#answers].find(([, { forgotten }]) => forgotten !== undefined)?.[0];
     const isAlone = [...voters, ...outgoing].every((voter) => voter === node);
+    // `isDoubted` means that this log was already found to lack entries that it had acknowledged.
     const isOlderCopy =
       (reporter !== undefined || starts.isDoubted) && !this.#isRepaired && !isAlone;
     if (isOlderCopy) {

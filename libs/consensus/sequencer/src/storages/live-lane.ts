@@ -6,8 +6,8 @@
  * themselves are published on the `live` subject.
  *
  * Entries are batched for a few milliseconds: every message wakes two threads at a follower, which
- * takes longer than applying one entry. The pause is short while a storage has readers (`Readers`
- * of `replica`), and longer otherwise.
+ * takes longer than applying one entry. The pause is short while a storage reports that it is being
+ * read, and longer otherwise.
  *
  * Invariants
  *   1. An entry is delayed only while no gateway waits for it. A gateway waits if it gets its write
@@ -18,10 +18,16 @@ import type { CommitNotice, LogEntry, OutcomeRoute } from '@kvstore/contract';
 import type { RaftNode } from '@kvstore/raft';
 import { Alarm, type Clock, type NodeId, type Timers } from '@kvstore/std';
 
-/** Shorter than the time after which a storage would pull the missing entry. */
+/**
+ * The pause while a storage has readers. Shorter than the time after which a storage would pull the
+ * missing entry.
+ */
 const PAUSE_MS = 4;
 const NO_READERS_PAUSE_MS = 25;
-/** Several times the period in which a storage reports its readers. */
+/**
+ * How long a storage's report of readers keeps the pause short. Several times the interval of those
+ * reports.
+ */
 const READERS_MS = 10_000;
 const BUFFERED_BYTES_MAX = 64 * 1024;
 
@@ -81,7 +87,10 @@ export class LiveLane {
     else this.#feeders.delete(follower);
   }
 
-  /** Called when a process requests a read index. */
+  /**
+   * Called when a process requests a read index. A read on another node will wait for the buffered
+   * entries, so they are sent now.
+   */
   asked(process: string): void {
     if (process !== this.#options.gateway) this.flush();
   }
@@ -131,6 +140,8 @@ export class LiveLane {
       firstIndex: first.entry.index,
       lastIndex: last.entry.index,
       lastTerm: last.entry.term,
+      // A route says where a batch's outcomes go. Earlier entries need none here, because `publish`
+      // notified their homes at once.
       routes: last.routes,
     });
   }

@@ -48,8 +48,9 @@ export class StorageFeed {
   }
 
   /**
-   * Reads the entries from disk. This is needed if an append or heartbeat delivered the commit
-   * index before the notice, and large entries have since been evicted from memory.
+   * Reads from disk the entries that are no longer in memory. An append or heartbeat can deliver
+   * the commit index before the notice arrives, and the core may evict large committed entries in
+   * between.
    */
   async #load(notice: CommitNotice, from: number): Promise<void> {
     const { log, onError } = this.#options;
@@ -70,6 +71,7 @@ export class StorageFeed {
   }
 
   #pass({ lastIndex, routes }: CommitNotice, entry: LogEntry): void {
+    // The routes say where outcomes are sent. A notice carries only those of its last entry.
     this.#options.deliver(entry, entry.index === lastIndex ? routes : []);
   }
 }

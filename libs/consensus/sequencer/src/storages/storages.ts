@@ -17,6 +17,10 @@ interface LastBeacon {
 /** How long the log is kept for a storage that receives a snapshot without making progress. */
 const HOLD_MS_MAX = 10 * 60_000;
 
+/**
+ * Keeps the log from entry `needs` on, for a storage that is receiving a snapshot. `atMs` is the
+ * time of its last beacon.
+ */
 interface Hold {
   readonly needs: LogIndex;
   /** When the storage first reported that it needs this index. */
@@ -153,9 +157,11 @@ export class Storages {
   }
 
   /**
-   * Whether a clock entry is needed at log time `now`. Returns 'due' if a storage that has applied
-   * the last clock entry reports an expiry at or before `now`, and 'unheard' if no storage has sent
-   * a beacon recently.
+   * Whether a clock entry is needed at log time `now`:
+   * - 'due': a storage has applied the last clock entry, and still has something that expires by
+   *   `now`.
+   * - 'unheard': unknown, because no storage has sent a beacon recently.
+   * - 'idle': nothing is due.
    */
   expiry(now: LogTimeMs, lastClockEntry: LogIndex, nowMs: number): 'due' | 'unheard' | 'idle' {
     let heard = false;
@@ -168,7 +174,10 @@ export class Storages {
     return heard ? 'idle' : 'unheard';
   }
 
-  /** Also drops what is known of former members, so that all maps stay bounded. */
+  /**
+   * Whether `node` is a current member. As a side effect, forgets former members, so that all maps
+   * stay bounded.
+   */
   #isMember(node: NodeId): boolean {
     const { all } = this.#members;
     for (const known of [this.#lastBeacons, this.#holds, this.#wallClocks]) {

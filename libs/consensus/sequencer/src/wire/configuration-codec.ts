@@ -1,7 +1,8 @@
 /**
  * The binary encoding of a configuration: u8 format · five lists of ids (voters, outgoing,
  * learners, joining, removed), each
- * u16 × u8+id · u16 priorities × (u8+id · u32) · u16 disks × (u8+id · u8+name). Format 1 has no
+ * u16 × u8+id · u16 priorities × (u8+id · u32) · u16 disks × (u8+id · u8+name). Here `u8+id` is an
+ * id prefixed by its length, and `u16 ×` is a count followed by that many items. Format 1 has no
  * disks. In a log entry, the common entry header comes first. Decoding throws `DecodeError`, also
  * for a configuration that is not valid.
  */

@@ -1,9 +1,9 @@
 /**
  * The binary encoding of a compacted log's base, on disk and on the wire: u64 index · u64 term ·
  * u64 chain · u16+configuration ·
- * u16+note. The note is the header of the entry at the base index (u64 stamp · u32 epoch). The next
- * leader continues from
- * it. Decoding throws `DecodeError`.
+ * u16+note. The note is the header of the entry at the base index (u64 stamp · u32 epoch). The note
+ * outlives that entry, so that the next leader can continue its log time and epoch. `u16+` is a
+ * length prefix. Decoding throws `DecodeError`.
  */
 import type { EntryHeader } from '@kvstore/contract';
 import type { LogBase } from '@kvstore/raft';
@@ -30,6 +30,7 @@ export function decodeLogBase(reader: ByteReader): LogBase {
   };
   const configuration = decodeConfiguration(reader.bytes16());
   const note = reader.bytes16().slice();
+  // Decoded only to reject a malformed note.
   decodeBaseNote(note);
   return { position, configuration, note };
 }

@@ -1,8 +1,8 @@
 /**
  * Sends a leader's appends and heartbeats at once only to the followers that a quorum needs: those
- * that recently answered fastest. The others get several appends in one message, and a heartbeat
- * only if the quorum's answers are late (hedged requests: Dean and Barroso, "The Tail at Scale").
- * Each message wakes a follower, and each append costs it an fsync.
+ * that recently answered fastest. The others are "spare": they get several appends in one message,
+ * and a heartbeat only if the quorum's answers are late (hedged requests: Dean and Barroso, "The
+ * Tail at Scale"). Each message wakes a follower, and each append costs it an fsync.
  *
  * For Raft this is a network that delays messages and loses heartbeats, so safety does not depend on it.
  *
@@ -42,7 +42,10 @@ export class QuorumFirst {
   readonly #heartbeatsDue: Alarm;
   /** When each follower was last sent an append. */
   readonly #sentAtMs = new Map<NodeId, number>();
-  /** When an append last showed that all entries before its own were committed. */
+  /**
+   * When the quorum was last seen to keep up: a new append found all earlier entries committed.
+   * Buffered entries can then wait longer (see `#dueMs`).
+   */
   #committedAtMs = Number.NEGATIVE_INFINITY;
   #configuration: Configuration | undefined;
   /**
@@ -167,13 +170,16 @@ export class QuorumFirst {
   }
 }
 
-/** Followers in the order in which they reached the newest index or round. */
+/**
+ * Ranks followers by progress, fastest first. Progress (`value`, `reached`) is a log index for
+ * appends, and a round number for heartbeats.
+ */
 class Ranking {
   readonly #order: { readonly node: NodeId; reached: number }[];
   readonly #needed: number;
   /** The request whose response time is being measured. */
   #timed: { readonly value: number; readonly atMs: number } | undefined;
-  /** Moving average. */
+  /** Moving average of the quorum's response time. Each new sample has a weight of 1/8. */
   #responseMs = 0;
 
   /** The first `needed` followers make a quorum with the leader. */

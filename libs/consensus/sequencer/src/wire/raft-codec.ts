@@ -54,8 +54,8 @@ export interface Envelope {
   /** Wall clock of the sender when it sent this. */
   readonly wallMs: number;
   /**
-   * How long the leader that sent this heartbeat will be silent unless work arrives. 0 if it is not
-   * resting. See `wire.ts` for the meaning in responses.
+   * In a heartbeat: how long the leader will be silent unless work arrives, or 0 if it is not
+   * resting. Responses reuse the field for a code that describes the follower (see `wire.ts`).
    */
   readonly restMs: number;
 }
@@ -159,8 +159,8 @@ interface Address {
 }
 
 /**
- * Frequent messages avoid object spread, because V8 builds such objects property by property, in
- * its runtime.
+ * The frequent messages (appends and heartbeats) list the address fields instead of spreading
+ * `address`, because V8 builds spread objects on a slow path.
  */
 function decodeFields(reader: ByteReader, kind: number, address: Address): Message {
   const { from, to, term } = address;

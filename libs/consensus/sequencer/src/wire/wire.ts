@@ -69,15 +69,19 @@ export interface WireListener {
 export interface ReceivedEnvelope extends Omit<Envelope, 'clusterTag'> {
   /** The state of the sender's disk. Undefined for messages that do not say. */
   readonly disk: DiskState | undefined;
-  /** Whether the sender accepts commit notices. Undefined for messages that do not say. */
+  /**
+   * Whether the sender feeds its storage from its own log, and so needs only a commit notice
+   * instead of the committed entries. Undefined for messages that do not say.
+   */
   readonly feedsStorage: boolean | undefined;
 }
 
 const HELLO_TIMEOUT_MS = 500;
 /**
  * Codes sent in the `restMs` field of heartbeat responses while the follower's disk is full or
- * faulty. The field is reused because build `66b2b92` parses it but ignores it in responses.
- * Releases before 0.4.0 know only `disk-full`.
+ * faulty. Reusing the field keeps the format compatible with older builds such as `66b2b92`, which
+ * ignore it in responses. Code 2 is taken by `FEEDS_STORAGE`. Releases before 0.4.0 know only
+ * `disk-full`.
  */
 const DISK_CODES: Readonly<Record<Exclude<DiskState, 'ok'>, number>> = {
   'disk-full': 1,
@@ -186,7 +190,10 @@ export class Wire {
     );
   }
 
-  /** Sends a committed entry to the storage of this process, or to those of other processes. */
+  /**
+   * Sends a committed entry to the storage of this process ('near'), or to those of other processes
+   * ('far').
+   */
   live(to: 'near' | 'far', entry: Live['entry'], routes: Live['routes']): void {
     const live = { clusterTag: this.#clusterTag, entry, routes };
     const { storageLanes, lanes } = this.#options;
@@ -209,7 +216,8 @@ export class Wire {
   async hello(node: NodeId): Promise<MemberHello | undefined> {
     const bus = this.#options.lanes.control;
     const subject = this.#subjects.control(SenderRole.consensus, node, ControlOperation.hello);
-    // Why this name: a process ignores requests under its own name, and no process is called 'sequencer'.
+    // A process ignores hello requests that carry its own id. 'sequencer' is a placeholder that
+    // matches no process, so the request is never ignored.
     const hello = await requestHello(bus, this.frames, subject, 'sequencer', HELLO_TIMEOUT_MS);
     return hello?.member;
   }
