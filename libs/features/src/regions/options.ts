@@ -144,8 +144,8 @@ function mirrorConflict(config: RegionConfig): OptionConflict | undefined {
 }
 
 /**
- * The minimum ratio of `failover.wait` to `failover.promise`. Clock rates must differ by less than
- * this factor.
+ * The minimum ratio of `failover.wait` to `failover.promise`. The standby's wait must outlast the
+ * primary's lease, which holds as long as their clock rates differ by less than this factor.
  */
 const WAIT_PER_PROMISE_MIN = 1.25;
 

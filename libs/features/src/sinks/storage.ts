@@ -24,7 +24,8 @@ function observeSinks(metrics: MetricRegistry, replica: Replica, labels: Labels)
   observe(
     'lag_revisions',
     'Revisions after the stored cursor of a sink.',
-    // The cursor of a restored sink belongs to another history.
+    // The cursor of a restored sink counts revisions of the original store, so no lag can be
+    // computed from it.
     ({ mode, revisions }) => (mode === 'restored' ? 0 : revisions),
   );
   observe(

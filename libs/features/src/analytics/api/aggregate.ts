@@ -1,6 +1,6 @@
 /**
  * `Aggregate`: count, sum, minimum and maximum of a JSON field over a prefix, at one revision. It
- * holds one slice of values at a time, and a bounded number of groups.
+ * holds one slice of values (one reply of a storage) at a time, and a bounded number of groups.
  *
  * Invariant: every key is counted once, in a group or under the reason for which it was skipped.
  */
@@ -36,6 +36,7 @@ export const aggregate: Handler<'Aggregate'> = async (request, context) => {
   const query = entriesQuery(request);
   const listing = ['aggregate', query.namespace, prefix, field, groupBy, revision];
   const scan = new Scan(request, context, 'raise it, or set paged and follow next_cursor');
+  // A paged request returns a cursor when its deadline is near (`isLate`).
   const shouldEndPage = (): boolean => request.paged && scan.isLate;
   let { at, resumeAt } = cursor === '' ? query : decodeCursor(cursor, listing, readPosition);
   do {
@@ -123,7 +124,10 @@ class Totals {
   }
 }
 
-/** Numbers other than safe integers may have been rounded, which would merge different groups. */
+/**
+ * A number can name a group only if it is a safe integer. Other numbers may have been rounded in
+ * parsing, which would merge different groups.
+ */
 function isValidGroupValue(value: unknown): boolean {
   if (typeof value === 'string') return value.length <= GROUP_LENGTH_MAX;
   return typeof value === 'boolean' || Number.isSafeInteger(value);

@@ -42,6 +42,7 @@ export class KeySampler implements KeyMonitor {
     this.#startMs = nowMs();
   }
 
+  /** Lets the samplers of this node's gateway threads request each other's reports. */
   shareWith(thread: GatewayThread | undefined): this {
     this.#threads = thread?.channel('hot keys', () => this.report());
     return this;
@@ -105,7 +106,7 @@ export class KeySampler implements KeyMonitor {
     if (++window.samples % SAMPLES_PER_STRIDE === 0) {
       this.#stride = Math.min(2 * this.#stride, STRIDE_MAX);
     }
-    // 1 to 2 × stride − 1, so the stride is the mean.
+    // The gap is uniform from 1 to 2 × stride − 1, so its mean is the stride.
     this.#gap = 1 + Math.floor(this.#random() * (2 * this.#stride - 1));
   }
 

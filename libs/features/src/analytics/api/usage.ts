@@ -3,7 +3,8 @@
  * arrive in the order of their keys, so each is complete before the next one begins, and memory
  * depends only on the limit.
  *
- * Invariant: a group is counted whole, in one page. A cursor carries the group that is still open.
+ * Invariant: a group is counted whole, in one page. Storages answer in slices, and a slice may end
+ * inside a group. If the page ends there too, its cursor carries that group's totals so far.
  */
 import type { UsageRequest } from '@kvstore/api';
 import {
@@ -24,7 +25,10 @@ import { ByteReader, ByteWriter, DecodeError, equalBytes } from '@kvstore/std';
 
 const GROUPS_DEFAULT = 100;
 const GROUPS_MAX = 1_000;
-/** No store reaches this count of keys or bytes, and sums that begin below it stay exact. */
+/**
+ * The largest count of keys or bytes accepted from a client's cursor. No real store reaches it, and
+ * adding to it still gives exact integers.
+ */
 const COUNT_MAX = 2 ** 52;
 const NO_GROUP: UsageGroup = { name: new Uint8Array(0), keys: 0, bytes: 0 };
 
@@ -49,6 +53,7 @@ export const usage: Handler<'Usage'> = async (request, context) => {
   const listing = ['usage', query.namespace, prefix, delimiter, request.revision];
   const scan = new Scan(request, context, 'raise it, or set paged and follow next_cursor');
   const start = cursor === '' ? undefined : decodeCursor(cursor, listing, decodePosition);
+  // A paged request returns a cursor when its deadline is near (`isLate`).
   const shouldEndPage = (): boolean => request.paged && scan.isLate;
 
   let { at, resumeAt } = start ?? query;

@@ -1,4 +1,8 @@
-/** Runs one slice of the query `usage`. `formats/usage-query.ts` of the state machine describes its result. */
+/**
+ * Runs one slice (a bounded amount of work) of the query `usage`, which counts keys and bytes per
+ * group. A group is a folder or a single key. The result has the read point, the number of groups,
+ * the groups, and the key to resume at (see `formats/usage-query.ts` of the state machine).
+ */
 import {
   boundsOf,
   commonPrefixLength,
@@ -18,7 +22,7 @@ import {
 import { type ByteWriter, sharesPrefix } from '@kvstore/std';
 
 const NONE = new Uint8Array(0);
-/** Room for one more group and the position, each with a key of the largest size. */
+/** Room for one more group and for the key to resume at, assuming keys of the largest size. */
 const RESERVE_BYTES = 4 * 1024;
 
 /** Appends the result to `writer`. */
@@ -64,6 +68,8 @@ function writeGroups(walk: KeyWalk, query: UsageQuery, writer: ByteWriter): void
   }
   if (groups > 0) writer.u32(keys).u64(bytes);
   writer.patchU32(countAt, groups);
+  // `ahead` is the next unread key, at which the next slice resumes. Undefined at the end of the
+  // range.
   const { ahead } = walk;
   writer.bytes16(ahead === undefined ? NONE : userKeyOf(ahead, keyAt));
 }

@@ -13,13 +13,15 @@ const PASSWORD_ID_LEVEL = 22;
 
 export function serveAuth(registry: EtcdRegistry): void {
   const { keyspace, tokens } = registry;
-  // Read first, because the store may have users that this gateway does not know yet.
+  // Reads from the store before it checks whether authentication is enabled. The store may have
+  // users that this gateway does not know yet, and the read brings the gateway up to date.
   const statusFor = async (context: OperationContext) => ({
     header: keyspace.header((await historyOf(keyspace, context, keyspace.serializable)).present),
     enabled: context.client.principal !== ANONYMOUS.principal,
   });
   registry.unary('AuthStatus', (_, context) => statusFor(context));
-  // This call was already authenticated with the login in its request.
+  // The password is not checked here: the call pipeline has already verified the login in this
+  // request.
   registry.unary('Authenticate', async (login, context) => {
     const { header, enabled } = await statusFor(context);
     if (!enabled) return EtcdErrors.authNotEnabled;
@@ -40,6 +42,7 @@ async function proofOf(
   if (passwordId !== undefined) {
     return client.featureLevel < PASSWORD_ID_LEVEL ? login : { name: principal, passwordId };
   }
+  // Tokens with an LDAP session need the same feature level as lease imports.
   if (ldapSessions === undefined || client.featureLevel < LEASE_IMPORT_LEVEL) return login;
   const session = await ldapSessions.open({
     username: mapped?.sourceName ?? principal,

@@ -72,7 +72,11 @@ export function serveCluster(
   });
 }
 
-/** The alarm concerns the whole namespace, so disarming it needs the permission of `Compact`. */
+/**
+ * Returns a failure unless the caller may disarm the alarm. The alarm concerns the whole namespace,
+ * so this takes the same permission as `Compact`. The command below is built only to look up that
+ * permission, and is never run.
+ */
 async function checkDisarmPermission(
   keyspace: EtcdKeyspace,
   context: OperationContext,

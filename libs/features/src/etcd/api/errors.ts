@@ -1,6 +1,6 @@
 /**
  * etcd's errors. Its clients recognise them by their exact text, so that text is the detail of the
- * `Failure`. The code of the `Failure` is ours, for metrics and the audit log.
+ * `Failure`. The `Failure` keeps a KVStore error code, for metrics and the audit log.
  */
 import { type ErrorCode, errorRow, type Failure, failure, GrpcStatus } from '@kvstore/contract';
 

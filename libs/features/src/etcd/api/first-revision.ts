@@ -1,9 +1,10 @@
 /**
  * Ensures that the store's history has a change before the etcd port serves its first call.
  *
- * Kubernetes rejects revision 0. Patroni watches from the current revision, and a new or restored
- * store has no event for that revision. Such a store therefore gets a put and a delete in another
- * namespace. Calls also wait until the cluster reaches this API's feature level.
+ * Two etcd clients need this. Kubernetes rejects revision 0. Patroni watches from the current
+ * revision, and a new or restored store has no event for that revision. Such a store therefore gets
+ * a put and a delete in another namespace. Calls also wait until the cluster reaches this API's
+ * feature level.
  */
 import { type KvClient, levelRequirement, LINEARIZABLE } from '@kvstore/cluster-client';
 import {
@@ -73,6 +74,7 @@ export class FirstRevision {
           failure('UNAVAILABLE', `The store has no first revision yet. ${done.detail}`),
         );
     }
+    // Called for its side effect: later serializable reads will see at least this revision.
     this.#keyspace.header(revision);
     this.isReached = true;
   }

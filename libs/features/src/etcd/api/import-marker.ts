@@ -9,7 +9,10 @@ export const MARKER_KEY = 'kvstore-import';
 /** A short timeout, because the status must respond even when no storage does. */
 const READ_MS_MAX = 1_000;
 
-/** Returns a warning if the marker can be read. `client` has no access checks. */
+/**
+ * Returns a warning if the marker exists, and undefined if it is missing or the read fails.
+ * `client` has no access checks.
+ */
 export async function unfinishedImport(
   client: Pick<KvClient, 'get'>,
   namespace: string,

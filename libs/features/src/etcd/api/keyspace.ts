@@ -56,7 +56,10 @@ export class EtcdKeyspace {
     return { namespace: this.namespace, principal, idempotencyKey: undefined };
   }
 
-  /** Builds a response header. The store must have reached `revision`. */
+  /**
+   * Builds a response header, and raises `highestRevision` to `revision`. The store must have
+   * reached that revision.
+   */
   header(revision: number): ResponseHeader {
     if (revision > this.#highestRevision) {
       this.#highestRevision = revision;

@@ -25,7 +25,10 @@ export const TTL_SECONDS_MAX = 9_000_000_000;
 const KEEP_ALIVES_AT_ONCE = 256;
 /** The memory of a listed lease, with its encoding. */
 const LEASE_BYTES = 128;
-/** Memory factor for a lease's keys: they are all encoded at once, and JSON takes several steps. */
+/**
+ * A lease's keys reserve this multiple of their size, because they are all encoded at once and JSON
+ * encoding makes several copies.
+ */
 const KEY_COPIES = 4;
 
 export function serveLeases(registry: EtcdRegistry): void {
@@ -126,6 +129,7 @@ function serveKeepAlive(registry: EtcdRegistry): void {
           else if (!stream.send(response)) await drained(stream);
           unanswered -= 1;
         });
+        // Backpressure: returning a promise holds back the stream's next message until it resolves.
         return ++unanswered < KEEP_ALIVES_AT_ONCE ? undefined : answered;
       },
       halfClosed: () => answered.then(() => stream.end()),

@@ -1,6 +1,9 @@
 /**
  * The etcd v3 API messages that we serve, declared by field number. Field names match etcd's JSON.
  * Messages of the same shape share a declaration.
+ *
+ * In a `message`, missing fields get their defaults. In a `reply`, all fields are optional. A
+ * `union` is a oneof, `choice` an enum, and `id` a 64-bit integer held as a bigint.
  */
 import {
   bool,
@@ -308,7 +311,7 @@ export const AdvanceRevisionRequest = message({ revision: int(1), drop_history: 
 
 export const LeaseImportRequest = message({ ID: id(1), TTL: int(2), grantedTTL: int(3) });
 
-/** `keys` and `bytes` are what the namespace will hold. */
+/** `keys` and `bytes` are what the namespace will hold after the import. */
 export const CheckImportRequest = message({
   revision: int(1),
   drop_history: bool(2),

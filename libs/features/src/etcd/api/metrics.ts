@@ -19,7 +19,10 @@ export class EtcdMetrics implements MetricSource {
     this.#threads = thread?.channel('etcd metrics', () => this.#measure());
   }
 
-  /** The main thread answers every scrape, so that the leader-change counter never decreases. */
+  /**
+   * Each thread would count leader changes differently, so the counter could decrease between
+   * scrapes. The main thread (number 0) therefore answers all of them.
+   */
   families(): Promise<readonly MetricFamily[]> {
     return this.#threads?.ask(0, undefined) ?? this.#measure();
   }

@@ -28,6 +28,7 @@ export function serveMigration(registry: EtcdRegistry): void {
   // `CheckImport` changes nothing, and refuses what a later step of the import would refuse.
   registry.unary('CheckImport', async (request, context) => {
     const { client, timeoutMs } = context;
+    // A dummy lease import, used only to look up the permissions that a real one needs.
     const lease = { lease: 1n, ttlMs: 0, remainingMs: 0 };
     const needs = needsOfWrite(
       { kind: 'lease-import', ...keyspace.commandFields(context), ...lease },
@@ -50,8 +51,9 @@ export function serveMigration(registry: EtcdRegistry): void {
     return quotaRefusal(orThrow(quota), request) ?? { header };
   });
 
-  // The store moves far beyond etcd's revision, because etcd keeps issuing revisions. Revision 0
-  // changes nothing.
+  // Raises the store's revision above etcd's, so that clients never see it go back. The margin is
+  // large because etcd keeps issuing revisions during the import. A request with revision 0 changes
+  // nothing.
   registry.unary('AdvanceRevision', async (request, context) => {
     if (request.revision < 0) return NEGATIVE_REVISION;
     const { present } = await historyOf(keyspace, context);
@@ -77,11 +79,15 @@ export function serveMigration(registry: EtcdRegistry): void {
   });
 }
 
+/** Half the margin is enough, so that a retry with a slightly higher etcd revision does not jump again. */
 function needsJump(etcdRevision: number, present: Revision): boolean {
   return etcdRevision > 0 && present <= etcdRevision + REVISIONS_AHEAD / 2;
 }
 
-/** The code is not QUOTA_EXCEEDED, which would raise the NOSPACE alarm. */
+/**
+ * Returns a failure if the import would exceed the quota. Its code is not QUOTA_EXCEEDED, which
+ * would raise the NOSPACE alarm.
+ */
 function quotaRefusal(
   { namespace, limits }: Quota,
   needed: Pick<Quota, 'keys' | 'bytes'>,
@@ -98,10 +104,12 @@ function quotaRefusal(
 }
 
 /**
- * Builds the command that raises the revision. A jump within one generation (a block of
- * `REVISIONS_APART` revisions) keeps the lineage, so mirrors see a gap in the history and recopy
- * the keys automatically. A jump into another generation stops the mirrors, because a standby's own
- * revisions must stay above its primary's.
+ * Builds the command that raises the revision. Revisions are divided into blocks of
+ * `REVISIONS_APART`, called generations.
+ * - Within a generation, 'advance' keeps the lineage. Mirrors see a gap in the history, and recopy
+ *   the keys automatically.
+ * - Across generations, 'skip-ahead' stops the mirrors. A standby's own revisions must stay above
+ *   its primary's, and such a jump could pass them.
  */
 function jumpTo(revision: Revision, present: Revision) {
   const isSameGeneration =

@@ -19,7 +19,7 @@ export interface LargeRow {
 }
 
 export interface MaybePaged {
-  /** Replaces the message's only `KeyValue` field. */
+  /** If set, these rows are sent as the content of the message's only `KeyValue` field. */
   readonly paged?: PagedRows | undefined;
 }
 
@@ -52,7 +52,7 @@ function delimitedBytes(length: number): number {
   return integerBytes(length) + length;
 }
 
-/** A tag and a varint. Zero is not sent. */
+/** The encoded size of an integer field: a one-byte tag and a varint. A value of zero is not sent. */
 function integerBytes(value: number): number {
   if (value === 0) return 0;
   let bytes = 2;

@@ -15,7 +15,10 @@ const STANDBY = 'this store is a standby, which serves only serializable reads';
 
 /** The etcd port's view of its region. The role was read less than a second ago. */
 interface RegionFence {
-  /** If a failover witness is configured, the port's own writes use this client. */
+  /**
+   * The client for the port's own writes. Set only if a failover witness (the arbiter between the
+   * regions) is configured.
+   */
   readonly client: KvClient | undefined;
   /** Returns the failure with which streams are refused, if any. */
   readonly refusal: () => Failure | undefined;
@@ -34,8 +37,8 @@ export function regionFence(service: Service): RegionFence {
 }
 
 /**
- * Guards a linearizable read. The region's role is read concurrently, so a read that begins after a
- * demotion fails.
+ * Returns the result of a linearizable read, or fails if this region is not current. The region's
+ * role is read afresh alongside it, so a read that begins after a demotion always fails.
  */
 export function ifRegionIsCurrent<Result>(
   context: OperationContext,

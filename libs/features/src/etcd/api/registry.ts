@@ -17,8 +17,8 @@ export type EtcdHandler<Request, Response> = (
 ) => Promise<Response | Failure>;
 
 /**
- * A stream also ends when its caller is revoked, when the gateway stops, or when the client
- * requires a leader and there is none.
+ * The server's side of an open stream. Apart from `end`, the stream ends when the caller's access
+ * is revoked, when the gateway stops, or when the client requires a leader and there is none.
  */
 export interface EtcdStream<Response> {
   /** The context of the call that opened the stream. */

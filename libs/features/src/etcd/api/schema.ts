@@ -5,7 +5,10 @@
 
 export type FieldKind = 'int' | 'id' | 'bool' | 'bytes' | 'text' | 'enum' | 'message';
 
-/** `Value` exists for the compiler only. */
+/**
+ * A field of a message. The property `value` is never set: it only carries the type `Value` for
+ * inference.
+ */
 export interface Field<Value = unknown> {
   readonly number: number;
   readonly kind: FieldKind;
@@ -17,7 +20,10 @@ export interface Field<Value = unknown> {
   readonly value?: Value;
 }
 
-/** `Message` exists for the compiler only. */
+/**
+ * The declaration of a message. The property `message` is never set: it only carries the type
+ * `Message` for inference.
+ */
 export interface Schema<Message = unknown> {
   readonly fields: Readonly<Record<string, Field>>;
   /** Whether at most one field may be set. */
@@ -35,7 +41,7 @@ type Optional<Of> = { readonly [Name in keyof Of]?: Of[Name] | undefined };
 
 /** A 64-bit integer that is exact up to 2^53: a revision, a count, a time. */
 export const int = (number: number): Field<number> => ({ number, kind: 'int' });
-/** A 64-bit integer that is always exact: clients choose ids at random. */
+/** A 64-bit integer held as a bigint. Clients choose ids at random, so a number would round them. */
 export const id = (number: number): Field<bigint> => ({ number, kind: 'id' });
 export const bool = (number: number): Field<boolean> => ({ number, kind: 'bool' });
 export const bytes = (number: number): Field<Uint8Array> => ({ number, kind: 'bytes' });

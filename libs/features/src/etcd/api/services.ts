@@ -12,6 +12,8 @@ import { serveWatch } from './watch/watch-service.ts';
 
 export function serveEtcd(registry: EtcdRegistry, clientUrls: readonly string[] | undefined): void {
   const kv = new KvService(registry.keyspace, 'paged');
+  // Locks and elections inspect the responses themselves, so they need them whole instead of
+  // streamed in pages.
   const queues = new KvService(registry.keyspace, 'whole');
   registry.unary('Range', kv.range.bind(kv), releaseRows);
   registry.unary('Put', kv.put.bind(kv));

@@ -52,6 +52,7 @@ export class SpaceAlarm {
 
   /** Forgets the last refusal. The alarm stays on if the quota is used up. */
   async disarm(): Promise<void> {
+    // Passing no quota makes every thread clear its record.
     await this.#anyThreadHasRefusal(undefined);
   }
 

@@ -5,7 +5,7 @@ import { AlarmAction } from './messages.ts';
 
 type Message = Readonly<Record<string, unknown>>;
 
-/** `name` is the name of a lock or an election. */
+/** The request fields that are audited as keys. `name` is the name of a lock or an election. */
 const KEY_FIELDS = ['key', 'name'];
 const NESTED_FIELDS = [
   'compare',
@@ -17,6 +17,7 @@ const NESTED_FIELDS = [
   'request_delete_range',
   'request_txn',
 ];
+/** Maps request fields to their names in the audit record. */
 const PARAMETERS = {
   range_end: 'end',
   lease: 'lease',
@@ -25,7 +26,10 @@ const PARAMETERS = {
   start_revision: 'from_revision',
 };
 
-/** The operation of each field that holds a range. Deletes come first, because a long list is truncated. */
+/**
+ * The operation of each field that holds a range. Deletes come first, so that they are kept when a
+ * long list of ranges is truncated.
+ */
 const RANGE_OPERATIONS = {
   request_delete_range: 'delete',
   compare: 'compare',
@@ -90,7 +94,7 @@ function toAuditValue(value: unknown): unknown {
   return typeof value === 'bigint' && value !== 0n ? String(value) : value;
 }
 
-/** Truncates the key, because invalid requests are audited too. */
+/** Truncates the key to the maximum length, because rejected requests with oversized keys are audited too. */
 function shortText(key: Uint8Array): string {
   return decodeKey(key.subarray(0, Limits.keyBytesMax));
 }

@@ -18,7 +18,10 @@ import { crash } from '@kvstore/std';
 import type { AuthenticateRequest } from './messages.ts';
 
 const LIFETIME_MS = 3_600_000;
-/** Beyond this many cached tokens, the least recently used loses its extension. */
+/**
+ * Beyond this many cached tokens, the least recently used is evicted, and falls back to its
+ * original expiry.
+ */
 const CACHED_TOKENS_MAX = 50_000;
 /** A token in constant use is extended this often. */
 const EXTEND_MS = 1_000;
@@ -69,8 +72,9 @@ export class EtcdTokens {
   }
 
   /**
-   * A token that is not a valid etcd token is passed on as a bearer token: it may be a JWT, or come
-   * from `auth_token_file`.
+   * Returns the `Authorization` value for a token, and extends the token's lifetime. Anything other
+   * than a valid etcd token is passed on as a bearer token: it may be a JWT, or come from
+   * `auth_token_file`.
    */
   authorizationOf(token: string, nowMs = Date.now()): string {
     const login = this.#loginOf(token);
@@ -130,7 +134,10 @@ function encodeProof(proof: Proof): string {
   return `Ldap,${JSON.stringify(proof)}`;
 }
 
-/** Takes the result of `encodeProof`, split at its commas. */
+/**
+ * Converts a login to an `Authorization` value. The argument is the result of `encodeProof`, split
+ * at its commas.
+ */
 function credentialsOf([head = '', ...fields]: readonly string[]): string {
   if (head === 'Ldap') return ldapLoginOf(JSON.parse(fields.join()) as LdapSession);
   const [passwordId = '', ...name] = fields;

@@ -7,6 +7,9 @@
  *   <cluster>:<revision>:<n>                  after change n of a revision: the id of that change
  *   <cluster>:<revision>:<n>-<run>            the same, as a sink sends it after a reset or in a replay
  *   <cluster>:<revision>:<run>.<sent>.<next>  within a snapshot
+ *
+ * A snapshot sends a `reset` event and then all keys as of one revision. `run` is a random id that
+ * keeps the event ids of a snapshot or replay distinct from earlier ones. `n` counts from 0.
  */
 import { randomBytes } from 'node:crypto';
 import { type Failure, failure } from '@kvstore/contract';
@@ -54,8 +57,8 @@ export function isInSnapshot({ snapshot }: Cursor): boolean {
 }
 
 /**
- * Whether `a` is strictly after `b`. Only a cursor of the same snapshot can be ahead of a cursor
- * within a snapshot.
+ * Whether `a` is strictly after `b`. If either is within a snapshot, they are comparable only if
+ * both belong to the same snapshot. Otherwise the result is false.
  */
 export function isAhead(a: Cursor, b: Cursor): boolean {
   if (!isInSnapshot(a) && !isInSnapshot(b)) {
@@ -77,7 +80,10 @@ export function isCursor(text: string): boolean {
   return TEXT.test(text);
 }
 
-/** `present`: the revision of the store, read after the text was received. */
+/**
+ * Parses a client's cursor. `present` is the store's revision. It must have been read after the
+ * text was received, or a valid cursor could seem to be in the future.
+ */
 export function parseCursor(text: string, cluster: string, present: Revision): Cursor | Failure {
   const [, cursorCluster, digits, n, run, sent, next = ''] = TEXT.exec(text) ?? [];
   const revision = Number(digits) as Revision;

@@ -17,6 +17,10 @@ export function ownerOf({ caller, claimValues }: GuardedClient): Sink['owner'] {
   return owner;
 }
 
+/**
+ * Returns a check that fails if the sink's owner (who added or last resumed it) may no longer read
+ * the sink's range.
+ */
 export function refusalOfOwner(stores: Stores, { owner, settings }: Sink): Refusal {
   const claims = (name: string) => ({ value: owner.claimValues?.[name] });
   const { client } = stores.of({ kind: 'caller', ...owner, claims } satisfies Caller);

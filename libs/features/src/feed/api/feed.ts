@@ -1,16 +1,17 @@
 /**
- * Reads the changes of a range page by page, for sinks and for `GET /api/v1/changes`. It keeps no
- * state: a page ends with the cursor of the next one, which any gateway can continue.
+ * Reads the changes of a range page by page, for sinks and for `GET /api/v1/changes`. The feed
+ * keeps no state: a page ends with the cursor of the next one, which any gateway can continue.
  *
- * It reads the changes of all keys and filters them here. So the id of a change is the same for every
+ * The changes of all keys are read, and filtered here. So the id of a change is the same for every
  * range, and the cursor of an idle range moves on with the store.
  *
  * Invariants
  *   1. Successive pages have every change of the range once, in order. If one is missing from
  *      history, the read fails with REVISION_COMPACTED.
  *   2. A page is returned only if the access rules under which it was read allow the whole range.
- *   3. The feed of a demoted store ends at its demotion. Keys that expire later may live on in the other region.
- *      For the same reason it stops before an expiry above `expiryLimit`.
+ *   3. The feed ends where the store was demoted (stopped being the primary region). Keys still
+ *      expire here afterwards, but may live on in the new primary, so those expiries are withheld.
+ *      So are expiries at revisions above `expiryLimit`.
  */
 import { isUtf8 } from 'node:buffer';
 import type { Change as ShownChange, Draft } from '@kvstore/api';
@@ -134,7 +135,10 @@ export class Feed {
     return { events: [], next: from };
   }
 
-  /** Only expiry changes a demoted store, so pages without expiries skip the role check. */
+  /**
+   * Builds a page, and cuts it before the first expiry that invariant 3 withholds. A demoted store
+   * changes only through expiry, so a page without expiries needs no check.
+   */
   async #pageBeforeDemotion(from: Cursor, result: ChangesResult, limit: number): Promise<Page> {
     const page = this.#pageOf(from, result, limit);
     if (!page.events.some(({ type }) => type === 'expire')) return page;
@@ -246,6 +250,10 @@ function revisionOf(event: FeedEvent): number {
   return event.mod_revision ?? 0;
 }
 
+/**
+ * Encodes the position at which a snapshot continues. The key `AFTER_ALL_KEYS` means "at the next
+ * namespace".
+ */
 function placeOf(namespace: string, key: Uint8Array): string {
   return Buffer.concat([Buffer.from(`${namespace}/`), key]).toString('base64url');
 }

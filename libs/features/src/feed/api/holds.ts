@@ -1,4 +1,8 @@
-/** Reads the holds: the pull sinks by which a source retains history for its standbys. All functions throw `FailureException`. */
+/**
+ * Reads the holds. A hold is a sink by which a store (the "source") retains history for a standby
+ * that copies it. The standby pulls the changes, and so moves the sink's cursor. All functions
+ * throw `FailureException`.
+ */
 import { Definitions, type KvClient } from '@kvstore/cluster-client';
 import { orThrow } from '@kvstore/contract';
 import { isHoldName } from '../apply/hold-name.ts';
@@ -31,12 +35,15 @@ export interface Contact {
 export interface NamedContact extends Contact {
   /** The name of the standby's sink. */
   readonly name: string;
+  /** A warning, if the standby has stopped asking for changes. */
   readonly silence: string | undefined;
 }
 
 /** Returns the last revision that every standby has acknowledged, or undefined if there is no standby. */
 export async function heldCursor(client: HoldClient): Promise<number | undefined> {
   const holds = [...(await holdsByName(client)).values()];
+  // A hold in the mode 'restored' dates from before the store started over, so its cursor does not
+  // count.
   const cursors = holds.flatMap(({ mode, cursor }) => (mode === 'restored' ? [] : cursor.revision));
   return cursors.length === 0 ? undefined : Math.min(...cursors);
 }

@@ -16,7 +16,10 @@ import type { FeedRange } from './feed.ts';
 import { decodeSink, encodeSink, type Sink, sinkId } from './sink.ts';
 import { presentQuery } from './feed-access.ts';
 
-/** Limits compare-and-set retries. The gateway that delivers a sink updates it up to twice a second. */
+/**
+ * Limits compare-and-set retries. Conflicts are expected, because the gateway that delivers a sink
+ * also updates it, up to twice a second.
+ */
 const CONFLICTS_MAX = 10;
 
 export class SinkRequest {
@@ -90,10 +93,12 @@ export class SinkRequest {
 
 export function rangeOf(request: { only_namespace: string; prefix: string }): FeedRange {
   const { only_namespace: namespace, prefix } = request;
+  // Called only to validate the prefix.
   watchBoundOf('prefix', prefix);
   return { namespace: namespace || prefix ? validatedNamespace({ namespace }) : '', prefix };
 }
 
+/** Validates the name of a sink, which has the same syntax as a node id. */
 export function sinkName(name: string): string {
   return isNodeId(name)
     ? name

@@ -17,11 +17,14 @@ export interface Sink {
   readonly settings: SinkSettings;
   readonly owner: Owner;
   /**
-   * A suffix for event ids, renewed with each snapshot and replay. Why: a receiver may have
-   * received these changes before the `reset`, and would drop them as duplicates.
+   * A suffix for event ids, renewed with each snapshot and replay. Both may send changes that the
+   * receiver has seen before, and under their old ids it would drop them as duplicates.
    */
   readonly run?: string | undefined;
-  /** The mode is `restored` because the store has lost writes and reused their revisions. */
+  /**
+   * Set if the sink was paused (mode `restored`) because the store has lost writes and reused their
+   * revisions.
+   */
   readonly isRolledBack?: true | undefined;
   /** Why the last delivery failed. */
   readonly problem?: Problem | undefined;
@@ -39,9 +42,17 @@ export interface Sink {
 /** The settings that a sink was added with. They never change. */
 export interface SinkSettings extends FeedRange {
   readonly destination: string;
+  /**
+   * The action when history no longer reaches back to the cursor: stop, or start again from a
+   * snapshot.
+   */
   readonly onGap: 'stop' | 'resync';
   /** The principal that may read this pull sink, or empty if none is named. */
   readonly reader: string;
+  /**
+   * `snapshot` and `after` say where the sink began: with a snapshot of the keys, or after a given
+   * cursor.
+   */
   readonly snapshot: boolean;
   readonly after: string;
 }

@@ -7,13 +7,17 @@ import type { Sink } from './sink.ts';
 const RECORD_EVERY_MS = 10_000;
 const SILENT_AFTER_MS = 30_000;
 
+/**
+ * Whether `contactAt`, the stored time of the standby's last request, is old enough to be written
+ * again.
+ */
 export function isContactDue({ contactAt = 0 }: Sink, logTimeMs: number): boolean {
   return Math.abs(logTimeMs - contactAt) >= RECORD_EVERY_MS;
 }
 
 /**
- * Returns a warning if the standby is silent. Returns undefined for other sinks, and for sinks
- * stored by a gateway of 0.3.0 or earlier.
+ * Returns a warning if the standby is silent. A sink without `contactAt` gets none: it is not a
+ * standby's, or was stored by a gateway of 0.3.0 or earlier.
  */
 export function silentStandbyText(
   name: string,

@@ -6,13 +6,14 @@ import { DEFINITION_KINDS } from '../../apply.ts';
 import { contactsOf, type HoldClient, type NamedContact, TIMEOUT_MS } from './holds.ts';
 
 /**
- * Returns a warning for each standby that this definition stops from copying, or none if the
- * standbys cannot be read.
+ * A standby stops copying when it meets a definition above its feature level. Returns a warning for
+ * each standby that `definition` would stop. Returns none if the standbys' levels cannot be read.
  */
 export async function warningsOfDefinition(
   client: HoldClient,
   definition: FoundDefinition,
 ): Promise<string[]> {
+  // Every standby has at least `MIRRORS_LEVEL`, the level that introduced standbys.
   if (levelOf(definition) <= MIRRORS_LEVEL) return [];
   try {
     const { result } = orThrow(await client.query({ kind: 'mirror' }, LINEARIZABLE, TIMEOUT_MS));

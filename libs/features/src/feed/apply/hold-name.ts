@@ -1,7 +1,10 @@
 /** The names of the sinks that hold history for standbys. */
 const HOLD_NAME = /^mirror-[\da-f]{13}$/;
 
-/** The sink by which a source holds history for the standby with this cluster id. */
+/**
+ * Returns the name of the sink that retains history until a standby has copied it. `standby` is
+ * that standby's cluster id.
+ */
 export function holdName(standby: string): string {
   return `mirror-${standby}`;
 }

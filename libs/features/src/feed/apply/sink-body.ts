@@ -40,10 +40,14 @@ export function decodeSinkBody(body: Uint8Array): SinkBody {
 export function invalidSink({ namespace }: DefinitionId, body: Uint8Array): string | undefined {
   if (namespace !== '') return 'the id of a sink has no namespace';
   const hasHeader = body.length >= HEADER_BYTES && (body[0] as number) < MODES.length;
+  // The upper 32 bits of the cursor must be below 2^21, so that it is a safe integer (below 2^53).
   return hasHeader && readU32(body, 1) < 2 ** 21 ? undefined : 'a sink has a mode and a cursor';
 }
 
-/** A restored store must not write to the original store's receivers before an operator resumes the sink. */
+/**
+ * Returns the body with the sink paused. A restored store must not write to the original store's
+ * receivers until an operator resumes the sink.
+ */
 export function restoredSink(body: Uint8Array): Uint8Array {
   return encodeSinkBody({ ...decodeSinkBody(body), mode: 'restored' });
 }

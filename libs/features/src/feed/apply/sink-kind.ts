@@ -11,7 +11,10 @@ import {
   SINKS_LEVEL,
 } from './sink-body.ts';
 
-/** The members of `SinkSettings` that still matter after a restore. The others say where the sink began. */
+/**
+ * The settings that are compared to decide whether a sink in a backup equals one in the cluster.
+ * The other `SinkSettings` only say where the sink began.
+ */
 const DELIVERY_SETTINGS = ['namespace', 'prefix', 'destination', 'reader', 'onGap'];
 
 export const sinkKind: DefinitionKind = {
@@ -29,7 +32,8 @@ export const sinkKind: DefinitionKind = {
   },
   mirror: {
     isCopied: ({ name }) => !isHoldName(name),
-    // Why: a sink that cannot store its cursor would send its last changes again and again.
+    // A demoted store (a former primary) refuses writes, but must still store cursors. Otherwise a
+    // sink would send its last changes again and again.
     isWritableWhenDemoted: true,
     phase: undefined,
     unsupportedIfActive: undefined,

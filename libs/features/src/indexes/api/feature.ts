@@ -35,13 +35,15 @@ export const indexesApi = {
 } satisfies ApiFeature;
 
 function subjectOfLookup(input: object): Subject {
-  // The search terms are parts of values, and values are never recorded.
+  // The audit record omits the search terms: they are parts of values, and values are never
+  // audited.
   const { namespace, name } = input as { namespace: string; name: string };
   return { namespace: namespace || DEFAULT_NAMESPACE, parameters: { index: name } };
 }
 
 function subjectOfTraversal(input: object): Subject {
-  // In `Traverse`, `start` holds field values, not the first key of a range.
+  // The audit record omits `start`. In other requests that field is a key, but here it holds parts
+  // of values.
   const { namespace, index, revision } = input as RequestOf<'Traverse'>;
   const parameters = { index, revision: revision || undefined };
   return { namespace: namespace || DEFAULT_NAMESPACE, parameters };

@@ -2,7 +2,7 @@
 import type { Handlers } from '@kvstore/service';
 
 const admin = () => import('./index-admin.ts');
-/** The handler is cached, because a lookup takes less time than an `import()`. */
+/** The loaded handler is cached, because even a repeated `import()` takes longer than an index query. */
 let query: Handlers['IndexQuery'] | undefined;
 
 export const indexHandlers = {

@@ -53,7 +53,8 @@ export const add: Handler<'IndexAdd'> = async (request, context) => {
   if (isNameTaken && !equalBytes(existing.body, body)) return nameConflict(id.name);
 
   const stored = await definitions.set(id, body, existing?.version ?? 0, Math.max(timeLeft.ms, 1));
-  // A concurrent request may have added the same index. `waitForBuild` compares the settings.
+  // CONDITION_FAILED is not an error yet: a concurrent request may have added the same index.
+  // `waitForBuild` fails if its settings differ.
   if (isFailure(stored) && stored.code !== 'CONDITION_FAILED') return stored;
 
   const found = await waitForBuild(id, body, timeLeft, context);

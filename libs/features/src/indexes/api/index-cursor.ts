@@ -38,7 +38,10 @@ export function unpinIndexCursor(request: Request): string {
   return unpinCursor(request.cursor, listingOf(request));
 }
 
-/** A cursor is not bound to the prefix: its position is valid for any prefix, and older gateways ignore prefixes. */
+/**
+ * The request fields that a cursor is bound to, and that must stay the same between pages. The
+ * prefix is not among them: a position is valid for any prefix, and older gateways ignore prefixes.
+ */
 function listingOf(request: Request): Listing {
   const { name, from, to, reverse, revision, eq } = request;
   return ['index', validatedNamespace(request), name, from, to, reverse, revision, ...eq];

@@ -1,8 +1,9 @@
 /**
  * `IndexQuery`: one page of the keys that an index finds, or their number. Most pages take one query to a storage.
  *
- * Invariant: a cursor holds an unencrypted term and key. So if the caller may read only a part of the
- * index, its cursor always points at the next match, and never at a row outside the requested prefix.
+ * Invariant: a cursor never reveals a key that the caller may not read. A cursor holds an index row
+ * (term and key) unencrypted. So a caller who may read only part of the index gets a cursor at the
+ * next match, never at a row outside the requested prefix.
  */
 import type { ReplyOf, RequestOf } from '@kvstore/api';
 import { type Failure, failure, FailureException, Limits } from '@kvstore/contract';
@@ -45,8 +46,9 @@ export const queryIndex: Handler<'IndexQuery'> = async (request, context) => {
   if (request.count_only) return countOf(run, query);
   const isUpgrading = client.featureLevel < INDEX_OPTIONS_LEVEL;
   if (query.prefix === undefined || !isUpgrading) return pageOf(run, query, request, context);
-  // Older storages cannot filter by prefix. The client's collections send a prefix, and must work
-  // during an upgrade.
+  // Older storages cannot filter by prefix, so query without it and let `IndexPage` filter.
+  // Refusing the request would break the client library's collections, which send a prefix, during
+  // an upgrade.
   return pageOf(run, { ...query, prefix: undefined }, request, context);
 };
 
@@ -79,7 +81,8 @@ async function pageOf(
     parts.push(last.page);
     ({ at, resumeAt } = last.page);
     for (const { key, record } of last.page.entries) room.take(key, record);
-    // Even with a full page, keep searching until the cursor is within the prefix.
+    // `resumesOutside` means that the cursor may point at a key outside the prefix. Then keep
+    // searching, even with a full page.
     needsMore = !room.isFull || last.resumesOutside;
   } while (needsMore && resumeAt !== undefined && !run.isLate);
   const wouldRevealKey =

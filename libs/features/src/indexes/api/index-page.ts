@@ -29,13 +29,16 @@ export class IndexPage {
     this.#source = source;
     this.#unfiltered =
       new ListPage(query.namespace, parts, { revision: at.revision }).message().entries ?? [];
-    // Older storages cannot filter by prefix.
+    // Filter here too, because older storages cannot filter by prefix.
     this.entries = this.#unfiltered.filter(({ key }) => key?.startsWith(request.prefix));
     this.next_cursor = resumeAt && indexCursor(request, at, resumeAt);
     this.revision = at.revision;
   }
 
-  /** The cursor of a page that begins after this key. The page must have been read with its values. */
+  /**
+   * The cursor of a page that begins after this key. The page must have been read with its values,
+   * because the key's index row is recomputed from its value.
+   */
   cursorAfter(key: string): string {
     const { request, query, spec, parts } = this.#source;
     this.#stored ??= parts.flatMap(({ entries }) => entries);

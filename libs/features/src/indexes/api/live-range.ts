@@ -1,7 +1,7 @@
 /**
- * Resolves a live query to a watch range. The index is looked up by running an index query with
- * limit 0, so a live query needs the same permissions and fails with the same errors as an index
- * query.
+ * Resolves a live query (a watch on the keys that match an index query) to a watch range. The index
+ * is looked up by running an index query with limit 0, so a live query needs the same permissions
+ * and fails with the same errors as an index query.
  */
 import { LINEARIZABLE, type WatchedIndex } from '@kvstore/cluster-client';
 import { type LiveQueryResolver, QueryRun } from '@kvstore/service';

@@ -1,10 +1,14 @@
 /**
- * Extracts the values of an `each:` field from an array. The field's path is a JSON pointer to the
- * array, optionally followed by a `*` segment and a pointer into each element.
+ * Extracts the values of an `each:` field, which indexes every element of an array. The field's
+ * path is a JSON pointer to the array, optionally followed by a `*` segment and a pointer into each
+ * element.
  */
 import { JsonScanner } from '@kvstore/state-machine';
 
-/** Bounds the rows that one write adds to an index. It must never change. */
+/**
+ * Bounds the rows that one write adds to an index. The limit must never change, because all
+ * replicas have to accept the same writes.
+ */
 const ELEMENTS_MAX = 256;
 
 /** Splits a path into the pointers before and after each `*` segment. */

@@ -18,8 +18,9 @@ import { IndexTable } from './index-table.ts';
 import { indexedOf } from './indexed-key.ts';
 
 /**
- * Checks writes of one namespace that share a revision. Only their combined result counts, so two keys
- * can swap their terms. With `namesOperations`, a refusal names the position of the write.
+ * Checks writes of one namespace that share a revision. Only their combined result counts, so two
+ * keys can swap their terms. If `namesOperations` is set, a rejection starts with the position of
+ * the offending write, as in "operation 2:".
  */
 export function refusedByIndex(
   keyspace: Keyspace,
@@ -45,11 +46,12 @@ export function refusedByIndex(
       const isTakenByOtherKey = (term: Uint8Array) =>
         holderOf(keyspace, index, term, written) !== undefined;
       if (isTakenByEarlierWrite || added.some(isTakenByOtherKey)) {
-        // `violatedIndex` reads the name from the end of this text.
+        // Keep the index name at the end of this text: `violatedIndex` parses it from there.
         const detail = `${where}another key has the same value in the unique index ${index.name}`;
         return rejected(RejectCode.uniqueViolation, keyspace.revision, detail);
       }
-      // A key that is not indexed yet may already have this term.
+      // This index was ready in the former primary region, so users rely on its uniqueness. Here it
+      // is still being built, and a key that is not indexed yet may already have this term.
       if (added.length > 0 && isInheritedBuild(index)) {
         const detail = `${where}the unique index ${index.name} is still being built after the promotion of this region`;
         return rejected(RejectCode.indexBuilding, keyspace.revision, detail);

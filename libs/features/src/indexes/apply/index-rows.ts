@@ -7,7 +7,8 @@
  *   row          term · key  →  u16 length of the term
  *   reverse row  FF · key    →  term, or for several: FF · u16 terms × u16+term
  *
- * Only a large value has a reverse row. For a small value, rescanning the value is faster.
+ * A write needs the key's old terms to remove their rows. For a large value, a "reverse row" stores
+ * those terms. A small value has none, because rescanning it is faster.
  */
 import {
   decodeRecord,
@@ -37,7 +38,7 @@ import {
 } from '@kvstore/std';
 import { reverseWork, rowsWork } from './row-prices.ts';
 
-/** The entries of an index for one key. */
+/** All rows of one key in one index. */
 export interface Row {
   /** At least one, distinct and ascending. Each is stored as a row. */
   readonly terms: readonly Uint8Array[];
@@ -119,8 +120,8 @@ export class IndexRows {
 
   /** The first `limit` keys that have this term at the revision. */
   holders(rows: string, term: Uint8Array, revision: Revision, limit: number): Uint8Array[] {
-    // The work is unbounded, because replicas store different amounts of history and must get the
-    // same result.
+    // This walk gets an unlimited work budget (`Slice`). Replicas store different amounts of
+    // history, so a limit could stop them at different rows, and they must all get the same result.
     const slice = new Slice(() => false, Infinity);
     const bounds = { from: term, to: prefixEnd(term, term.length), reverse: false };
     const walk = new RowWalk(this.#store, rows, bounds, revision, slice);

@@ -1,8 +1,8 @@
 /**
  * The state that the state machine keeps for an index, in addition to its definition.
  *
- *   u64 id · u8 phase (+ 64: counts, + 128: inherited) · u64 rows · u64 ready at · u16+key · u16+other key · u16+problem
- *   · with the flag "counts": u64 left out
+ *   u64 id · u8 phase and flags · u64 rows · u64 ready at · u16+key · u16+other key · u16+problem
+ *   · u64 left out, only with the flag `COUNTS`
  */
 import type { IndexSpec } from '@kvstore/state-machine';
 import {
@@ -25,7 +25,10 @@ export interface Index {
   readonly body: Uint8Array;
   readonly spec: IndexSpec;
   readonly state: IndexState;
-  /** The namespace of the index's rows. */
+  /**
+   * The name of the reserved namespace that stores the index's rows. Not to be confused with the
+   * count `state.rows`.
+   */
   readonly rows: string;
   readonly terms: TermReader;
 }
@@ -34,13 +37,16 @@ export interface IndexState {
   /** Identifies the namespace of the rows. Each build has a new id. */
   readonly id: number;
   phase: (typeof PHASES)[number];
-  /** True if the index was ready in the former primary, and was still being built here at the promotion. */
+  /**
+   * True if this store was a standby that was promoted while still building the index, which was
+   * already ready in the former primary.
+   */
   isInherited?: boolean;
   /** Number of keys that have a row. */
   rows: number;
   /**
-   * Number of keys that the build has reached but that have no row. Undefined if the build began
-   * below `INDEX_OPTIONS_LEVEL`.
+   * Number of keys that the build has reached but that have no row, for example because they lack
+   * an indexed field. Undefined if the build began below `INDEX_OPTIONS_LEVEL`.
    */
   leftOut: number | undefined;
   /** When ready: the first revision at which the index can be read. */
@@ -70,6 +76,7 @@ export function decodeIndexState(stored: Uint8Array): IndexState {
   const reader = new ByteReader(stored);
   const id = reader.u64();
   const code = reader.u8();
+  // The phase is in the bits below the two flags.
   const phase = PHASES[code % COUNTS];
   if (phase === undefined) throw new DecodeError('unknown phase of an index');
   const rows = reader.u64();

@@ -21,7 +21,10 @@ import { IndexTable } from './index-table.ts';
 import { lookupWork, replacementWork } from './index-work.ts';
 import { rowFor } from './indexed-key.ts';
 
-/** Keys or rows in one step. These must never change. A unique index also searches for each term. */
+/**
+ * The maximum keys or rows in one step. A unique build takes fewer, because it also searches for
+ * duplicates of each term. The limits must never change: all replicas have to take the same steps.
+ */
 const StepMax = { build: 256, uniqueBuild: 128, drop: 512 } as const;
 /** A record counts as one extra key per this many bytes, because it has to be scanned. */
 const BYTES_PER_KEY = 1_024;
@@ -74,7 +77,10 @@ function isMirroredIndex(keyspace: Keyspace, { state }: Index): boolean {
   return keyspace.features.isStandby() || state.isInherited === true;
 }
 
-/** If the step uses up its work budget on removing expired keys, the cursor does not advance. */
+/**
+ * Runs one build step. Removing expired keys may use up the work budget and interrupt the step. The
+ * next step then starts at the same key.
+ */
 function build(keyspace: Keyspace, index: Index): void {
   keyspace.work.interruptible(() => buildPage(keyspace, index));
 }
@@ -82,6 +88,7 @@ function build(keyspace: Keyspace, index: Index): void {
 function buildPage(keyspace: Keyspace, index: Index): void {
   const indexes = keyspace.table(IndexTable);
   const { rows, expired, leased, leftOut, unreadable, next } = readPage(keyspace, index);
+  // `touch` removes a key that has expired.
   for (const key of expired) keyspace.touch(index.namespace, key);
   const failed = isMirroredIndex(keyspace, index)
     ? undefined
@@ -158,7 +165,10 @@ function firstDuplicate(
   return undefined;
 }
 
-/** The keys of a lease are removed in one revision, so their rows must fit the work limit together. */
+/**
+ * Returns a failure if the new rows would make a lease too costly to end. All keys of a lease are
+ * removed in one revision, so removing their rows must fit the work limit.
+ */
 function overloadedLease(
   keyspace: Keyspace,
   { namespace }: Index,

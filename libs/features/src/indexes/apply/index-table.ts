@@ -3,6 +3,9 @@
  * every key that it writes or removes, so no writer can miss an index. The table rejects nothing,
  * because `index-refusals.ts` has checked the write.
  *
+ * `index.rows` is the namespace that stores an index's rows. `state.rows` counts the keys that have
+ * rows, and `state.leftOut` those that have none. `state.key` is the cursor of a build.
+ *
  * Invariants
  *   1. An index maintains the keys with its prefix: all of them when ready, those below its cursor while
  *      building, none when failed. Such a key has a row for each term of its newest version, and no other.
@@ -103,8 +106,8 @@ export class IndexTable {
   }
 
   /**
-   * Begins a build, and returns its index. `version` is the definition's version. An index with the
-   * same body stays as it is, unless it has failed.
+   * Begins a build, and returns its index. The definition's `version` becomes the build's id.
+   * Returns undefined, and changes nothing, if the same index exists and has not failed.
    */
   set(
     id: DefinitionId,
@@ -143,7 +146,10 @@ export class IndexTable {
     if (index.state.rows > 0) this.droppedUpTo(index.state.id, NOTHING);
   }
 
-  /** Called when a standby is promoted: the indexes that it is building were ready at its source. */
+  /**
+   * Called when a standby is promoted. Marks the unfinished builds as inherited, meaning that these
+   * indexes were already ready in the former primary.
+   */
   inheritBuilds(): void {
     for (const index of this.#building) this.update(index, { isInherited: true });
   }
@@ -248,6 +254,10 @@ export class IndexTable {
   }
 }
 
+/**
+ * Copies a small record, so that its terms can be computed later. The terms of a large one are
+ * stored separately.
+ */
 function heldRecord(view: Uint8Array): LookedUpKey['record'] {
   return needsReverse(readValueLength(view)) ? 'large' : new Uint8Array(view);
 }

@@ -1,4 +1,7 @@
-/** Predicts the extra work that indexes add to writing or removing a key. */
+/**
+ * Predicts the extra work that indexes add to writing or removing a key. An index "maintains" a key
+ * once its build has reached it. Until then, a new value is only checked, and no rows are written.
+ */
 import { type LoadedKey, scanWork } from '@kvstore/state-machine';
 import { needsReverse, type Row, termsOnlyIn } from './index-rows.ts';
 import { indexedOf } from './indexed-key.ts';
@@ -34,7 +37,10 @@ export function removalWork(at: LoadedKey, content: Indexable | undefined): numb
   return work;
 }
 
-/** A small value is scanned again by each index. `valueLength` is undefined if the key does not exist. */
+/**
+ * The work of finding the terms of a stored value. Each index rescans a small value. A large one
+ * has its terms stored in a "reverse row". `valueLength` is undefined if the key does not exist.
+ */
 export function lookupWork(valueLength: number | undefined): number {
   if (valueLength === undefined) return 0;
   return LOOKUP_WORK + (needsReverse(valueLength) ? 0 : scanWork(valueLength));

@@ -16,8 +16,8 @@ export interface LookedUpKey {
   readonly work: WorkMeter;
   readonly key: Uint8Array;
   /**
-   * A copy of the record if it is small, 'large' if it has reverse rows instead, or undefined if
-   * the key does not exist.
+   * A copy of the record, or undefined if the key does not exist. A 'large' record is not copied,
+   * because its terms are stored in a "reverse row" (key → terms).
    */
   readonly record: Uint8Array | 'large' | undefined;
 }

@@ -1,6 +1,7 @@
 /**
- * Runs the storage queries behind live queries. The result formats are in the state machine's
- * `formats/live-query.ts`.
+ * Runs the storage queries behind live queries, which watch the keys that match an index query. A
+ * result begins with 1, or is just 0 if that build of the index no longer exists. The result
+ * formats are in the state machine's `formats/live-query.ts`.
  */
 import {
   decodeRecord,
@@ -26,8 +27,8 @@ import type { IndexTable } from './index-table.ts';
 import { readSteps } from './match-walk.ts';
 
 /**
- * After this many changes, scanning the index rows is cheaper than reading two values for each
- * further change.
+ * The first changes are tested directly, by reading the key's old and new value. After this many,
+ * it is cheaper to list the candidate keys from the index rows once, and skip all other keys.
  */
 const DIRECT_CHANGES = 8;
 const CANDIDATE_ROWS_MAX = 512;
@@ -87,6 +88,7 @@ function findBuild(
   return index.state.readyAt === readyAt && equalBytes(index.body, body) ? index : undefined;
 }
 
+/** Returns a test of whether a key had a term in `range` just before or after its change at a revision. */
 function changeFilter(
   store: OrderedStore,
   index: Index,

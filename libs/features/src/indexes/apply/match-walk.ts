@@ -44,7 +44,10 @@ export class MatchWalk {
   readonly #index: Index;
   readonly #selection: Selection;
   readonly #slice: Slice;
-  /** The keys that this walk has read, if they may repeat. The slice bounds their number. */
+  /**
+   * The keys that this walk has read, if they may repeat. The query's work budget (`Slice`) bounds
+   * their number.
+   */
   readonly #seen: Set<string> | undefined;
 
   constructor(store: OrderedStore, index: Index, selection: Selection, slice: Slice) {
@@ -106,7 +109,8 @@ function remainingBounds({ bounds, resumeAt }: Selection): RowBounds {
   if (resumeAt === undefined) return bounds;
   const { from, to, reverse } = bounds;
   if (!reverse) return compareBytes(resumeAt, from) > 0 ? { ...bounds, from: resumeAt } : bounds;
-  // Reverse rows begin with FF, and a cursor must not extend the walk into them.
+  // Keys from 0xff on hold the index's key-to-term mappings ("reverse rows", unrelated to
+  // `reverse`). A cursor must not extend the walk into them.
   const isBefore = to === undefined ? resumeAt[0] !== 0xff : compareBytes(resumeAt, to) < 0;
   return isBefore ? { ...bounds, to: resumeAt } : bounds;
 }

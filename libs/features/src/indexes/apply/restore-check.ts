@@ -11,7 +11,10 @@ import { termText } from './index-refusals.ts';
 import { decodeIndexState } from './index-state.ts';
 import { TermReader } from './terms.ts';
 
-/** Each pass checks about this many terms for duplicates, which takes a few hundred MB. */
+/**
+ * To bound memory, the duplicate check splits the terms by hash into several passes. A pass holds
+ * about this many terms, which takes a few hundred MB.
+ */
 const TERMS_PER_PASS = 2_000_000;
 
 export async function checkIndexable(

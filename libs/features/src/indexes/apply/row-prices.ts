@@ -19,7 +19,10 @@ export function rowsWork(rows: string, key: Uint8Array, terms: readonly Uint8Arr
   return terms.length * (pairWork({ namespace: rows, key }) + ROW_RECORD_BYTES) + lengthOf(terms);
 }
 
-/** The work of writing a key's reverse row, or of removing it if there are no terms. */
+/**
+ * The work of writing a key's reverse row (which maps the key to its terms), or of removing it if
+ * there are no terms.
+ */
 export function reverseWork(
   rows: string,
   key: Uint8Array,

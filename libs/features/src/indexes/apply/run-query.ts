@@ -54,6 +54,8 @@ export function runIndexQuery(
     const nextMatch = writeMatches(walk, query, writer);
     const nextRow = nextMatch ?? walk.rows.ahead;
     writer.bytes16(resumePosition(nextRow, query.reverse));
+    // If the work budget ran out before another match, the next row may belong to a key outside the
+    // prefix. The gateway is told, because the caller may not be allowed to see that key.
     const resumesOutside = nextRow !== nextMatch;
     if (isPartial) writer.u8(resumesOutside ? 1 : 0);
   } finally {
@@ -98,6 +100,7 @@ function writeMatches(
   writer: ByteWriter,
 ): Uint8Array | undefined {
   const { keysOnly, countOnly, limit } = query;
+  // Two placeholders, filled in below: the number of matches, and the number of items written.
   const countsAt = writer.length;
   writer.u32(0).u32(0);
   const items = new ItemWriter(writer);

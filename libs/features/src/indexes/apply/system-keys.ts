@@ -2,6 +2,7 @@
 import { asciiTextLength, Space, System, systemKey, writeAsciiText } from '@kvstore/state-machine';
 
 export function indexStateKey(namespace: string, name: string): Uint8Array {
+  // Layout: 0 (the system space) · the kind of system key · namespace · name.
   const bytes = new Uint8Array(2 + asciiTextLength(namespace) + asciiTextLength(name));
   bytes[1] = System.indexState;
   writeAsciiText(bytes, writeAsciiText(bytes, 2, namespace), name);

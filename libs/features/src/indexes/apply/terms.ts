@@ -8,6 +8,9 @@
  *   number   02 zero · 03 magnitude · 01 magnitude with all bits flipped
  *   magnitude of 0.d1d2… × 10^e, d1 and the last digit not 0:   u24 e + 808080 · digits · 01
  *
+ * Bytes are in hex. Strings are shifted by 2 so that the terminator 01 sorts first. A positive
+ * number starts with 03, and a negative one with 01.
+ *
  * Numbers never become floating point: `1`, `1.0` and `10e-1` have one term, and 2^53 + 1 has its
  * own. A field with `nocase:` is case-folded first. With `each:`, a value has a term for each
  * distinct element. All of this is part of a feature level, and must never change.
@@ -215,6 +218,7 @@ function addJson(
   while (at < to && json[at] !== BACKSLASH) at += 1;
   if (at === to && !field.ignoresCase) return addString(term, json, from + 1, to - 1);
   const text = unescaped(json, from + 1, to - 1);
+  // In UTF-8, a surrogate code point is ED followed by A0 or above.
   const hasSurrogate = text.some((byte, n) => byte === 0xed && (text[n + 1] as number) >= 0xa0);
   if (hasSurrogate) return 'has a lone surrogate';
   return field.ignoresCase
@@ -258,6 +262,7 @@ function addNumber(term: ByteWriter, bytes: Uint8Array, from: number, to: number
   let exponent = 0;
   let isFraction = false;
   let at = isNegative ? from + 1 : from;
+  // Reads the digits and the dot. An `e` or `E` sorts above '9', and ends the loop.
   for (; at < to && (bytes[at] as number) <= ZERO + 9; at++) {
     if (bytes[at] === DOT) isFraction = true;
     else if (digits.length > 0 || bytes[at] !== ZERO) {

@@ -3,8 +3,9 @@
  * quota are counted in steps (`counting.ts`).
  *
  * Invariants
- *   1. `keys` and `bytes` count exactly the keys below the cursor whose newest version is a value,
- *      including expired keys that are not removed yet. Without a cursor, all keys are counted.
+ *   1. `keys` and `bytes` count exactly the keys below the counting cursor whose newest version is
+ *      a value, including expired keys that are not removed yet. Without a cursor, all keys are
+ *      counted.
  *   2. `uploadBytes` is the sum of `chargeOf` over the staged uploads of the namespace.
  *   3. Between log entries, the stored state equals the state in memory.
  */
@@ -125,6 +126,7 @@ export class QuotaTable {
     const entry = this.#entries.get(namespace);
     if (entry === undefined) return;
     entry.uploadBytes += bytes;
+    // Adds nothing, but checks the usage and marks it as changed.
     this.#add(namespace, entry, 0, 0);
   }
 

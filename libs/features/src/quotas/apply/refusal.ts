@@ -6,6 +6,10 @@ import { type Growth, RejectCode, rejected, type Rejected } from '@kvstore/state
 import type { Revision } from '@kvstore/std';
 import type { Quota } from './quota.ts';
 
+/**
+ * `chargedBytes` is the part of the write that was already charged as an upload, and must not count
+ * twice. A quota is not enforced while the existing keys are still being counted.
+ */
 export function refusedByQuota(
   quota: Quota,
   growth: Growth,

@@ -37,8 +37,8 @@ export async function checkFitsQuota(
 }
 
 async function retainedUsage(quota: Quota, restore: RestorePreview): Promise<Usage> {
-  // Why: a new quota does not know its usage yet, and may start rejecting writes during the
-  // restore.
+  // A new quota has not finished counting its usage, so count the keys here. The check cannot be
+  // skipped: the quota may finish counting, and start rejecting writes, during the restore.
   if (quota.isCounting) {
     const retained = { keys: 0, bytes: 0 };
     for await (const key of restore.presentKeys(new Uint8Array(0))) {

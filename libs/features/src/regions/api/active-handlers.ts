@@ -41,7 +41,9 @@ export const remove: Handler<'ActiveRemove'> = async (request, { client, gateway
 
 export const read: Handler<'ActiveRead'> = async (request, context) => {
   const range = { namespace: validatedNamespace(request), prefix: '' };
+  // Called for its access check: throws unless the caller may read the whole namespace.
   await new SinkRequest(context).present(range);
+  // A hold's name embeds a cluster id, so this validates the id's format.
   if (!isHoldName(holdName(request.cluster))) refuseField('cluster is not the id of a cluster');
   const room = new PageRoom(context.memory, context.timeoutMs);
   const page = await readActivePage(context.gateway.client, { ...request, ...range }, room);

@@ -1,7 +1,7 @@
 /**
- * The revision up to which a region may report key expiries. A former primary keeps expiring its
- * keys, although the new primary may have extended their TTL. `undefined` means that the limit is
- * not known yet.
+ * The revision up to which a region may report key expiries. A demoted store (a former primary)
+ * keeps expiring its keys, although the new primary may have extended their TTL. Reporting those
+ * expiries would be wrong. `undefined` means that the limit is not known yet.
  */
 import type { WatchExpiryLimit } from '@kvstore/service';
 import type { MirrorState } from '@kvstore/state-machine';
@@ -14,6 +14,8 @@ export function expiryLimitOfSinks({ mirror, failover }: RegionParts): ExpiryLim
     if (mirror === undefined) return Infinity;
     if (state.role === 'demoted') return mirror.follower.copiedRevision(state);
     if (state.role !== 'primary') return Infinity;
+    // A primary may have been replaced without knowing it, so it needs a recent confirmation of its
+    // role.
     const isCurrent = failover
       ? failover.refusal === undefined
       : mirror.follower.monitor.isConfirmed(state);
@@ -22,8 +24,9 @@ export function expiryLimitOfSinks({ mirror, failover }: RegionParts): ExpiryLim
 }
 
 /**
- * Based on the region's role as read within the last second. Returns undefined if there is no other
- * region, or a witness fences watches.
+ * Returns a function that gives the limit for watches, from the role as read within the last
+ * second. No function is needed without another region. Nor is one needed with automatic failover,
+ * which closes the watches of a replaced primary.
  */
 export function expiryLimitOfWatches({
   mirror,
@@ -39,6 +42,10 @@ export function expiryLimitOfWatches({
   };
 }
 
+/**
+ * `changedRevision` is the revision at the demotion. `cursor` is the last revision that the new
+ * primary has copied, or 0 if unknown.
+ */
 function lastRevisionAsPrimary({ cursor, changedRevision }: MirrorState): number {
   return cursor === 0 ? changedRevision : Math.min(cursor, changedRevision);
 }

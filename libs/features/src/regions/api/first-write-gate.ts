@@ -1,6 +1,7 @@
 /**
- * Wraps the cluster client in a region without a failover witness, so that a new store accepts no
- * writes until it has checked with its peer region.
+ * Holds back a new store's writes until it has checked with its peer region. Every new store starts
+ * as a primary, so one that was set up in place of a lost region could otherwise become a second
+ * primary. Used only without a failover witness.
  */
 import type { KvClient } from '@kvstore/cluster-client';
 import type { Failure } from '@kvstore/contract';

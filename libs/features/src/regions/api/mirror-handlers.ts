@@ -36,6 +36,8 @@ import { regionOf } from './region-worker.ts';
 export const status: Handler<'MirrorStatus'> = async (_request, context) => {
   const read = () => mirrorState(context.client, context.timeoutMs);
   const state = orThrow(await read());
+  // `beforeStatus` returns true if it has asked the peer. That may have demoted this store, so the
+  // state is then read again.
   const hasAsked = await regionOf(context).mirror?.follower.monitor.beforeStatus(state);
   return mirrorReply(hasAsked === true ? await read() : state, context);
 };
@@ -79,8 +81,8 @@ export const promoteStore: Handler<'MirrorPromote'> = async (request, context) =
   }
   const left = new TimeLeft(timeoutMs);
   const promoted = orThrow(await switchOver(gateway.client, linkOf(context).peer, options));
-  // Why: if this region is lost next, a forced promotion of the other region has to know of this
-  // promotion.
+  // Wait until the other region has recorded this promotion. If this region is lost next and the
+  // other is promoted by force, that record shows which promotion is the later one.
   await failover?.untilPeerYields(left.ms / 2);
   return promotionReply(promoted, context);
 };
@@ -107,14 +109,18 @@ export const read: Handler<'MirrorRead'> = async (request, context) => {
     const keysRefusal = await client.refusalOfQuery(presentQuery(range));
     const isEdge = range.namespace !== '';
     if (keysRefusal !== undefined || isEdge) return keysRefusal;
-    // A standby also gets users and definitions, and holds history.
+    // A standby needs more permissions than an edge: it also reads users and definitions, and makes
+    // this store retain history.
     const usersRefusal = await client.refusalOfQuery({ kind: 'access' });
     return usersRefusal ?? client.refusalOfStatus ?? client.refusalOfClusterWrite(timeoutMs);
   };
+  // Called for its access check: throws unless the caller may read the range.
   await new SinkRequest(context).present(range);
   orThrow(await refusal());
+  // A hold's name embeds a cluster id, so this validates the id's format.
   if (!isHoldName(holdName(request.mirror))) refuseField('mirror is not the id of a cluster');
-  // A fenced primary may have been replaced, so an edge must not count its keys as current.
+  // A primary without a failover lease may have been replaced. It refuses edges, which would take
+  // its keys for current.
   const fence = range.namespace === '' ? undefined : regionOf(context).failover?.refusal;
   if (fence && orThrow(await mirrorState(gateway.client, timeoutMs)).role === 'primary')
     return fence;

@@ -3,8 +3,8 @@
  * mirrored, so this store would apply it a second time.
  *
  * A client says how long ago it first sent such a write. A write first sent after the promotion
- * cannot be in the copy, so it is safe. This check needs no shared clock, and works behind a load
- * balancer.
+ * cannot be among the writes copied from the former primary, so its retry is safe. This check needs
+ * no shared clock, and works behind a load balancer.
  */
 import { type Failure, failure, isFailure } from '@kvstore/contract';
 import type { OperationContext } from '@kvstore/service';
@@ -23,8 +23,10 @@ export async function refusalOfRetry(
   }
   const state = await mirrorState(context.gateway.client, context.timeoutMs);
   if (isFailure(state)) return state;
+  // This store has not copied from another one.
   if (state.source === '') return undefined;
-  // Refuse here, because the store may be promoted before the write reaches it.
+  // A mirror would reject the write anyway, but it might be promoted between this check and the
+  // write. So refuse now.
   if (state.role !== 'primary')
     return failure('NOT_PRIMARY', 'Nothing was changed: this store is a mirror.');
   const primaryMs = regionOf(context).mirror?.follower.msInRole(state) ?? 0;

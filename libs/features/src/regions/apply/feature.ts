@@ -19,6 +19,8 @@ export const regions: ApplyFeature = {
     const mirror = new MirrorTable(store, state);
     const active = new ActiveTable(store, state, mirror);
     const { access, uploads, work } = keyspace;
+    // The backlog is the rest of an earlier mirror command that exceeded its work limit. If there
+    // is one, it is continued and the new command is deferred.
     const waitForBacklog = () => (continueBacklog(keyspace) ? work.defer() : undefined);
     return {
       tables: [mirror, active],
@@ -44,9 +46,12 @@ export const regions: ApplyFeature = {
       pairsPerWrite: (namespace) => (active.isRunning(namespace) ? PAIRS_PER_WRITE : undefined),
       keyWritten: (namespace, key) => active.written(namespace, key),
       startedOver(cause) {
+        // A store that is restored from files becomes a primary. `turn` is 0 if its role has never
+        // changed.
         if (cause !== 'restore-from-files') mirror.startNewLineage();
         else if (mirror.state.turn > 0) changeRole(keyspace, { role: 'primary' });
-        // A restore is a command, so `endEntry` follows and notices the new lineage.
+        // Active-active replication must stop whenever the store starts over. For 'restore', which
+        // runs as a command, `endEntry` does that when it sees the new lineage.
         if (cause !== 'restore') active.stopAll();
       },
     };

@@ -26,11 +26,13 @@ export async function openRegion(
   parts: Parts,
 ): Promise<RegionWorker> {
   const { client, health, isProtected } = parts;
-  // Only the main thread of a node reports on the region.
+  // Only the main thread of a node exports the region's metrics. Other threads get a registry that
+  // nothing reads.
   const metrics = (thread?.index ?? 0) === 0 ? parts.metrics : new MetricRegistry();
   const link = openLink(config, log);
-  // Infer from the credentials that the source is protected, because an edge must start even if its
-  // source is unreachable.
+  // An edge must not serve a protected source's keys without credentials. The source cannot be
+  // asked, because an edge must start even if it is unreachable. So configured credentials are
+  // taken to mean that it is protected.
   if (link.edge !== undefined && link.hasCredentials && !isProtected) {
     throw new StartError(
       'CONFIGURATION',
@@ -72,8 +74,8 @@ export function addMirrorCheck(health: HealthRegistry, mirror: OpenMirror): void
     health.addNote('source', () => mirror.follower.notCopying);
     return;
   }
-  // Only a note, not a readiness check: the regions must still reach each other through their load
-  // balancers.
+  // Only a note, not a readiness check: a load balancer would drop an unready gateway, and the
+  // regions could no longer reach each other.
   health.addNote(
     'mirror',
     () => mirror.follower.alarm ?? mirror.follower.notUsable ?? mirror.follower.notCopying,

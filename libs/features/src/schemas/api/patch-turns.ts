@@ -15,8 +15,8 @@ import { until } from './validator.ts';
 
 const WAITING_MAX = 1_000;
 /**
- * After this many consecutive turns, a gateway pauses for as long as `PAUSE_TURNS` turns take.
- * Otherwise the gateway nearest to the leader would win every conflict.
+ * After `TURNS_IN_A_ROW` consecutive turns on one key, a gateway pauses for as long as
+ * `PAUSE_TURNS` turns take. Otherwise the gateway nearest to the leader would win every conflict.
  */
 const TURNS_IN_A_ROW = 16;
 const PAUSE_TURNS = 4;

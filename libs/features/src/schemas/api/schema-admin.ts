@@ -172,6 +172,8 @@ async function warningsOfChange(
   const warnings: string[] = [];
   const hadRule = before !== undefined && before.compatibility !== 'none';
   if (hadRule && next.compatibility === 'none') warnings.push(NONE_PERSISTS_WARNING);
+  // Release 0.2.0 enforces only dialect 1 of the schema language. A held cursor means that a
+  // standby follows this store, and it may run that release.
   const raisesDialect = next.dialect > 1 && (before?.dialect ?? 1) === 1;
   if (raisesDialect && (await heldCursor(gateway.client)) !== undefined) {
     warnings.push(STOPS_OLD_STANDBYS);

@@ -32,8 +32,9 @@ const VIOLATIONS_MAX = 1_000;
 const CHECKING_SHARE = 0.5;
 
 /**
- * A page ends after `VIOLATIONS_MAX` violations, or when its time is up. Each page reads the latest
- * revision.
+ * Validates a page of the stored values against the proposed schema, or the stored one if none is
+ * proposed. A page ends after `VIOLATIONS_MAX` violations, or when its time is up. Each page reads
+ * the latest revision.
  */
 export const check: Handler<'SchemaCheck'> = async (request, context) => {
   const { client, timeoutMs } = context;
@@ -85,6 +86,8 @@ export const check: Handler<'SchemaCheck'> = async (request, context) => {
     );
     for (const [at, { key }] of page.entries.entries()) {
       const verdict = verdicts[at];
+      // A failure means that the value was not validated, for example for lack of time. The next
+      // page starts at its key.
       const isUnchecked = isFailure(verdict);
       if (isUnchecked && checked === 0) return verdict;
       if (isUnchecked || violations.length === VIOLATIONS_MAX) {

@@ -18,10 +18,15 @@ export class SchemaGate implements WriteGate {
     this.#client = client;
   }
 
+  /** `allowedBy` is the revision of the access rules that authorized the write. */
   write(request: WriteRequest, timeoutMs: number, allowedBy: number): Promise<WriteResult> {
     return (this.#writes ?? this.#client).write(request, timeoutMs, allowedBy);
   }
 
+  /**
+   * Validates and resends a write that was refused for outdated schemas. Returns undefined for any
+   * other result.
+   */
   retry(
     request: WriteRequest,
     result: WriteResult,

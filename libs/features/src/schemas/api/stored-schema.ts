@@ -1,6 +1,7 @@
 /**
  * The stored form of a schema. The definition's name is the key prefix. Its body is a JSON list of
- * up to ten versions, newest first. `Dialect` in `task.ts` describes the dialects.
+ * up to ten versions, newest first. A dialect is a revision of the validation rules (`Dialect` in
+ * `task.ts`).
  *
  * If the newest version uses dialect 2, `dialect` is its first member, where the state machine
  * looks for it (`levelOfSchema`). Older versions are only displayed, and are stored without that

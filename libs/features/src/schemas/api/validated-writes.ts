@@ -3,9 +3,10 @@
  * schemas that it was validated against. A gateway does not watch the schemas: it reads them when
  * the cluster refuses a write with an outdated digest, and then retries the write.
  *
- * A write that fails validation is sent too, but without a digest. The state machine then returns
- * the stored outcome for its idempotency key, or refuses it and reports the current digest. So a
- * violation is only reported if the schemas are still in force.
+ * A write that fails validation may be the retry of one that succeeded, or the cached schemas may
+ * be outdated. To find out, the gateway sends it without a digest. The state machine then returns
+ * the stored outcome for its idempotency key, or refuses it and reports the current digest in
+ * `actualVersion`. The violation is reported only if that digest equals the cached one.
  *
  * Invariant: a write names a digest only if all its values match all the schemas with that digest.
  */
@@ -256,7 +257,8 @@ export class ValidatedWrites {
     if (hasStaleSchemas(result)) {
       return result.outcome.actualVersion === digest ? violationFailure(finding) : result;
     }
-    // The last schema of the namespace may have been deleted.
+    // The invalid write was not refused for its missing digest, so the namespace may have no
+    // schemas any more.
     const known = this.#cachedSchemas.get(request.namespace);
     if (result.kind === 'decided' && known && 'digest' in known) this.#reload(request.namespace);
     return result;

@@ -1,12 +1,12 @@
 /**
- * Validates values on two threads, so that no schema and no value can stall the gateway. The first
- * thread gives a value 25 ms. A value that needs more is restarted on the second thread, where it
- * gets 1 s and delays only other slow work.
+ * Validates values on two threads, so that no schema and no value can stall the gateway. The quick
+ * thread gives a value 25 ms. A value that overruns this limit is restarted on the slow thread,
+ * where it gets 1 s and delays only other slow work.
  *
  * Invariants
- *   1. A value holds up the first thread once, for 30 ms if a CPU core is available. A flow (one
- *      sender) with three such values in flight uses only the second thread until one is done.
- *   2. Each queue is bounded, and work whose request has timed out is dropped.
+ *   1. A value blocks the quick thread only once, for at most 30 ms if a CPU core is available.
+ *   2. While a flow (one sender) has three unfinished overruns, its values skip the quick thread.
+ *   3. Each queue is bounded, and work whose request has timed out is dropped.
  */
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
@@ -49,7 +49,7 @@ const TOO_SLOW: Mismatch = {
 };
 
 export class Validator {
-  /** The number of unfinished values per flow that exceeded the first thread's time limit. */
+  /** The number of unfinished values per flow that exceeded the quick thread's time limit. */
   readonly #overruns = new Map<string, number>();
   readonly #quick = new ValidationThread(
     QUICK_MS,
@@ -58,6 +58,10 @@ export class Validator {
   );
   readonly #slow = new ValidationThread(SLOW_MS);
 
+  /**
+   * Returns `now` with the quick thread's verdict, or `later` if the value has moved to the slow
+   * thread.
+   */
   async validate(job: Job): Promise<Stage<Verdict>> {
     const verdict = await this.#quick.validate(job);
     if (typeof verdict !== 'string') return { now: verdict };
@@ -106,6 +110,10 @@ export async function until<Result>(
   }
 }
 
+/**
+ * `overrun`: the value exceeded the thread's time or memory limit. `declined`: the value was not
+ * tried, because its flow has too many overruns.
+ */
 type ThreadVerdict = Verdict | 'overrun' | 'declined';
 
 interface Queued extends Job {

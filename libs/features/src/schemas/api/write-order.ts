@@ -14,7 +14,10 @@ import { crash } from '@kvstore/std';
 /** The result of a validation, or `later` if it is slow. */
 export type Stage<Result> = { readonly now: Result } | { readonly later: Promise<Result> };
 
-/** Stands for a range, which may contain any key. Real keys are never empty. */
+/**
+ * The placeholder key of a write that names no single key, such as a range delete. It conflicts
+ * with every key. Real keys are never empty.
+ */
 const ANY_KEY = '';
 
 export class WriteOrder {
@@ -51,6 +54,8 @@ export class WriteOrder {
         ? [...this.#setAsideByKey.values()]
         : [...keys, ANY_KEY].flatMap((key) => this.#setAsideByKey.get(key) ?? []);
       if ('now' in stage && earlier.length === 0) return void send(stage.now)?.catch(crash);
+      // Set this write aside: its validation is slow, or it shares a key with a write that is
+      // already set aside.
       const sent = createLatch();
       for (const key of keys) this.#setAsideByKey.set(key, sent.passed);
       turn.pass();

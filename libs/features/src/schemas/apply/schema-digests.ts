@@ -30,7 +30,10 @@ const SCHEMA_DIALECT_LEVEL = 23;
 type Digested = Pick<Definition, 'id' | 'body'>;
 
 const HASHES = 2 ** 52;
-/** A body starts with these bytes if gateways of earlier feature levels cannot enforce its newest version. */
+/**
+ * The first bytes of a stored schema whose newest version uses dialect 2 of the validation rules,
+ * or a later one. Gateways below `SCHEMA_DIALECT_LEVEL` cannot enforce such a schema.
+ */
 const DIALECT_2 = encodeUtf8('[{"dialect":2,');
 
 /** The feature level from which a schema can be stored. */
@@ -66,6 +69,10 @@ export class SchemaDigests {
     }
   }
 
+  /**
+   * Rejects a write whose digest (`command.schemas`) is outdated. The rejection carries the current
+   * digest as its version. A write skips the check by passing `EXEMPT`.
+   */
   refusal(command: Write & { readonly kind: string }, revision: Revision): Rejected | undefined {
     const { kind, namespace, schemas = NO_SCHEMAS } = command;
     const version = this.#digests.get(namespace) ?? NO_SCHEMAS;
@@ -76,6 +83,7 @@ export class SchemaDigests {
   }
 }
 
+/** Builds a 52-bit hash from two 32-bit ones, so that the sum of two hashes is a safe integer. */
 function hashOf({ id, body }: Digested): number {
   const name = encodeUtf8(id.name);
   return (xxh32(body, xxh32(name, 1)) & 0xf_ffff) * 2 ** 32 + xxh32(body, xxh32(name, 2));

@@ -6,7 +6,7 @@ import { levelOfSchema, SCHEMA_KIND, SchemaDigests } from './schema-digests.ts';
 export const schemaKind: DefinitionKind = {
   name: SCHEMA_KIND,
   level: levelOfSchema,
-  // Only gateways can compile a schema.
+  // The state machine accepts any body, because only gateways can compile a schema.
   invalidReason: () => undefined,
   describe: ({ name }) => `the schema for ${JSON.stringify(name)}`,
   effects: {

@@ -92,10 +92,14 @@ export function messageOf(error: unknown): string {
   return shortName((error as Error).message, ERROR_SHOWN_MAX);
 }
 
-/** Creates an ajv instance per schema, because an instance retains everything that it has compiled. */
+/**
+ * Creates an ajv instance per schema, because an instance retains everything that it has compiled.
+ * With `isExact` (dialect 3), integers of 2^53 and above are compared without rounding.
+ */
 function ajvWith(unevaluated: Unevaluated, isExact: boolean): Ajv2020 {
   const ajv = new Ajv2020(OPTIONS);
-  // The constructor turns ajv's own tracking on, whatever the options say.
+  // Turn off ajv's tracking of evaluated members, which `Unevaluated` replaces. An option would not
+  // work, because the constructor overrides it.
   ajv.opts.unevaluated = false;
   for (const [keyword, bound] of isExact ? BOUNDS : []) {
     replaceKeyword(ajv, { keyword, type: 'number' }, (schema) =>
@@ -143,8 +147,8 @@ function ajvWith(unevaluated: Unevaluated, isExact: boolean): Ajv2020 {
  * were tried.
  */
 function faultOf(validate: ValidateFunction, value: Json): Fault | undefined {
-  // Our keywords look up the exact digits of a number through its parent, so a top-level number
-  // needs one too.
+  // ajv validates a copy in which large integers are rounded. Our keywords recover the exact number
+  // from its parent object or array, so a top-level number is given an artificial parent.
   const place: Partial<Place> | undefined = isExactNumber(value)
     ? { parentData: [value], parentDataProperty: 0 }
     : undefined;

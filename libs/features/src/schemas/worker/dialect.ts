@@ -1,7 +1,11 @@
 /**
- * Finds the lowest `Dialect` that can represent a new schema. Release 0.2.0 passes a stored schema
- * unchanged to ajv in strict mode, and rejects every value if compilation fails. So a schema that
- * would fail there must not reach 0.2.0 gateways or standbys.
+ * Finds the lowest `Dialect` that can represent a new schema:
+ *   1. Release 0.2.0 can enforce the schema.
+ *   2. Only later releases can enforce it.
+ *   3. Like 2, and its integers of 2^53 and above must stay exact.
+ *
+ * Release 0.2.0 passes a stored schema unchanged to ajv in strict mode, and rejects every value if
+ * compilation fails. So dialect 1 requires a successful trial compilation in that mode.
  */
 import type { AnySchema, Options } from 'ajv';
 import { fullFormats } from 'ajv-formats/dist/formats.js';
@@ -29,7 +33,8 @@ export function lowestDialect(schema: Json, { hasNewReferences }: Normalized): D
   if (hasNewReferences || hasMember(schema, (name) => name === '__proto__')) return 2;
   try {
     const ajv = new AJV_OF_DRAFT[draftOf(schema)](OPTIONS_OF_DIALECT_1);
-    // Version 0.2.0 has its own `enum`, which may be empty.
+    // Release 0.2.0 replaces ajv's `enum` with one that allows an empty list, so the trial must
+    // allow it too.
     ajv
       .removeKeyword('enum')
       .addKeyword('enum')

@@ -37,6 +37,10 @@ export function readJson(bytes: Uint8Array, what: string): { readonly json: Json
   return refusal(`has ${quoted(repeated)} twice in one object`);
 }
 
+/**
+ * Parses a stored schema. Only dialect 3 keeps integers of 2^53 and above exact; earlier dialects
+ * round them.
+ */
 export function parseStored({ schema, dialect }: SchemaSource): Json {
   const json = parseJsonText(schema) as Json;
   return dialect === 3 ? withLargeIntegers(json, schema) : json;

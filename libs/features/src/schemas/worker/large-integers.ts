@@ -3,7 +3,8 @@
  * doubles, so it gets a rounded copy (twin) of such a document, and our own keywords look up the
  * original.
  *
- * Invariant: a plain number stands for its shortest decimal, and no `ExactNumber` equals such a decimal.
+ * Invariant: each integer has one representation. If a double prints as that integer, it is a plain
+ * number. Otherwise it is an `ExactNumber`.
  */
 import { type ExactNumber, isExactNumber, parseExactJson } from '@kvstore/std';
 import { decimalOf } from './keywords/multiple-of.ts';
@@ -55,6 +56,11 @@ export function hasLargeInteger(json: unknown): boolean {
   return isExactNumber(json) || Object.values(json).some(hasLargeInteger);
 }
 
+/**
+ * `parsed` and `written` are the same JSON value, parsed with and without rounding. Returns
+ * `parsed` with its large integers made exact, and records the twins of each container that
+ * changed.
+ */
 function restored(parsed: unknown, written: unknown): unknown {
   if (isExactNumber(written)) {
     const [, digits] = INTEGER.exec(written.rawJSON) ?? [];

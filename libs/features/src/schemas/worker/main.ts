@@ -3,8 +3,8 @@
  * interrupts work at its time limit, even inside a regular expression, so the thread survives and
  * keeps its compiled schemas.
  */
-// Node.js loads the global `performance` lazily, and a timeout during that load would break it
-// permanently.
+// `performance` is imported explicitly. Node.js loads the global one lazily, and a timeout during
+// that load would break it permanently.
 import { performance } from 'node:perf_hooks';
 import { createContext, Script } from 'node:vm';
 import { parentPort } from 'node:worker_threads';
@@ -14,8 +14,8 @@ import type { SchemaSource, Task, Validated, ValidateTask, Vetted, VetTask } fro
 import { vet } from './vet.ts';
 
 /**
- * Values whose validation starts within this time share one timeout, because each `node:vm` timeout
- * starts a thread.
+ * Each `node:vm` call with a timeout starts a thread, which is costly. So one call keeps starting
+ * new values for this long.
  */
 const SLICE_MS = 5;
 const VET_MS = 4_000;
@@ -54,6 +54,7 @@ function validate({ limitMs, schemas, values, items }: ValidateTask): Validated 
     stopped.attempts += 1;
     const { user, system } = process.threadCpuUsage(before);
     stopped.cpuMs += (user + system) / 1_000;
+    // The timeout measures wall time, so a value that got little CPU time is tried again.
     if (stopped.cpuMs >= limitMs / 2 || stopped.attempts === ATTEMPTS_MAX)
       return [...verdicts, 'overrun'];
   }

@@ -46,6 +46,7 @@ export interface ValidateTask {
  */
 export type Validated = readonly (Mismatch | 'overrun' | undefined)[];
 
+/** Asks whether a new schema is valid, and compatible with the previous one. */
 export interface VetTask {
   readonly kind: 'vet';
   /** The schema text as the user wrote it. */

@@ -29,12 +29,14 @@ export function vet({ schema: text, previous }: Omit<VetTask, 'kind'>): Vetted {
       };
     }
     checkSyntax(rounded(read.json));
+    // A dialect is a version of the rules for interpreting a schema. A new schema is read by the
+    // standard rules (dialect 2), and stored with the lowest dialect that can represent it.
     const next = normalize(read.json, 2);
     if (next.refusal !== undefined) return { kind: 'invalid', why: next.refusal };
     const dialect = lowestDialect(read.json, next);
     compile(next, dialect);
-    // An earlier dialect stored bounds rounded. Compare in rounded form, so that the same bound
-    // does not count as stricter.
+    // Only dialect 3 stores large integers exactly. If the previous schema has rounded bounds,
+    // round the new ones too, so that an unchanged bound does not count as stricter.
     const compared =
       dialect === 3 && previous?.dialect !== 3 ? normalize(rounded(read.json), 2) : next;
     const { loss, assumed } = compareWith(previous, compared);

@@ -28,10 +28,13 @@ export const append: Handler<'SeriesAppend'> = async (request, { kv, principal, 
   }
   const replacing = samples.filter((sample) => !sample.keep_others);
   const keeping = samples.filter((sample) => sample.keep_others);
+  // The retention is also the salt, so repeating an append overwrites the same blocks.
   const puts = byHour(replacing).map((hour) => putOf(prefix, hour, retention, retention));
   if (keeping.length > 0) {
     checkDistinct(keeping);
-    // The salt derives from the idempotency key, because a retry must produce the same command.
+    // A block's key has a hash of its samples and salt. Samples with `keep_others` add to earlier
+    // ones of the same time, so their block needs a unique salt. Deriving it from the idempotency
+    // key makes a retry produce the same command.
     const salt = uniqueSalt(`${principal} ${request.idempotency_key || randomUUID()}`, true);
     puts.push(...byHour(keeping).map((hour) => putOf(prefix, hour, retention, salt)));
   }

@@ -55,7 +55,7 @@ export function spanOf(samples: readonly Sample[]): Span {
   return { first: samples[0]?.time_ms ?? 0, last: samples.at(-1)?.time_ms ?? 0 };
 }
 
-/** No block with a later key has a sample before this time. */
+/** The start of a block's period. No block with a later key has a sample before this time. */
 export function periodStart(span: Span): number {
   return span.first - (span.first % periodOf(span).ms);
 }
@@ -70,6 +70,7 @@ export function keyRanges(
   to: number,
 ): readonly (readonly [string, string])[] {
   const start = (time: number, period: Period): string => `${prefix}${textOf(time, period)}.`;
+  // A slash is the character after the dot, so this bound follows all keys of the period.
   const end = (time: number, period: Period): string => `${prefix}${textOf(time, period)}/`;
   const last = to === TIME_END_MS ? '' : end(to - 1, SECOND);
   if (from === 0) return [['', last]];

@@ -1,4 +1,7 @@
-/** Reads the blocks of a series from the store. All queries of one scan read at the same revision. */
+/**
+ * Reads the blocks (encoded batches of samples) of a time series from the store. Each query returns
+ * one slice of the blocks. All queries of a scan read at the same revision.
+ */
 import { bytesOf, type Scan, decodeKey } from '@kvstore/service';
 import {
   RangeItems,
@@ -46,7 +49,7 @@ export class BlockScan {
     return this.#scan.isLate;
   }
 
-  /** See `Scan.retain`. Call it after each slice. */
+  /** Reports how many bytes the caller still holds, for memory accounting. Call it after each slice. */
   retain(bytes: number): void {
     this.#scan.retain(bytes);
   }

@@ -8,7 +8,8 @@
  * Numbers without a size are LEB128, signed ones after zigzag. So a regular measurement with a few
  * decimals takes two or three bytes. Every value is read back bit for bit.
  *
- * The salt is part of the digest, so it decides which blocks with equal samples share a key:
+ * A block's key contains a hash of these bytes, so blocks with equal samples share a key unless
+ * their salts differ. The salt has three ranges:
  *   below 2^48   the retention in seconds: the same append writes the same key
  *   from 2^48    a hash, which gives the block a key of its own
  *   from 2^49    also a hash, and the block's samples do not replace earlier ones with the same time

@@ -1,6 +1,8 @@
 /**
  * `SeriesDelete`: deletes the blocks within a range of time, and replaces each block that reaches
- * beyond it with a block of its remaining samples.
+ * beyond it with a block of its remaining samples. A block is a key that holds samples of one
+ * append. Its stamp orders the appends: of two samples with the same time, the one with the later
+ * stamp hides the other.
  *
  * Invariants
  *   1. Samples outside the range read the same at every revision: a block's remainder is written in
@@ -38,7 +40,7 @@ import { BLOCK_BYTES, HELD_BYTES_MAX, nextSample } from './merge.ts';
 import { deletionRefusal } from './refusal.ts';
 import { type RangeFields, rangeOf, type TimeRange } from './time-range.ts';
 
-/** A change has up to two operations. */
+/** The most changes in a step, which is one transaction. A change has up to two operations. */
 const STEP_CHANGES_MAX = Limits.transactionOperationsMax / 2;
 /** How many bytes of blocks to decode before yielding to other requests. */
 const BYTES_PER_TURN = 64 * 1024;
@@ -111,8 +113,9 @@ class Deletion {
   /** Throws `FailureException`. */
   async run(): Promise<void> {
     const [namespace, prefix] = [this.#namespace, this.#prefix];
-    // This changes no key. It refuses a caller who may not write, and it advances the log time of an
-    // idle store, from which the remaining retentions are computed.
+    // This transaction changes no key, because its delete is in the branch that never runs. It
+    // serves to refuse a caller who may not write. It also advances the log time of an idle store,
+    // from which the remaining retentions are computed.
     await this.#transact([], [], [{ kind: 'delete', key: bytesOf(prefix) }]);
     for (let pass = 0; pass < PASSES_MAX; pass++) {
       const scan = new Scan(LINEARIZABLE, this.#context, 'raise it, or delete a shorter range');

@@ -106,7 +106,10 @@ export function nextSample({ key, samples }: Block): boolean {
   }
 }
 
-/** The key breaks ties: blocks of two regions may share a stamp, and all reads must choose the same one. */
+/**
+ * Orders blocks by the time of their current sample, and then newest append first. Blocks of two
+ * regions may share a stamp, so the key breaks the last tie, and all reads agree.
+ */
 function isBefore(a: Block, b: Block): boolean {
   const order =
     a.samples.time - b.samples.time ||

@@ -1,7 +1,8 @@
 /**
- * Reads a page of buckets, in ascending or descending order. Blocks arrive sorted by the start of
- * their period, so all samples before the current block's period are final and leave the merge.
- * Memory holds only blocks that overlap.
+ * Reads a page of a time series as buckets, in ascending or descending order. A stored block holds
+ * samples of one period (a second, minute or hour), and blocks arrive sorted by the start of that
+ * period. No later block can have a sample before that start, so the earlier samples can move into
+ * buckets. Memory holds only blocks that overlap.
  *
  * Blocks can only be decoded forwards. So a descending page reads windows of time, each one
  * forwards, starting at the end of the range. Each window has twice as many blocks as the one

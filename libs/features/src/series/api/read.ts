@@ -50,6 +50,7 @@ export const read: Handler<'SeriesGet'> = async (request, context) => {
   const limit = limitOf(request.limit, POINTS_DEFAULT, POINTS_MAX);
   const bucketing = bucketingOf(request);
   const kind = reverse ? 'series-reverse' : 'series';
+  // A cursor is valid only for a request with these same parameters.
   const listing = [kind, query.namespace, name, range.from, range.to, step, aggregate, revision];
   const position =
     cursor === ''

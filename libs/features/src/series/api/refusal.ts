@@ -27,6 +27,10 @@ export function deletionRefusal(name: string, refusal: Failure): Failure {
   };
 }
 
+/**
+ * Describes the schema or index that refused a block for not being JSON. Returns undefined for
+ * other failures.
+ */
 function jsonRuleOf(name: string, { code, extra }: Failure): string | undefined {
   const covers = `covers the series ${JSON.stringify(name)}, and samples are not stored as JSON`;
   if (code === 'SCHEMA_VIOLATION')

@@ -2,8 +2,11 @@
  * `Changes`: one page of the change feed. With a sink, the cursor of the request acknowledges all
  * earlier changes.
  *
- * Invariant: without `wait`, a page that is empty and has no `more` proves that its cursor has passed
- * every write that was acknowledged before the request.
+ * A sink may first send a snapshot of the current keys. `run` is a suffix of event ids that is
+ * renewed with each snapshot or replay.
+ *
+ * Invariant: for a request without `wait`, an empty page with `more: false` means that the reader
+ * has caught up. Its cursor is then past every write that completed before the request.
  */
 import type { RequestOf } from '@kvstore/api';
 import { LINEARIZABLE } from '@kvstore/cluster-client';
@@ -136,8 +139,8 @@ async function readPage(
     const wasInSnapshot = isInSnapshot(page.next);
     page = orThrow(await feed.read(page.next, limit));
     if (page.events.length > 0) break;
-    // Only the cursor at the end of a snapshot acknowledges it, so the reader has to receive that
-    // cursor.
+    // Stop at the end of a snapshot, even with an empty page. The reader needs exactly this cursor
+    // to acknowledge the snapshot.
     if (wasInSnapshot && !isInSnapshot(page.next)) break;
     if (call.hasLeft() || gateway.stopping.aborted) break;
     isCatchingUp = hasMore(page, present) && sinkRequest.leftMs >= timeoutMs / 2;

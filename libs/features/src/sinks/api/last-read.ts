@@ -8,7 +8,10 @@ import { decodeSink, encodeSink, PULL, type Sink, type SinkRequest } from '../..
 import { isHoldName } from '../../feed/apply/index.ts';
 
 const RECORD_EVERY_MS = 60_000;
-/** Allows for the age of the stored read time, a reader's longest `wait`, and a minute of processing. */
+/**
+ * A sink counts as unread after this long. The stored read time may be a minute old, a request may
+ * wait for a minute, and the reader gets a minute for processing.
+ */
 const UNREAD_AFTER_MS = 180_000;
 
 /**

@@ -1,6 +1,7 @@
 /**
  * Adds, shows, pauses, resumes and removes sinks. A gateway that delivers a sink sees the change in
- * the store.
+ * the store. `sinkRequest.guarded` accesses sinks with the caller's permissions, and
+ * `sinkRequest.stored` without a check.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { RequestOf } from '@kvstore/api';
@@ -175,8 +176,9 @@ async function sinkReply(
 }
 
 /**
- * A newly started sink is not claimed by any gateway yet. The reply omits the warning about this if
- * this gateway has the sink's destination.
+ * Builds the reply for a sink that was just added or resumed. No gateway has claimed it yet, which
+ * normally causes a warning. If this gateway has the sink's destination, a claim is imminent, so
+ * the warning is omitted.
  */
 async function startedSinkReply(
   found: FoundDefinition,

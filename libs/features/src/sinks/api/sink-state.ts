@@ -46,7 +46,8 @@ export async function sinkDocument(
     cursor: cursor.revision,
     read_at: sink.readAt,
     in_snapshot: isInSnapshot(cursor) || undefined,
-    // The cursor of a restored sink belongs to another history.
+    // The cursor of a restored sink counts revisions of the original store, so no lag can be
+    // computed from it.
     lag: sink.mode === 'restored' ? 0 : Math.max(history.revision - cursor.revision, 0),
     gateway: stopped ? undefined : gateway,
     resynced_at: sink.resyncedAt,

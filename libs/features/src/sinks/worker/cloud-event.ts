@@ -13,7 +13,8 @@ export function cloudEventOf(event: FeedEvent, cluster: string): SinkEvent {
   const when = typeof time === 'number' ? `"time":"${isoTime(time)}",` : '';
   const head = `"specversion":"1.0","id":"${id}","source":"/kvstore/${cluster}","type":"kvstore.${type}"`;
   const json = `{${head},${subject}${when}"data":${encodeJson(CHANGE, data)}}`;
-  // Distinct keys must stay distinct, because a compacted topic keeps one record per key.
+  // Keys that are not UTF-8 may decode to the same text, so their base64 form is appended.
+  // Otherwise a compacted Kafka topic, which keeps one record per key, would lose one of them.
   const unique = event.key_base64 ? `${key}/${event.key_base64}` : key;
   return { id, type, namespace, key: unique, json };
 }

@@ -5,12 +5,12 @@
  *
  * Invariants
  *   1. The stored cursor has passed only acknowledged events. Every turn sends in order from there,
- *      so first deliveries are in order even while a former owner still sends.
+ *      so events first arrive in order, even while a former claim holder still sends.
  *   2. Every write is conditional on the previous write's version. After any other change of the
  *      sink (a pause, a restore, a takeover) the write fails, and the turn ends.
- *   3. No key of a snapshot is sent before the cursor is stored past its `reset`. Otherwise a
- *      receiver that drops duplicates for a limited time could accept a repeated `reset`, and drop
- *      the keys after it.
+ *   3. A snapshot is a `reset` event, which clears the receiver's copy, followed by all keys. The
+ *      cursor is stored past the `reset` before any key is sent. Otherwise a new turn could repeat
+ *      both, and the receiver might clear its copy again but drop the keys as duplicates.
  *   4. At most `AHEAD_MAX` plus one page wait to be sent, however long the receiver is down.
  *   5. Queued pages have reserved memory. A failing sink drops pages that do not fit, and ends its
  *      turn after a pause.
@@ -46,8 +46,8 @@ export interface DeliveryParts extends Pick<SenderParts, 'cluster' | 'destinatio
 export const WRITE_MS = 3_000;
 const STORE_MS = 1_000;
 /**
- * The pause between two reads of a sink that has caught up: a millisecond for each revision of the
- * last read, within these bounds. Each read and each batch has a fixed overhead.
+ * Each read and each batch has a fixed overhead, so a sink that has caught up pauses to let changes
+ * accumulate. The pause is a millisecond per revision of the last read, within these bounds.
  */
 const BATCH_DELAY_MS = { min: 10, max: 50 } as const;
 /** The minimum pause after pages were dropped. Needed because a new turn resets the backoff. */

@@ -44,7 +44,9 @@ interface TrackedSink {
   version: number;
   /** When `version` was first seen. */
   sinceMs: number;
+  /** The delivery that runs while this gateway holds the claim. */
   turn?: { readonly delivery: Delivery; readonly ended: Promise<void> } | undefined;
+  /** Whether undelivered changes were compacted away. Remembered so that the error is logged once. */
   isLost?: boolean;
 }
 

@@ -28,7 +28,10 @@ export function sinkPoolsOf(budget: AnswerBudget): SinkPools {
 export class PageMemory {
   readonly #pools: SinkPools;
   readonly #held = new Map<Page, { readonly hold: Hold; readonly bytes: number }>();
-  /** The reservation for the page that `keep` has refused. */
+  /**
+   * A reservation that is waiting for memory. `keep` requested it for a page that did not fit, and
+   * uses it when that page is read again.
+   */
   #pendingHold: Hold | undefined;
 
   constructor(pools: SinkPools) {
@@ -65,8 +68,9 @@ export class PageMemory {
   }
 
   /**
-   * Reserves memory for the pages again after a failure, giving priority to other failing sinks
-   * that are waiting. Returns false if the pages must be dropped.
+   * After a failed delivery, releases the pages' memory and requests it anew from the `failing`
+   * pool. Sinks that already wait for that pool are served first. Returns false if a page got no
+   * memory, in which case the pages must be dropped.
    */
   keepAfterFailure(): boolean {
     const pages = [...this.#held];
@@ -101,7 +105,7 @@ function bytesOf({ events }: Page): number {
   return bytes;
 }
 
-/** Copies the values. They are views of a reply, which also has the changes of all other keys. */
+/** Copies the values. Each is a view of a storage's reply, and would keep that whole reply in memory. */
 function withCopiedValues(page: Page): Page {
   const events = page.events.map((event) =>
     event.value ? { ...event, value: new Uint8Array(event.value) } : event,

@@ -14,6 +14,7 @@ export interface SenderParts {
   /** The name of the cluster. */
   readonly cluster: string;
   readonly destination: Destination;
+  /** Resolves to a failure if the sink's owner may not read the sink's range. */
   readonly refusal: Refusal;
   readonly timers: Timers;
   readonly signal: AbortSignal;
@@ -33,7 +34,10 @@ export class Sender {
     this.#batches = new BatchSender(BATCH_MAX.events, parts.timers);
   }
 
-  /** Resolves to false if the sender is stopped before all events are sent. May replace items of `events`. */
+  /**
+   * Resolves to false if the sender is stopped before all events are sent. An event that is too
+   * large for the receiver is replaced in `events` by a copy without its value.
+   */
   async send(events: FeedEvent[]): Promise<boolean> {
     const { signal, onSent } = this.#parts;
     let at = 0;
@@ -50,6 +54,7 @@ export class Sender {
         continue;
       }
       await this.close();
+      // `split` means that the batch was refused, and the next attempt uses a smaller one.
       if (outcome.kind === 'split') continue;
       const event = events[at] as FeedEvent;
       const smaller = outcome.refusal === 'too-large' ? withoutValue(event) : undefined;

@@ -36,6 +36,10 @@ export function encodeJson(layout: Layout, message: object): string {
   return JSON.stringify(toJsonObject(layout, message as Message));
 }
 
+/**
+ * Encodes a response that may be too large for memory ("paged"). Each piece is either finished
+ * bytes, or rows that are read and encoded while the response is sent.
+ */
 export function jsonPieces(layout: Layout, message: Message): Piece[] {
   if (!isPaged(message)) return [Buffer.from(encodeJson(layout, message))];
   const members = layout.slots.flatMap((slot) => {
@@ -45,7 +49,10 @@ export function jsonPieces(layout: Layout, message: Message): Piece[] {
   return enclosed('{', members, '}');
 }
 
-/** Returns undefined if the field has its default. */
+/**
+ * Encodes one field, or returns undefined if it has its default value. `slot` describes the field,
+ * and `slot.of` is its layout if it is a nested message.
+ */
 function fieldPieces(message: Message, slot: Slot): Piece[] | undefined {
   const { name, of, isList } = slot;
   const value = message[name];
@@ -65,6 +72,7 @@ function fieldPieces(message: Message, slot: Slot): Piece[] | undefined {
   return enclosed('[', items, ']');
 }
 
+/** Streams a row whose value is stored in chunks: first its other fields, then the value in base64. */
 async function* largeRowParts(
   layout: Layout,
   { row, parts }: LargeRow,

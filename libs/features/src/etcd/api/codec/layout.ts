@@ -5,6 +5,7 @@ import { blank, type Field, type Schema } from '../schema.ts';
 
 export type Message = Record<string, unknown>;
 
+/** One field of a message. For an enum field, `names` lists the enum's values by number. */
 export interface Slot extends Pick<Field, 'number' | 'kind'> {
   readonly name: string;
   readonly isList: boolean;
@@ -64,7 +65,10 @@ export function layoutOf(schema: Schema): Layout {
   return layout;
 }
 
-/** Sets a field, or adds to its list. */
+/**
+ * Sets a field, or appends to it if it is a list. In a oneof, the other fields are reset. The
+ * default empty list is shared, so the first item replaces it with a new list.
+ */
 export function assign(message: Message, layout: Layout, slot: Slot, value: unknown): void {
   const { name } = slot;
   if (layout.schema.isOneOf) Object.assign(message, layout.blank);

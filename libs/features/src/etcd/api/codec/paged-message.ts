@@ -1,6 +1,6 @@
 /**
- * A response with `PagedRows`, as the codecs send it: pieces that are already encoded, and rows
- * that are read when it is their turn to be sent.
+ * A response that is too large for memory is sent as a list of pieces. A piece is either encoded
+ * bytes, or `PagedRows`: rows that are read from the store only when it is their turn to be sent.
  */
 import { KeyValue } from '../messages.ts';
 import type { LargeRow, MaybePaged, PagedRows } from '../paged-rows.ts';
@@ -14,7 +14,10 @@ interface RowsPiece {
   encodeLarge(large: LargeRow, isFirst: boolean): AsyncIterable<Uint8Array>;
 }
 
-/** The rows that replace this field, if there are any. */
+/**
+ * Returns the message's paged rows if there are any and `slot` is the `KeyValue` field in which
+ * they are sent.
+ */
 export function pagedRowsOf({ paged }: MaybePaged, slot: Slot): PagedRows | undefined {
   return slot.of?.schema === KeyValue && paged?.protobufBytes !== 0 ? paged : undefined;
 }

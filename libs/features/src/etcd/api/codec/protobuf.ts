@@ -18,6 +18,10 @@ export function encodeProtobuf(layout: Layout, message: object): Buffer {
   return shared.finish();
 }
 
+/**
+ * Encodes a response that may be too large for memory ("paged"). Each piece is either finished
+ * bytes, or rows that are read and encoded while the response is sent.
+ */
 export function protobufPieces(layout: Layout, message: Message): Piece[] {
   if (!isPaged(message)) return [encodeProtobuf(layout, message)];
   return layout.slots.flatMap((slot): Piece[] => {
@@ -41,7 +45,11 @@ export function protobufPieces(layout: Layout, message: Message): Piece[] {
   });
 }
 
-/** Yields the same bytes as `writeKeyValue`, wrapped as field `number`. */
+/**
+ * Streams a row whose value is stored in chunks. Yields the same bytes as `writeKeyValue`, wrapped
+ * as field `number`. The lease (field 6) is written separately, because it follows the value (field
+ * 5).
+ */
 async function* largeRowParts(
   number: number,
   { row, valueBytes, parts }: LargeRow,
@@ -61,7 +69,10 @@ export function protobufLength(pieces: readonly Piece[]): number {
   return length;
 }
 
-/** The tag and the length of a nested message. They differ from an integer field only in the wire type. */
+/**
+ * Encodes the tag and length of a nested message, by writing the length as an integer field and
+ * then patching the wire type.
+ */
 function fieldHead(number: number, length: number): Buffer {
   const head = shared.clear().entryInt(number, length).finish();
   head.writeUInt8(head.readUInt8() | WireType.bytes);
@@ -122,7 +133,7 @@ function writeValue(writer: ProtoWriter, { number, kind, of }: Slot, value: unkn
   return writer.close(start);
 }
 
-// These two messages make up most of the traffic, so they have writers of their own.
+// `KeyValue` and `ResponseHeader` make up most of the traffic, so they have specialised writers.
 
 function writeKeyValue(writer: ProtoWriter, kv: KeyValue): void {
   writer.bytes(1, kv.key).uint(2, kv.create_revision).uint(3, kv.mod_revision);

@@ -31,7 +31,8 @@ export function serveElection(registry: EtcdRegistry, kv: KvService): void {
   });
   registry.unary('Proclaim', async ({ leader, value }, context) => {
     if (leader === undefined) return NO_LEADER_KEY;
-    // Rejected here, because a missing key would match a create revision of 0.
+    // Leadership is checked by comparing the key's create revision with `rev`. A missing key has
+    // create revision 0, so `rev` 0 would wrongly pass.
     if (leader.rev === 0) return NOT_LEADER;
     const request_put = { ...blank(m.PutRequest), key: leader.key, lease: leader.lease, value };
     const { header, succeeded } = await kv.txn(asLeader(leader, { request_put }), context);
@@ -55,6 +56,7 @@ export function serveElection(registry: EtcdRegistry, kv: KvService): void {
   });
 }
 
+/** Builds a Txn that runs `operation` only if the leader's key still exists with create revision `rev`. */
 function asLeader({ key, rev }: m.LeaderKey, operation: m.RequestOp): m.TxnRequest {
   const compare = {
     ...blank(m.Compare),
@@ -65,7 +67,10 @@ function asLeader({ key, rev }: m.LeaderKey, operation: m.RequestOp): m.TxnReque
   return { compare: [compare], success: [operation], failure: [] };
 }
 
-/** Sends each leader and each of its values. Always ends by throwing, even when the stream ends. */
+/**
+ * Sends the leader whenever it or its value changes. Never returns: when the stream ends,
+ * `nextChange` throws.
+ */
 async function observe(
   queue: Queue,
   first: Announced,

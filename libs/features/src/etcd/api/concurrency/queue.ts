@@ -45,6 +45,7 @@ export class Queue {
     this.#oldestFirst = {
       ...blank(m.RangeRequest),
       key: suffixed(name, '/'),
+      // '0' is the byte after '/', so the range covers exactly the prefix `name/`.
       range_end: suffixed(name, '0'),
       sort_order: m.SortOrder.ASCEND,
       sort_target: m.SortTarget.CREATE,
@@ -127,6 +128,7 @@ export class Queue {
     const write = {
       ...this.#keyspace.commandFields(this.#context),
       ttlMs: TTL_MS,
+      // A "wide" lease has a 64-bit id, as in etcd. 0 lets the store choose it.
       wide: { id: 0n },
     };
     const { lease, wide } = orThrow(await kv.write({ kind: 'lease-grant', ...write }, timeoutMs));

@@ -26,10 +26,15 @@ export function checkDuplicates(root: Branch, writes: readonly Leaf[]): void {
   if (hasDeletes || repeatsKey) writtenBy({ kind: 'branch', ...root }, keys);
 }
 
+/**
+ * Returns which of `keys` the operation may put or delete, and throws on a duplicate. The two sides
+ * of a branch never both run, so they may write the same key.
+ */
 function writtenBy(operation: NestedOperation, keys: readonly Uint8Array[]): WriteMasks {
   if (operation.kind === 'range') return { put: 0n, deleted: 0n };
   if (operation.kind === 'branch')
     return union(writtenByAll(operation.success, keys), writtenByAll(operation.failure, keys));
+  // An undefined `end` means a single key, and an empty one means no upper bound.
   const end = operation.kind === 'put' ? undefined : operation.end;
   const before = leadingMask(keys, (key) => compareBytes(key, operation.key) < 0);
   const upToEnd = leadingMask(keys, (key) => {

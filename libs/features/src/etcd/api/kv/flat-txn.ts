@@ -31,6 +31,10 @@ export function toFlatTransaction(
   return success && failure && { compares, success, failure };
 }
 
+/**
+ * Converts a native outcome to the form that a nested transaction returns. `before` is the state
+ * before the Txn: one revision earlier if it wrote anything.
+ */
 export function decisionOf({ revision, succeeded, results }: TransactionOutcome): Decision {
   const hasChanged = results.some(({ kind }) => kind === 'put');
   const before = { revision: (revision - Number(hasChanged)) as Revision, logTime: undefined };

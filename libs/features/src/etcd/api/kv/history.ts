@@ -6,7 +6,7 @@ import { EtcdErrors } from '../errors.ts';
 import type { EtcdKeyspace } from '../keyspace.ts';
 import type { History } from '../watch/watch-source.ts';
 
-/** Throws `FailureException`. */
+/** Returns the current revision (`present`) and the oldest readable one. Throws `FailureException`. */
 export async function historyOf(
   { namespace }: EtcdKeyspace,
   { client, timeoutMs }: OperationContext,
@@ -16,7 +16,10 @@ export async function historyOf(
   return { kind: 'history', present: answer.revision, oldest: answer.result.oldest };
 }
 
-/** A revision below 1 means the current revision. Throws `FailureException`. */
+/**
+ * Throws `FailureException` if `revision` is in the future or compacted. A value below 1 means the
+ * current revision.
+ */
 export function checkReadable(revision: number, { present, oldest }: History): void {
   if (revision > present) throw new FailureException(EtcdErrors.futureRevision);
   if (revision > 0 && revision < Math.min(oldest, present))

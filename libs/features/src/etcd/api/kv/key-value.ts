@@ -20,7 +20,10 @@ export function keyValueOf(key: Uint8Array, record: Stored): KeyValue {
   };
 }
 
-/** Reads a value from its chunks. The caller limits the memory of such values. Throws `FailureException`. */
+/**
+ * Reads a value from its chunks. The value may be large, and the caller must account for its
+ * memory. Throws `FailureException`.
+ */
 export async function wholeValue(
   entry: KvEntry,
   { kv, timeoutMs }: OperationContext,

@@ -1,4 +1,11 @@
-/** etcd's KV service. Its methods throw `FailureException`. */
+/**
+ * etcd's KV service. Its methods throw `FailureException`.
+ *
+ * A Txn that writes is committed first. The keys of its response are then read from history, so a
+ * read can fail after the commit. `reads.follow(revision)` makes further reads skip the leader and
+ * use a storage that has reached that revision. `ifRegionIsCurrent` fails a read in a region whose
+ * data may be stale, such as a standby.
+ */
 import { LINEARIZABLE, type QueryOptions } from '@kvstore/cluster-client';
 import { FailureException, Limits, orThrow } from '@kvstore/contract';
 import {
@@ -89,6 +96,7 @@ export class KvService {
     }
     const { namespace } = this.#keyspace;
     const { kv, principal, timeoutMs } = context;
+    // A Txn on single keys without nesting can run as a cheaper native transaction.
     const flat = toFlatTransaction(root);
     const command: TransactionRequest = flat
       ? { kind: 'transaction', namespace, principal, idempotencyKey: undefined, ...flat }
@@ -97,6 +105,8 @@ export class KvService {
     const decision = outcome.kind === 'nested' ? outcome : decisionOf(outcome);
     const { before, revision } = decision;
     const reads = this.#reads(context, LINEARIZABLE);
+    // A large response is still being read while it is sent. Such a late failure must also say that
+    // the write was committed.
     if (revision !== before.revision)
       reads.lateFailureOf = (why) => readFailedAfterCommit(revision, why);
     try {

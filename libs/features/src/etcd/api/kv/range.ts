@@ -1,4 +1,8 @@
-/** etcd's Range: chooses what to scan, then applies the request's filters, order and limit. */
+/**
+ * etcd's Range: chooses what to scan, then applies the request's filters, order and limit. A result
+ * that is too large for memory is "paged": its rows are read once to measure them, and again while
+ * they are sent. A scan for 'attributes' reads keys without their values.
+ */
 import { FailureException } from '@kvstore/contract';
 import type { ReadPoint } from '@kvstore/state-machine';
 import { compareBytes } from '@kvstore/std';
@@ -38,7 +42,8 @@ export function scanOf(request: RangeRequest): Scan {
   const give = request.keys_only && target !== SortTarget.VALUE ? 'attributes' : 'entries';
   const limit = hasFilter(request) ? Infinity : limitOf(request);
   if (target === SortTarget.KEY) return { give, reverse: order === SortOrder.DESCEND, limit };
-  // With a target but no order, etcd sorts only the first keys: one more than the limit.
+  // With a sort target but no sort order, etcd reads only the first `limit + 1` keys and sorts
+  // those. This scan does the same.
   return { give, reverse: false, limit: order === SortOrder.NONE ? limit + 1 : Infinity };
 }
 
@@ -53,6 +58,7 @@ export async function readRange(
   const scan = scanOf(request);
   const found = await reads.scanIfSmall(span, at, scan);
   const header = headerOf();
+  // For a large result, `found` has no rows and is the read point at which to read it in pages.
   if ('rows' in found) return rangeResponse(request, found, header, reads);
   const isInKeyOrder = request.sort_target === SortTarget.KEY || span.end === undefined;
   const pagedInOrder = request.sort_target === SortTarget.VALUE ? pagedByValue : pagedByAttribute;
@@ -168,7 +174,11 @@ export function selectRows(
   return { header, kvs, more, count };
 }
 
-/** Drops the rows of a response that was encoded. `RangeResult.release` explains why. */
+/**
+ * Drops the rows of a response once it is encoded. A request that has waited long is in V8's old
+ * generation, and would keep them alive until a full garbage collection (see
+ * `RangeResult.release`).
+ */
 export function releaseRows({ kvs }: RangeResponse): void {
   if (kvs !== undefined) (kvs as Row[]).length = 0;
 }

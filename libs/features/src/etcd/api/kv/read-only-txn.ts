@@ -30,6 +30,10 @@ export async function decide(root: Branch, history: History, reads: Reads): Prom
   return { before, revision: history.present, branches, deleted: [] };
 }
 
+/**
+ * Whether the compare is true for every key in its range. An empty range is compared as one missing
+ * key.
+ */
 async function holds(compare: SpanCompare, at: Decision['before'], reads: Reads): Promise<boolean> {
   const give = compare.target === 'value' ? 'entries' : 'attributes';
   let isEmpty = true;

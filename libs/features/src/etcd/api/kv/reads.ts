@@ -1,6 +1,9 @@
 /**
- * The reads of one request, with the permissions of its caller and within its time limit. Failures are
- * thrown as `FailureException`.
+ * The reads of one request, with the permissions of its caller and within its time limit. Failures
+ * are thrown as `FailureException`.
+ *
+ * A small response is built in memory. A large one is "paged": its rows are read once to measure
+ * their size, and again while they are sent.
  *
  * Invariant: all data that a request holds is reserved in its `AnswerMemory`. A large range holds
  * one page at a time, and a large value one chunk.
@@ -21,13 +24,16 @@ import { type LargeRow, type PagedRows, protobufBytesOf } from '../paged-rows.ts
 import { keyValueOf, wholeValue } from './key-value.ts';
 import { NO_BYTES } from './span.ts';
 
-/** A response above this size, or above this share of the limit for one answer, is sent in pages. */
+/**
+ * A response is paged if it exceeds `SMALL_BYTES_MAX`, or `SMALL_SHARE` of the memory limit for one
+ * answer.
+ */
 const SMALL_BYTES_MAX = 8 * 1024 * 1024;
 const SMALL_SHARE = 1 / 16;
 /** Size of the rows that are encoded in one batch. */
 const BATCH_BYTES = 256 * 1024;
 const READS_AT_ONCE_MAX = 32;
-/** The memory of a page of very small keys. */
+/** The worst-case memory of one page, which is reached with many very small keys. */
 const PAGE_BYTES_MAX = 2 * 1024 * 1024;
 /** The largest message that etcd's clients accept, minus some room for headers. */
 const RESPONSE_BYTES_MAX = 2 ** 31 - 1024 * 1024;
@@ -106,7 +112,8 @@ export class Reads {
     this.#context = context;
     this.#time = new TimeLeft(context.timeoutMs);
     this.#options = options;
-    // Locks and elections read many times, and wait in between, so each of their reads has its own memory.
+    // Locks and elections use 'whole' delivery. They read many times in one long call, so each read
+    // gets its own memory account, which `close` frees.
     const { memory, call } = context;
     this.#memory = delivery === 'paged' ? memory : new AnswerMemory(memory.budget, call);
   }
@@ -121,7 +128,7 @@ export class Reads {
     return this.#memory.budget.answerBytesMax / 2;
   }
 
-  /** Further reads need only a storage that has reached this revision. */
+  /** Lets further reads skip the leader and use any storage that has reached `minRevision`. */
   follow(minRevision: Revision): void {
     this.revision = minRevision;
     this.#options = followUp(minRevision);
@@ -268,8 +275,8 @@ export class Reads {
   }
 
   /**
-   * Empties the array, because the generators that have passed the page on still refer to it while
-   * they wait.
+   * Frees a page. Its array is emptied too, because suspended generators still refer to it and
+   * would keep the rows alive.
    */
   #release({ rows, bytes }: Page): void {
     (rows as Row[]).length = 0;
@@ -359,6 +366,8 @@ export class Reads {
       count += page.count;
       taken += page.rows.length;
       yield page;
+      // With `countsRest`, the page that reaches the limit also counts all later keys, if the
+      // storage has time. Otherwise count-only pages follow.
       const hasCountedRest = give !== 'count' && count > taken;
       if (page.resumeAt === undefined || hasCountedRest) return;
       if (query.reverse) to = page.resumeAt;
@@ -411,11 +420,13 @@ export class Reads {
           assert(leftBytes >= 0, 'a range has grown within one revision');
           const row = rows[0] as Row;
           const { chunked } = row;
-          // For rows already in memory, the encoded copy is counted without waiting for a
-          // reservation, because sending frees both.
+          // A chunked value has yet to be read, so it waits for a reservation. Other rows are in
+          // memory already. Their encoded copy is counted without waiting, because sending frees
+          // both the rows and the copy.
           const heldBytes = chunked ? 2 * Limits.inlineBytesMax : bytes;
           if (chunked) await this.reserve(heldBytes);
           else this.#memory.add(heldBytes);
+          // This response has stopped growing, so another one may get priority for memory.
           this.#memory.settle();
           yield chunked
             ? { row, valueBytes: sizeOf(chunked), parts: this.#chunksOf(chunked) }

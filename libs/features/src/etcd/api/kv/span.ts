@@ -1,4 +1,7 @@
-/** Key spans, as given by etcd's `key` and `range_end`. */
+/**
+ * Key spans, as given by etcd's `key` and `range_end`. In a `Span`, an undefined `end` means the
+ * single key. An empty `end` means no upper bound, which etcd writes as one zero byte.
+ */
 import { NestedLimits, type Span } from '@kvstore/state-machine';
 import { compareBytes } from '@kvstore/std';
 
@@ -27,6 +30,7 @@ export function byKey(a: Pick<Span, 'key'>, b: Pick<Span, 'key'>): number {
   return compareBytes(a.key, b.key);
 }
 
+/** Shortens a bound that is longer than any key. This does not change which keys it covers. */
 function truncateBound(bound: Uint8Array): Uint8Array {
   const { boundBytesMax } = NestedLimits;
   return bound.length > boundBytesMax ? bound.subarray(0, boundBytesMax) : bound;

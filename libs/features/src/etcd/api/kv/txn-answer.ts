@@ -2,8 +2,9 @@
  * Builds the responses of a Txn whose branches are decided. Keys that are missing from the outcome
  * are read from history.
  *
- * A Txn changes a key at most once. So an operation sees a key as it is after the Txn if an earlier
- * operation has written it, and otherwise as it was before.
+ * A Txn changes a key at most once. So only two states matter. If an earlier operation of the Txn
+ * has written the key, it is read from the state after the Txn. Otherwise it is read from the state
+ * before.
  */
 import {
   decodeRecord,
@@ -57,7 +58,7 @@ export class TxnAnswer {
     this.#reads = reads;
   }
 
-  /** Throws `FailureException`. */
+  /** Builds the response to `request`. Throws `FailureException`. */
   async to(request: TxnRequest, header: ResponseHeader): Promise<TxnResponse> {
     const response = this.#txn(request, header);
     while (this.#pending.length > 0)
@@ -158,6 +159,10 @@ export class TxnAnswer {
     return rangeResponse(request, scanned, header, this.#reads);
   }
 
+  /**
+   * Reconstructs a span as it was midway through the Txn. Keys within the `earlier` writes come
+   * from the state after the Txn, and all others from the state before.
+   */
   async #scanBetween(
     earlier: readonly Span[],
     after: ReadPoint,

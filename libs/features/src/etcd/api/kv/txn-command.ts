@@ -122,7 +122,7 @@ function operationOf(operation: RequestOp): NestedOperation {
       withValues,
     };
   }
-  // etcd's answer to an empty operation.
+  // An operation with no field set fails with "key not found", as it does in etcd.
   if (removal === undefined) throw new FailureException(EtcdErrors.keyNotFound);
   if (removal.key.length === 0) throw new FailureException(EtcdErrors.emptyKey);
   return { kind: 'delete', ...spanOf(removal), withPrevious: removal.prev_kv };

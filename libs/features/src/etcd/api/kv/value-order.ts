@@ -1,8 +1,8 @@
 /**
- * Sorts keys by values that do not fit in memory together. It is a quicksort that reads each value
- * of a group once, and keeps only where it differs from the pivot, and the next few bytes. Most
- * values are in order after one pass, however long their common prefix is. Values that still tie
- * form the groups of the next pass.
+ * Sorts keys by values that do not fit in memory together, with a variant of quicksort. A pass
+ * reads each value once, and keeps only a small `Rank`: the offset at which the value first differs
+ * from the pivot, and the next few bytes. Sorting the ranks puts most values in order, however long
+ * their common prefix is. Each group of values whose ranks tie gets another pass.
  */
 import { compareBytes } from '@kvstore/std';
 
@@ -57,7 +57,8 @@ async function ranksOf<Item>(
 ): Promise<Rank<Item>[]> {
   const ranks: Rank<Item>[] = [];
   const middle = items.length >> 1;
-  // The pivot's memory stays reserved while its loop runs.
+  // The outer loop runs once. It is a loop because `valuesOf` keeps the pivot's memory reserved
+  // only until the iteration moves on.
   for await (const pivot of valuesOf(items.slice(middle, middle + 1))) {
     for await (const value of valuesOf(items))
       ranks.push(rankOf(items[ranks.length] as Item, value, pivot));

@@ -5,10 +5,10 @@
  * Invariants
  *   1. Responses leave in the order in which they were added. So progress never overtakes an event.
  *   2. An event that should have a previous entry is never sent without it: its watch fails instead.
- *   3. A revision is within one response, unless its watch allows fragments.
- *   4. Revisions from before the creation of a watch share a response if they arrive together, up to the size of a fragment,
- *      unless other watches wait for memory.
- *   5. The memory of a batch is reserved before its values are read, and only while the output has room.
+ *   3. A revision is sent in one response, unless its watch allows splitting it into "fragments".
+ *   4. Past revisions (from before the watch was created) that arrive together are "gathered" into
+ *      one response of up to `fragmentBytes`. It is sent early if other watches wait for memory.
+ *   5. A batch reserves its memory before its values are read, and only while the output has room.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { KvEntry } from '@kvstore/cluster-client';
@@ -113,6 +113,10 @@ export class Outbox<To extends Recipient> {
     this.#memory = new ResponseMemory(source.memory, output.connection);
   }
 
+  /**
+   * While the memory that all streams share for revisions is exhausted, any queued byte makes this
+   * queue full.
+   */
   get isFull(): boolean {
     return this.#bytes >= (this.#source.memory.revisions.isFull ? 1 : this.#limits.waitingBytes);
   }
@@ -140,8 +144,9 @@ export class Outbox<To extends Recipient> {
       this.#send({ id: to.id, revision, events });
       return true;
     }
-    // The counted size is capped. A larger revision pauses its watch, which keeps the revision's
-    // memory reserved once for all streams.
+    // Count at most `waitingBytes`. A larger revision fills the queue anyway, and so pauses its
+    // watch. A paused watch keeps the revision's memory reserved, and all streams share that
+    // reservation. So the full size need not be counted again for each stream.
     this.#enqueue({
       to,
       revision,
@@ -196,7 +201,8 @@ export class Outbox<To extends Recipient> {
   async #sendBatch(): Promise<void> {
     const { batchEvents, fragmentBytes } = this.#limits;
     const batch = this.#takeBatch();
-    // Unless this is the last batch, its memory reservation may also have to cover later batches.
+    // An unfinished response keeps this reservation into the next batches. So if more items are
+    // queued, reserve enough for any batch, not only for this one.
     const isFinal = this.#items.length === 0;
     const bytes = isFinal
       ? worstCaseBytes(batch, fragmentBytes)
@@ -213,6 +219,7 @@ export class Outbox<To extends Recipient> {
       if ('response' in item) this.#send(item.response);
       else await this.#sendEvents(item, previous[at] ?? []);
     }
+    // `isWanted` means that other watches wait for the memory that this stream holds.
     if (isFinal || this.#memory.isWanted) await this.#flush();
     if (this.#partialEvents.length === 0 && this.#gathered === undefined) this.#memory.release();
   }
@@ -379,7 +386,10 @@ function eventBytesOf({ key, record }: Change, before: KvEntry | undefined): num
   return before === undefined ? own : own + key.length + EVENT_BYTES + valueBytes(before);
 }
 
-/** Upper bound on the memory of a batch, unless it needs the memory for a large response. */
+/**
+ * Upper bound on the memory of a batch. An event counts for at most `fragmentBytes`, because a
+ * larger response gets a separate reservation (`enlarge`).
+ */
 function worstCaseBytes(batch: readonly Item<Recipient>[], fragmentBytes: number): number {
   let bytes = 0;
   for (const item of batch) {

@@ -1,6 +1,7 @@
 /**
  * The memory of the responses that one watch stream is building. Each response carries its watch's
- * id, so streams cannot share responses.
+ * id, so every stream builds its own. A reservation (`Hold`) comes from one of two shared pools,
+ * for ordinary and for large responses.
  *
  * Invariant: a stream that has memory for a large response never waits for another reservation.
  */
@@ -37,7 +38,10 @@ export class ResponseMemory {
     this.#ordinary = undefined;
   }
 
-  /** Keeps only the memory of unsent data, until the client has read it. */
+  /**
+   * Gives up the reservations. A granted one shrinks to the bytes that are still unsent, and passes
+   * to `backlogs`, which frees it once the client has read them.
+   */
   release(): void {
     for (const hold of [this.#ordinary, this.#large]) {
       if (hold?.isGranted) {

@@ -17,8 +17,8 @@ import type { WatchSource } from './watch-source.ts';
 const PROGRESS_MS = 5_000;
 
 /**
- * In-flight reads of previous entries, shared between watches. This is safe, because only a watch
- * that may read the key gets its change.
+ * In-flight reads of previous entries, shared between watches. Sharing bypasses no access check: a
+ * watch receives a change only if its caller may read that key.
  */
 const previousReads = new WeakMap<Change, Promise<GetResult>>();
 
@@ -37,6 +37,8 @@ export function storeSource(
 
     watch(range, after, output) {
       const target = { range, after, previous: false, progressMs: PROGRESS_MS };
+      // The callback describes the watch for the audit log. In etcd's notation, an end of one zero
+      // byte means no upper bound.
       return watches.watchInStream(context, target, output, () => {
         const { from: key, to = Uint8Array.of(0) } = boundsOf(range);
         return etcdSubjectOf(namespace, { key, range_end: range.kind === 'key' ? undefined : to });

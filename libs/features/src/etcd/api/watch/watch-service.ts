@@ -17,7 +17,8 @@ export function serveWatch(registry: EtcdRegistry): void {
     const output: StreamOutput = {
       connection: stream.connection,
       send: (response) => stream.send(responseOf(registry.keyspace, response)),
-      // Clients resume a stream only after UNAVAILABLE, and not after etcd's text "no leader".
+      // etcd clients resume a stream only after UNAVAILABLE, and even then not if it has etcd's
+      // text "no leader". So every retryable failure is sent as UNAVAILABLE with our own text.
       end: (why) =>
         stream.end(errorRow(why.code).retryable ? failure('UNAVAILABLE', why.detail) : why),
     };

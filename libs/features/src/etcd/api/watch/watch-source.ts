@@ -17,7 +17,10 @@ export interface WatchSource {
   readonly namespace: string;
   readonly memory: WatchMemory;
   history(): Promise<History | Failure>;
-  /** `output` is not called before this returns. */
+  /**
+   * Opens a watch on the changes after revision `after`. `output` is not called before this method
+   * returns.
+   */
   watch(range: WatchRange, after: Revision, output: WatchOutput): Watch | Failure;
   /** The key as it was before a change. */
   previous(change: Change): Promise<GetResult>;

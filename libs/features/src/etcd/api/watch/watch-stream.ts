@@ -26,6 +26,7 @@ import {
 import type { History, WatchSource } from './watch-source.ts';
 
 interface StreamWatch extends Recipient, Omit<CreateRequest, 'key' | 'rangeEnd'> {
+  /** Whether the server chose the id. */
   readonly isAssigned: boolean;
   /** The client would resume the watch after this revision. */
   resumeAfter: number;
@@ -38,7 +39,10 @@ const MIB = 1024 * 1024;
 /** The size limit of queued requests. Each counts as its keys plus `REQUEST_BYTES`. */
 const WAITING_BYTES_MAX = 4 * MIB;
 const REQUEST_BYTES = 256;
-/** Watches that the server has canceled keep their ids until the client cancels them too, as in etcd. */
+/**
+ * The maximum size of `#ended`: the ids of watches that the server has canceled. As in etcd, such
+ * an id stays taken until the client cancels the watch too.
+ */
 const ENDED_MAX = 1_000;
 /**
  * A progress request is dropped if the watches have not caught up within this time. Clients retry,
@@ -250,7 +254,10 @@ export class WatchStream {
     this.#outbox.add({ id: watch.id, revision }, watch);
   }
 
-  /** Requests that arrive meanwhile share the next answer. */
+  /**
+   * Answers a progress request. All requests that arrive while it is being answered share one
+   * further answer.
+   */
   async #answerProgress(): Promise<void> {
     const isAnswering = this.#progress !== 'idle';
     this.#progress = 'asked-again';
@@ -301,7 +308,8 @@ export class WatchStream {
 
   /** `next` is the first undelivered revision. Returns undefined if the failure ends the whole stream. */
   #canceledBy(watch: StreamWatch, why: Failure, next: number): StreamResponse | undefined {
-    // Clients authenticate again for a new stream, but abandon a watch that is canceled.
+    // Expired credentials end the whole stream, because clients then log in again and resume. They
+    // would abandon a watch that is canceled.
     const isExpired = why.code === 'UNAUTHENTICATED';
     if (isExpired || errorRow(why.code).retryable) {
       this.end(isExpired ? failure('UNAVAILABLE', why.detail) : why);
@@ -379,7 +387,8 @@ export function rangeOf(
   const from = cut(key);
   if (end.length === 0) return { namespace, kind: 'key', key: from };
   if (end.length === 1 && end[0] === 0) {
-    // No key is empty, so this is the whole namespace, and needs the permissions for that.
+    // A range from one zero byte to no upper bound is the whole namespace, because no key is empty.
+    // It is passed on as such, so that the permissions for the whole namespace apply.
     const isAll = compareBytes(key, end) === 0;
     return { namespace, kind: 'range', from: isAll ? new Uint8Array(0) : from, to: undefined };
   }

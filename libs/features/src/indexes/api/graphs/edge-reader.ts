@@ -1,6 +1,7 @@
 /**
- * Reads the target nodes of an edge. The field is parsed by the same rules as an indexed field, so
- * the nodes match what an index on that field would contain.
+ * Reads the target nodes of a graph edge. An edge is a stored record, one field of which names its
+ * targets. That field is parsed by the same rules as an indexed field, so the nodes match what an
+ * index on that field would contain.
  */
 import { decodeKey } from '@kvstore/service';
 import { type IndexField, JsonScanner, type ValueRecord } from '@kvstore/state-machine';
@@ -23,7 +24,7 @@ export class EdgeReader {
     this.#scanner = new JsonScanner([this.#elements?.pointer ?? field.path]);
   }
 
-  /** Returns the reason as a string if the id does not fit the type of the field. */
+  /** Returns the node with this id, or an error text if the id does not fit the type of the field. */
   nodeNamed(id: string): NodeName | string {
     const term = this.#terms.termOfTexts([id]);
     return typeof term === 'string' ? term : { identity: identityOf(term), id: () => id };

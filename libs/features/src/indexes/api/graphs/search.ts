@@ -46,7 +46,11 @@ export interface SearchResult {
 /** The size of a node in the answer, without its strings. */
 const NODE_BYTES = 48;
 
-/** `start` must fit the limits. `edgesOf` returns 'timed-out' when the time is up. `onNode` gets the size of each node found. */
+/**
+ * Finds the nodes reachable from `start`. The caller ensures that the start nodes alone are within
+ * the limits. `edgesOf` returns 'timed-out' when the time is up. `onNode` gets the size of each
+ * node found.
+ */
 export async function search(
   start: readonly NodeName[],
   edgesOf: (id: string) => Promise<EdgePage | 'timed-out'>,

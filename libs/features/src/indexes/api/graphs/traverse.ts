@@ -1,7 +1,8 @@
 /**
- * `Traverse`: the nodes that can be reached over the edges of an index. It runs index queries on
- * behalf of the caller, so it needs the same permissions. All queries read at the revision of the
- * first query.
+ * `Traverse`: finds the reachable nodes of a graph in which each indexed key is an edge. The
+ * index's first field is the edge's source node, and the request's `follow` names the field with
+ * its target. The handler runs index queries on behalf of the caller, so it needs the same
+ * permissions. All queries read at the revision of the first query.
  */
 import type { RequestOf } from '@kvstore/api';
 import { Limits } from '@kvstore/contract';
@@ -24,7 +25,7 @@ const DEPTH_MAX = 5;
 const NODES_MAX = 10_000;
 const WINDOW_MAX = 32;
 const STARTS_MAX = 1_000;
-/** The first field of the index is the node. `eq` can filter by the others. */
+/** An index has up to three fields. The first is the source node, which leaves two for `eq` to filter by. */
 const FILTERS_MAX = 2;
 /** First pages are small, because many are in memory at once and most nodes have few edges. */
 const FIRST_PAGE = { limit: 1_000, bytesMax: 32 * 1024 } as const;
@@ -103,7 +104,10 @@ function startNodes({ start }: RequestOf<'Traverse'>, reader: EdgeReader): NodeN
   });
 }
 
-/** Two spellings are one node exactly if the index finds the same edges for both. */
+/**
+ * Gives `follow` the case sensitivity of the index's first field. So two spellings count as one
+ * node exactly when the index treats them as equal.
+ */
 function withCaseOf({ spec }: FoundResult, follow: IndexField): IndexField {
   const ignoresCase = spec.fields[0]?.ignoresCase === true;
   if (follow.ignoresCase && !ignoresCase) {
@@ -114,6 +118,7 @@ function withCaseOf({ spec }: FoundResult, follow: IndexField): IndexField {
   return { ...follow, ignoresCase };
 }
 
+/** An index leaves out keys that lack one of its fields, so the traversal may have missed edges. */
 function leftOutWarning(
   { spec, leftOut }: FoundResult,
   { eq }: RequestOf<'Traverse'>,
@@ -123,7 +128,8 @@ function leftOutWarning(
   if (leftOut !== undefined) {
     return `Nodes may be missing: the index leaves out ${leftOut} ${leftOut === 1 ? 'key' : 'keys'} without ${fields.join(' or ')}.`;
   }
-  // An edge that is missing one of the filtered fields would not be followed anyway.
+  // This index has no count of left-out keys, so warn in general terms. Fields that `eq` filters by
+  // need no warning, because an edge without them would not be followed anyway.
   const unselected = fields.slice(1 + eq.length);
   if (unselected.length === 0) return undefined;
   return `If there are edges without ${unselected.join(' or ')}, the index leaves them out, and they were not followed.`;

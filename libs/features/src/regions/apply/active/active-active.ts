@@ -41,6 +41,7 @@ export function applyActiveAction(
       ? add(keyspace, namespace, action)
       : state && executeAction(keyspace, state, action);
   if (refusal !== undefined) return rejected(RejectCode.activeActive, keyspace.revision, refusal);
+  // The outcome type is shared with mirrors. Here its `turn` carries the next step number.
   return { kind: 'mirrored', turn: active.find(namespace)?.step ?? 0 };
 }
 
@@ -52,6 +53,8 @@ function executeAction(
 ): string | undefined {
   const active = keyspace.table(ActiveTable);
   const { namespace, step } = state;
+  // An offer records the highest write timestamp (`clock`) that may be sent to the peer. A peer
+  // that has a higher one proves that this store has lost writes.
   if (action.kind === 'offer') {
     active.update(namespace, { offered: state.clock });
     return undefined;
@@ -110,6 +113,7 @@ function add(keyspace: Keyspace, namespace: string, action: AddActiveAction): st
     peerEpoch: 0,
     winsTies,
     backlogMax,
+    // The seed is the region whose namespace already had keys when it was added.
     isSeed: emptyAt === undefined,
     since: keyspace.revision,
     lineage: mirror.state.lineage,
@@ -118,7 +122,9 @@ function add(keyspace: Keyspace, namespace: string, action: AddActiveAction): st
     freed: 0,
     backlog: 0,
     cursor: { stamp: 0, key: NOTHING },
-    // Start from the epoch, so that a late step of an earlier epoch never matches.
+    // The epoch is a random id, chosen each time the namespace is added. Steps are numbered from
+    // it, so that a delayed step from an earlier epoch never matches. The modulo keeps step numbers
+    // safe integers.
     step: epoch % 2 ** 52,
     holder: '',
     syncedAt: 0,

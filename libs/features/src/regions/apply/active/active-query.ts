@@ -1,6 +1,8 @@
 /**
  * Answers the `active` query, which reads the writes to send to the peer region: first the keys
- * that the namespace had when it became active-active, then its backlog of unacknowledged writes.
+ * that the namespace had when it became active-active, then its backlog of unacknowledged writes. A
+ * position with a key is within that initial copy. A position without one is a stamp (a write's
+ * timestamp) in the backlog.
  */
 import {
   type ActivePosition,
@@ -86,6 +88,7 @@ class Page {
     const { store, state } = this.#source;
     this.next = { stamp: 0, key: undefined };
     this.more = true;
+    // Only the seed, the region whose namespace had keys when it was added, has a copy to send.
     if (!isSeed) return;
     const bounds = { from: newestVersionKey(namespace, from), to: namespaceEnd(namespace) };
     const walk = new KeyWalk(store, { ...bounds, reverse: false }, state, slice);
@@ -112,6 +115,7 @@ class Page {
     this.#bytesLeft -= key.length + record.length;
     if (length === RESULT_MAX.writes || (length > 0 && this.#bytesLeft < 0)) return false;
     this.writes.push(write);
+    // A value that is stored in chunks ends the page, because only the last write may have chunks.
     if (record.length > 0 && readVersion(record)?.chunks !== undefined) this.#bytesLeft = 0;
     return true;
   }

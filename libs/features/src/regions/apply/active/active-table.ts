@@ -1,8 +1,8 @@
 /**
- * Active-active namespaces, and their backlogs. A backlog has one entry for each key whose last
- * write was made here and is not acknowledged by the peer: the stamp (hybrid logical timestamp) of
- * that write. The entry of a deleted key is its tombstone. A backlog holds no values and needs no
- * history. See "Active-active" in DESIGN.md.
+ * Active-active namespaces, and their backlogs. A backlog lists the keys whose last write was made
+ * here and is not yet acknowledged by the peer region. Each entry holds the stamp (hybrid logical
+ * timestamp) of that write. A delete has an entry too, which serves as its tombstone. A backlog
+ * holds no values and needs no history. See "Active-active" in DESIGN.md.
  *
  *   stamp    key → u64 stamp
  *   backlog  stamp → key
@@ -35,10 +35,14 @@ import type { MirrorTable } from '../mirror/mirror-table.ts';
 const STAMPS_PER_MS = 1_024;
 /** Caps the time so that stamps stay safe integers, whatever a clock says. */
 const TIME_MS_MAX = 2 ** 42;
+/**
+ * The highest stamp accepted from the peer. The factor 1.5 leaves room for the counter above the
+ * capped time, and stays below 2^53.
+ */
 export const STAMP_MAX = 1.5 * TIME_MS_MAX * STAMPS_PER_MS;
 /** How many backlog entries one log entry frees. */
 const FREED_MAX = { withCommands: 200, without: 1_000 } as const;
-/** A write stores its key with a stamp, and again in the backlog. */
+/** The extra key-value pairs that each write stores: key → stamp, and stamp → key. */
 export const PAIRS_PER_WRITE = 2;
 const NOTHING = new Uint8Array(0);
 
@@ -103,8 +107,8 @@ export class ActiveTable {
   }
 
   /**
-   * Called when the store starts over, because its keys then no longer follow from what the peer
-   * has seen.
+   * Stops all namespaces. Called when the store starts over, as in a restore, because its keys then
+   * no longer match what it has exchanged with the peer.
    */
   stopAll(): void {
     for (const state of this.all) if (state.phase === 'running') this.stop(state, 'restored');

@@ -1,8 +1,11 @@
 /**
- * Merges a part (a batch of writes) from the peer region. The peer's write of a key loses only to
- * an unacknowledged local write with a higher stamp, or an equal stamp if this region wins ties.
- * The peer already knew all other local writes when it read the part. As with mirroring,
- * conditions, quotas and schemas are not checked.
+ * Merges a part (a batch of writes) from the peer region. Each write has a stamp, its hybrid
+ * logical timestamp.
+ *
+ * A write conflicts only with a local write of the same key that the peer has not acknowledged. The
+ * higher stamp then wins, and `winsTies` decides between equal ones. Without a conflict the peer's
+ * write always wins, because the peer already knew the local one. As with mirroring, conditions,
+ * quotas and schemas are not checked.
  */
 import {
   type ActivePosition,
@@ -90,6 +93,10 @@ export function uploadSlotOf(keyspace: Keyspace, { namespace }: ActiveState): Up
   };
 }
 
+/**
+ * An epoch is a random id that a region picks when it adds the namespace (0: not known yet).
+ * `offered` is the highest stamp that this region may have sent.
+ */
 function refusalOf(state: ActiveState, part: Part): string | undefined {
   const { namespace, cursor } = state;
   const { next, stamps, items } = part;

@@ -3,6 +3,9 @@
  * gateway puts each part into one command without decoding it, so this is both the log format and
  * the wire format between clusters.
  *
+ * A stamp is a write's hybrid logical timestamp. An epoch is a random id that a region picks when
+ * it adds the namespace. The seed is the region that already had keys then.
+ *
  *   u64 epoch · u64 epoch of the receiver (0: not known) · u8 is the seed · u64 acknowledged · next position
  *   · u16 stamps × u64 · items of a mirror: one chunk, or a change for each stamp
  */
@@ -27,8 +30,9 @@ export interface Part extends Pick<ActiveState, 'epoch' | 'peerEpoch' | 'isSeed'
 }
 
 /**
- * Encodes the result of a query that began at `after` and found its namespace. `chunks` belong to
- * the result's last write.
+ * Encodes the result of an `active` query that began at `after`. The result must include the
+ * namespace's state. If its last write is a large value, `chunks` are that value's chunks, and each
+ * becomes a part of its own.
  */
 export function encodeActiveParts(
   after: ActivePosition,

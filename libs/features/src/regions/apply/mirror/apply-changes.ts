@@ -20,8 +20,8 @@ import { compareBytes } from '@kvstore/std';
 import { MirrorTable } from './mirror-table.ts';
 
 /**
- * Beyond this many, the keys of a revision are looked up twice, because their records would not fit
- * in memory.
+ * How many key lookups of one revision are kept in memory for the writes. Further keys are looked
+ * up a second time.
  */
 const CACHED_LOOKUPS_MAX = 2_000;
 
@@ -39,8 +39,8 @@ export function applyChanges(
 ): string | undefined {
   const invalid = invalidChanges(keyspace, changes, slot);
   if (invalid !== undefined) return invalid;
-  // Look up all keys before the first write, because an expired key is removed with a revision of
-  // its own.
+  // Look up all keys before the first write. A lookup removes an expired key at a revision of its
+  // own, which must not happen in the middle of this revision.
   const lookups: LoadedKey[] = [];
   for (const { namespace, key } of changes) {
     const at = keyspace.touch(namespace, key);
@@ -106,6 +106,10 @@ function uploadOf({ uploads }: Keyspace, slot: UploadSlot): Upload | undefined {
   return upload && uploads.find(upload.namespace, upload.id);
 }
 
+/**
+ * Finds the chunks of a large value. 'put-upload' names its upload, and 'put-chunks' uses the one
+ * in `slot`.
+ */
 function chunksOf(
   keyspace: Keyspace,
   change: MirroredChange,
@@ -135,9 +139,9 @@ function write(keyspace: Keyspace, at: LoadedKey, change: MirroredChange, slot: 
 }
 
 /**
- * Whether to write a new key even though it expired in transit. Current reads never see the key,
- * but it produces an expiry event. A demoted source reports no expiries, so sinks that resume at
- * the standby need this event.
+ * Whether to write a new key even though it expired in transit. Current reads never see such a key,
+ * but writing it produces an expiry event. Sinks that move to this standby after a failover need
+ * that event, because the demoted source no longer reports expiries.
  */
 function recordsExpiry(keyspace: Keyspace, { live }: LoadedKey): boolean {
   const { featureLevel } = keyspace;

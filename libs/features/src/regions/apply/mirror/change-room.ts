@@ -1,6 +1,6 @@
 /**
- * Decides how many changes from another store are written in one revision. No change is ever
- * refused for exceeding the work limit.
+ * Decides how many changes from another store are written in one revision. Changes beyond the work
+ * limit are never refused, only left for a later revision.
  */
 import {
   changeWork,
@@ -49,7 +49,8 @@ export class ChangeRoom {
     const content = valueOf(change.content, change.content.expiresAt);
     const endsAt = Math.min(at.live?.expiresAt ?? Infinity, change.content.expiresAt ?? Infinity);
     if (endsAt > keyspace.logTime) return changeWork(keyspace, at, content);
-    // An expired key loses all its index rows, including rows that the new value adds back.
+    // The old or the new value has expired. Count a removal plus a fresh write, because an expired
+    // key loses all its index rows, even those that the new value adds back.
     const removed = keyspace.withRecord(namespace, key, undefined);
     return changeWork(keyspace, at, undefined) + changeWork(keyspace, removed, content);
   }

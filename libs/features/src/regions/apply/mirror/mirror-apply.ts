@@ -41,7 +41,10 @@ import { addChunk, applyChanges, discardIncomplete, attachChunks } from './apply
 import { ChangeRoom } from './change-room.ts';
 import { type Backlog, MIRROR_CLAIM_MS, MirrorTable } from './mirror-table.ts';
 
-/** Up to level 16, the largest revision has 512 values with 16 tags each, which is less than 20 parts. */
+/**
+ * The maximum staged parts of one revision, by feature level. Up to level 16, 64 is ample: the
+ * largest revision has 512 values with 16 tags each, which takes fewer than 20 parts.
+ */
 const StagedPartsMax = { upToLevel16: 64, later: 255 } as const;
 const ORIGIN = {
   namespace: 'default',
@@ -140,6 +143,7 @@ class Step {
         return void this.#pending.push(
           keyspace.featureLevel < TRANSACTION_UPLOADS_LEVEL ? item : attachChunks(keyspace, item),
         );
+      // This kind is created only locally, by `attachChunks`. A source must not send it.
       case 'put-upload':
         return 'items that cannot be decoded';
       case 'chunk':
@@ -150,6 +154,8 @@ class Step {
         if (stop === undefined) this.#cursor = item.revision;
         return stop;
       }
+      // A full copy has four kinds of items. 'copy' begins it, 'copied' writes a batch of keys,
+      // 'sweep' deletes the keys that the copy has not written, and 'copy-end' finishes it.
       case 'copy':
         this.#pending = [];
         discardIncomplete(keyspace);
@@ -231,8 +237,8 @@ class Step {
     if (this.#pending.length === 0) return undefined;
     if (featureLevel < TRANSACTION_UPLOADS_LEVEL && stagedParts === StagedPartsMax.upToLevel16)
       return 'a revision that is too large';
-    // Write an oversized revision in parts, because refusing it would block the mirror forever.
-    // Repeating its deletes is harmless.
+    // Write an oversized revision in parts, because refusing it would block the mirror forever. If
+    // the turn ends midway, the revision is sent again, and repeating its deletes is harmless.
     if (stagedParts === StagedPartsMax.later) return this.#flush();
     mirror.stage(this.#pending);
     return undefined;

@@ -1,4 +1,8 @@
-/** Applies the command `mirror-control`, which changes the role of the store or claims its mirror for a gateway. */
+/**
+ * Applies the command `mirror-control`, which changes the role of the store, or lets one gateway
+ * (the `holder`) claim the job of copying the source. Each role change or claim begins a new
+ * numbered "turn", and commands of earlier turns are refused.
+ */
 import {
   after,
   type FollowAction,
@@ -71,7 +75,8 @@ function follow(keyspace: Keyspace, action: FollowAction): string | undefined {
     return `revision ${base} is not above the present one, ${currentRevision}`;
   retention.beginAt(base);
   leases.skipIdsTo(base);
-  // Why: ids derived from log time are already above `base`, both here and at the source.
+  // From this level on, ids are derived from log time, and are already above `base` both here and
+  // at the source. Skipping only the lease ids to `base`, as above, then has no effect.
   if (keyspace.featureLevel >= TIMED_IDS_LEVEL) keyspace.skipIdsTo(base);
   mirror.startNewLineage();
   const range = { namespace, prefix: action.prefix.slice() };
@@ -95,6 +100,8 @@ function promote(keyspace: Keyspace, how: Promotion): string | undefined {
   if (role === 'primary') return undefined;
   if (role === 'edge') return 'an edge has only a part of the keys';
   if (copy !== undefined && how.kind !== 'incomplete') return 'its copy of the keys is incomplete';
+  // A planned ('drained') promotion needs all writes up to the source's demotion. Once they are
+  // copied, `drained` is the source's turn at that demotion. Until then it is 0.
   if (how.kind === 'drained' && (drained === 0 || drained !== how.turn)) {
     return 'it has not copied all writes of its source';
   }
@@ -127,7 +134,8 @@ export function changeRole(keyspace: Keyspace, state: Partial<MirrorState>): voi
 
 function endTurn(keyspace: Keyspace): void {
   const mirror = keyspace.table(MirrorTable);
-  // Only a restore from files finds a backlog here: commands wait until it is finished.
+  // Discard the backlog (the unapplied rest of a mirror command). Only a restore from files can
+  // find one here, because commands wait until it is finished.
   mirror.takeBacklog();
   discardIncomplete(keyspace);
   mirror.update({ turn: mirror.state.turn + 1, step: 0 });

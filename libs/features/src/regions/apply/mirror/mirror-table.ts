@@ -1,6 +1,8 @@
 /**
  * The role of the store, and how far it has copied its source. A store without this record is a
- * primary. The table also stages the items of a revision until its `commit` arrives.
+ * primary. One gateway claims the job of copying, and sends the source's changes as items in
+ * numbered commands ("steps"). The table stages the items of a revision until its `commit` item
+ * arrives. `copy` is set during a full copy of the keys.
  *
  * Invariants
  *   1. Unless there is a `copy` or a backlog, the keys of a standby are those of its source at

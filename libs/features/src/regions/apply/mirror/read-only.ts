@@ -45,7 +45,7 @@ function isAllowed(keyspace: Keyspace, role: MirrorState['role'], command: Write
       return command.action.kind === 'remove' || command.action.kind === 'offer';
     case 'set-retention':
       return isEdge;
-    // The initial access rules come from the configuration.
+    // Any store may set its first access rules, because those come from its configuration.
     case 'set-access':
       return isEdge || keyspace.access.revision === 0;
     case 'change-definition': {

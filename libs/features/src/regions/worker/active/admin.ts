@@ -40,6 +40,7 @@ export async function addActive(
     );
   }
   const settings = { peer: cluster, winsTies: ownCluster > cluster, backlogMax: BACKLOG_MAX };
+  // A random id, by which the peer notices if the namespace is removed and added again.
   const epoch = randomInt(1, 2 ** 48);
   await change(client, namespace, { kind: 'add', epoch, ...settings, emptyAt: empty });
   return (

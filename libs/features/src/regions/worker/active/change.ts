@@ -5,8 +5,9 @@ import { assert } from '@kvstore/std';
 import { type MirrorClient, ORIGIN, refuse, TIMEOUT_MS } from '../mirror/store.ts';
 
 /**
- * Resolves with the next step number of the namespace. Fails with CONDITION_FAILED only if the
- * state machine refuses the action itself.
+ * Resolves with the number that the namespace's next replication step must carry, which the outcome
+ * calls `turn`. Throws CONDITION_FAILED only if the action itself is refused. Other rejections,
+ * such as an outdated step number, get other codes.
  */
 export async function change(
   client: MirrorClient,

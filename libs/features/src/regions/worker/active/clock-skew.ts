@@ -4,8 +4,8 @@ import type { MetricRegistry } from '@kvstore/metrics';
 
 const TOLERATED_MS = 1_000;
 /**
- * A measurement expires after this time: another gateway is pulling by then, or the other region is
- * unreachable.
+ * A measurement expires after this time. Each pull from the other region renews it, so an older one
+ * means that another gateway is pulling now, or that the region is unreachable.
  */
 const VALID_MS = 10_000;
 

@@ -10,8 +10,8 @@ export const REJOIN_REMEDY =
 export const ROLLED_BACK =
   'this store has lost writes that it had sent, for example by starting from an older copy of its disk';
 /**
- * The exchange counts as stalled after this long without a step. A working gateway makes about one
- * step per second.
+ * Replication counts as stalled if the namespace was last caught up this long ago. A working
+ * gateway records progress about once a second.
  */
 const STALLED_AFTER_MS = 10_000;
 const WAITING =

@@ -5,8 +5,8 @@
  * one of them.
  *
  * Invariant: a page is fetched only after the previous step is applied, and the first step that
- * fails ends the pull. So pages are applied in the order in which the peer has read them, which
- * acknowledgements rely on.
+ * fails ends the pull. So pages are applied in the order in which the peer has read them. Otherwise
+ * an older write could arrive after an acknowledgement, and overwrite a newer one.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ActiveNamespace, ActiveReadResponse, Draft } from '@kvstore/api';
@@ -183,6 +183,7 @@ export class Exchange {
       const page = await this.#fetch(state, position).catch(failureOf);
       if (isFailure(page)) return report(page.detail);
       if (page.time !== undefined) this.skew.measure(askedWallMs, page.time);
+      // A page consists of parts, and each part is applied as one step.
       for (const [n, text] of page.parts.entries()) {
         const syncedAt = n === page.parts.length - 1 && !page.more ? askedAt : 0;
         const part = Buffer.from(text, 'base64');
@@ -193,6 +194,7 @@ export class Exchange {
             ? report(`${next.detail} ${REJOIN_REMEDY}`)
             : undefined;
         }
+        // The state machine signals a partially applied part by skipping a step number.
         if (next !== step + 1) return 'cut-short';
         [step, reported] = [next, ''];
       }

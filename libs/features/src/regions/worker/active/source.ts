@@ -50,6 +50,8 @@ export async function readActivePage(
   if (role === 'standby' || role === 'edge') {
     refuse(`This store is a mirror (${role}), and active-active needs two primaries.`);
   }
+  // Without a position, the peer only asks for this cluster's id and whether the namespace has
+  // keys.
   if (position === '')
     return {
       cluster,
@@ -83,6 +85,9 @@ export async function readActivePage(
     after = next;
     if (more && !isLate && bytes < PAGE.bytes && room.fits(bytes + Limits.entryBytesMax)) continue;
     room.finish(bytes);
+    // `offered` is the highest stamp (write timestamp) that may have left this store, and must be
+    // raised before a higher one is sent. A peer that is ever beyond it proves that this store has
+    // lost writes.
     const { offered } = state;
     const needsOffer =
       offered === undefined ? client.featureLevel >= REGION_CHECKS_LEVEL : next.stamp > offered;
@@ -135,7 +140,10 @@ function parsePosition(text: string): ActivePosition {
   return { stamp: Number(stamp), key: key === undefined ? key : Buffer.from(key, 'base64url') };
 }
 
-/** Unsent deletes count as keys too, because they would remove keys of the peer. */
+/**
+ * Whether the namespace counts as non-empty for a peer that is about to add it. Unsent deletes
+ * count too, because they would remove keys of the peer.
+ */
 async function hasKeysForNewPeer(client: MirrorClient, namespace: string, requester: string) {
   const [state] = (await ask(client, { kind: 'active', namespace, after: undefined })).states;
   if (state && (state.phase !== 'running' || state.peerEpoch !== 0 || state.peer !== requester)) {

@@ -1,6 +1,7 @@
 /**
  * Failover diagnostics for the operator: problems with the peer region, problems with the witness,
- * and why a gateway is not serving.
+ * and why a gateway is not serving. The witness is a third store, which holds the lock that decides
+ * a failover. `pair` is an id that the two regions and their lock share.
  */
 import type { Answers, Region } from './facts.ts';
 import { isBound, grantsLease } from './protocol.ts';

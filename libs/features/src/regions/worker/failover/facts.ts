@@ -1,6 +1,10 @@
 /**
  * The data of the failover protocol: what the two regions and the witness (a third store that holds
  * the failover lock) store and exchange.
+ *
+ * A primary serves only while it holds a lease, which its standby or the witness grants. A
+ * "generation" is a number that orders successive primaries: the higher one is newer. A region
+ * "yields" when it gives way to a newer one.
  */
 
 /** The role of a region, from its mirror state. `copying` is a standby whose first copy is not complete. */
@@ -15,7 +19,7 @@ export type Role = 'primary' | 'standby' | 'copying' | 'demoted';
  */
 export type Phase = 'new' | 'taking-over' | 'established' | 'yielded';
 
-/** Which lock the regions use. */
+/** The lock that the regions have agreed to use. `lock` is a `Lock.id`. */
 export interface Binding {
   readonly lock: string;
   /** Counts the bindings, because the same lock may be bound again later. */
@@ -30,11 +34,14 @@ export interface FailoverState {
   /** The first primary's timings. They bound each gateway's own timing options, which may differ. */
   readonly times?: FailoverTimes | undefined;
   readonly binding?: Binding | undefined;
-  /** True once the standby can take only the bound lock. */
+  /**
+   * True once the standby is known to use the same `binding`, so that it cannot take over through
+   * any other lock.
+   */
   readonly isConfirmed?: boolean | undefined;
   /**
-   * The region's `turn` when it yielded. If it is a primary in a later turn, an operator has
-   * promoted it since.
+   * The region's count of role changes (`turn`) when it yielded. If it is a primary with a higher
+   * count, an operator has promoted it since.
    */
   readonly yieldedTurn?: number | undefined;
   /** The highest generation that the region has seen since it yielded. */

@@ -1,6 +1,8 @@
 /**
  * Runs the failover protocol in a gateway, one round per second by default, and reports on it in
- * the log, the status and the metrics.
+ * the log, the status and the metrics. A round reads the local region (`home`), and asks the other
+ * region (`peer`) and a third store (`witness`). Their answers renew the lease, which lets the
+ * gateway serve for `promiseMs`.
  */
 import { randomBytes } from 'node:crypto';
 import type { KvClient } from '@kvstore/cluster-client';
@@ -37,7 +39,10 @@ const POLL_MS = 50;
 const NOT_ASKED = 'not asked yet';
 
 export class Failover {
-  /** The fenced client, used for all user requests. */
+  /**
+   * The client for all user requests. It is "fenced": it refuses requests while this gateway holds
+   * no lease.
+   */
   readonly client: FencedClient;
   readonly #parts: FailoverParts;
   readonly #protocol: Protocol;

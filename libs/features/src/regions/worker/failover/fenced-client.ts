@@ -1,5 +1,7 @@
 /**
- * The cluster client for user requests while failover is enabled.
+ * The cluster client for user requests while failover is enabled. A lease is the time-limited right
+ * to serve as the primary, which each round of the failover protocol renews. A "fenced" request is
+ * refused without one.
  *
  * Invariant: writes and reads of the current state are sent and acknowledged only while the gateway
  * holds a lease. A watch is closed within one round after the lease expires. Requests about this

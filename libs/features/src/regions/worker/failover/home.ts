@@ -1,7 +1,8 @@
 /**
  * Reads and updates the local region's role (part of the mirror state) and failover state (a stored
  * JSON definition). There is one state per cluster, generation and lock key, so a store that starts
- * over has no state.
+ * over has no state. A generation is a large block of revisions, and a newer primary has a higher
+ * one.
  */
 import { Definitions, type DefinitionsClient, LINEARIZABLE } from '@kvstore/cluster-client';
 import { type Failure, isFailure } from '@kvstore/contract';
@@ -28,8 +29,8 @@ export class Home {
   }
 
   /**
-   * Reads the role after the state, because a store counts as fenced only if it is seen demoted
-   * after it has yielded.
+   * Reads the failover state first and the role second. The order matters: the other region trusts
+   * that this store has stopped writing only if it was seen demoted after its state said 'yielded'.
    */
   async read(): Promise<Region | Failure> {
     const all = await this.#definitions.list(FAILOVER_KIND, this.#timeoutMs);
@@ -79,7 +80,10 @@ export class Home {
     return isFailure(done) ? done : undefined;
   }
 
-  /** Stores the state before advancing, because a generation without a state belongs to no pair. */
+  /**
+   * Moves the region to `generation`. That generation's state is stored first, because it holds the
+   * id that pairs the two regions. CONDITION_FAILED means that it is stored already.
+   */
   async advance(
     region: Region,
     generation: number,

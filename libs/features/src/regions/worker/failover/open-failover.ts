@@ -26,7 +26,8 @@ export function openFailover(
   const { client } = parts;
   const { failoverWitness: urls = [], failoverLock: key } = config;
   const times = { promiseMs: config.failoverPromise, waitMs: config.failoverWait };
-  // A tenth of the lease, but not too short for a connection to another continent.
+  // A tenth of the lease. For a short lease this is raised towards one second, enough for a
+  // connection to another continent, but to at most a third of the lease.
   const timeoutMs = Math.floor(
     Math.max(times.promiseMs / 10, Math.min(times.promiseMs / 3, 1_000)),
   );

@@ -3,6 +3,11 @@
  * requests, and its caller carries them out. Every gateway of both regions runs rounds; there is no
  * coordinator.
  *
+ * The "peer" is the other region, and the "witness" is a third store that holds a lock. A
+ * "generation" orders primaries: a standby's is higher than its source's. A region is "established"
+ * once it may serve as the primary, and "yields" when it gives way to a newer generation. `turn`
+ * counts a region's role changes. A "binding" names the lock that both regions have agreed to use.
+ *
  * A lease (`promise` in the code) comes from a linearizable read, at the peer or at the witness,
  * which shows that no takeover has begun. The lease is timed from before that read. A takeover is
  * recorded at both the peer and the witness, and then waits for longer than a lease lasts.
@@ -138,6 +143,7 @@ export class Protocol {
     const successor = newestGeneration(region, answers);
     const isPeerNewer = isPartner(region, peer) && peer.generation > region.generation;
     const { binding } = isPeerNewer ? peer.state : state;
+    // An operator has promoted this region since it yielded (invariant 5).
     if (role === 'primary' && turn > yieldedTurn) {
       // Skip `successor + 1`: the other region gets that generation if it starts to follow this one
       // meanwhile.
@@ -151,6 +157,10 @@ export class Protocol {
     if (role === 'primary') yield* request('demote', region);
   }
 
+  /**
+   * Handles the phase 'new': pairs the regions, then establishes the first primary or begins a
+   * takeover.
+   */
   *#prepare(region: Region, { peer, lock }: Answers): Steps {
     const { generation, role, state } = region;
     const next = stateFromSource(region, peer) ?? this.#newPairState(region, peer);
@@ -188,7 +198,8 @@ export class Protocol {
   }
 
   *#takeOver(region: Region, { peer }: Answers): Steps {
-    // A standby always waits, because it may still copy the last writes in that time.
+    // A promoted region may skip the wait once the old primary has yielded. A standby always waits,
+    // because it may still copy the last writes in that time.
     const isFenced = region.role === 'primary' && hasYielded(region, peer);
     const waitMs = Math.max(this.#times.waitMs, region.state.times?.waitMs ?? 0);
     if (this.#waitedMs(region) < waitMs && !isFenced) return;
@@ -196,6 +207,10 @@ export class Protocol {
     yield* request('store', region, { ...region.state, phase: 'established', isConfirmed: true });
   }
 
+  /**
+   * Renews the lease. Then takes the next step for the lock: create it, bind it, confirm that the
+   * standby has the binding, or send a heartbeat.
+   */
   *#serve(region: Region, { peer, lock }: Answers, began: Moment): Steps {
     const { generation, state } = region;
     const { pair = '', binding, isConfirmed = false } = state;

@@ -25,8 +25,8 @@ export class Witness {
   /** Reads the lock linearizably. Rejects if the witness does not answer, or the key holds something else. */
   async read(): Promise<Lock | 'missing'> {
     const key = this.#key;
-    // Read in a transaction, which standbys and edges refuse: their copy of the key must not count
-    // as the witness.
+    // Read in a transaction, because standbys and edges refuse transactions. If the address points
+    // at such a mirror, its possibly stale copy is then not mistaken for the lock.
     const answer = await ask(this.#store, '/transaction', this.#timeoutMs, {
       operations: [{ type: 'get', key }],
     });
@@ -40,7 +40,10 @@ export class Witness {
     return { ...lock, id: `${lock.id}@${result.entry.create_revision}` };
   }
 
-  /** Compares by value, because a witness that is recreated reuses revisions. */
+  /**
+   * Replaces the lock by compare-and-set, and returns whether that succeeded. The value is compared
+   * as well as the revision, because a recreated witness reuses revisions.
+   */
   async swap(from: Lock | 'missing', to: Lock): Promise<boolean> {
     const key = this.#key;
     const compare =

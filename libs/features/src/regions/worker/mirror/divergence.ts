@@ -15,7 +15,10 @@ import { generationOf } from './roles.ts';
 import { type MirrorClient, ORIGIN, TIMEOUT_MS } from './store.ts';
 
 interface Stored {
-  /** Each `follow` begins a new generation, and so invalidates the record. */
+  /**
+   * The generation (block of revisions) in which the record was written. The store enters a new one
+   * each time it starts to follow a source, which invalidates the record.
+   */
   readonly generation: number;
   readonly commonRevision: number;
 }

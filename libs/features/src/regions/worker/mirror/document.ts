@@ -70,7 +70,9 @@ function primaryFields(
 }
 
 function demotedFields({ cursor, changedRevision }: MirrorState, shared = 0): Status {
-  // A former standby has no revisions below the start of its generation.
+  // The last revision that the other region has copied. If neither `cursor` nor `shared` knows it,
+  // assume that nothing was copied. This store's revisions start at a multiple of
+  // `REVISIONS_APART`, which is above 0 for a former standby.
   const copied = cursor || shared || changedRevision - (changedRevision % REVISIONS_APART);
   if (copied >= changedRevision)
     return { detail: 'This store does not accept writes. All its writes were copied.' };

@@ -3,6 +3,9 @@
  * standby or an edge), the gateway claims the job of copying the source, and the store decides
  * between concurrent claims. In any other role, the gateway runs the `PeerMonitor`. Only a node's
  * main thread copies.
+ *
+ * A "turn" lasts from one claim or role change to the next. A "step" is one write of the copying
+ * gateway within its turn.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Draft, Mirror, ReplyOf } from '@kvstore/api';
@@ -58,7 +61,7 @@ export class Follower {
   readonly #copier: ThreadChannel<undefined, CopyReport> | undefined;
   readonly #stop = new AbortController();
   #state: MirrorState | undefined;
-  /** When the turn or the step of the state was first seen. */
+  /** When this gateway last saw the turn or the step change. */
   #lastProgressMs = 0;
   /** When this gateway saw the role change. */
   #roleChangedMs: number | undefined;
@@ -68,7 +71,10 @@ export class Follower {
   /** The reason why this gateway cannot copy, if that reason cannot be stored in the cluster. */
   #problem = '';
   #hasPolled = false;
-  /** The result of `commonRevisionOf`, which is read once after a forced promotion. */
+  /**
+   * After a forced promotion: the last revision that this store shares with its former source. Read
+   * once per turn.
+   */
   #commonRevision: { readonly turn: number; readonly revision: number } | undefined;
 
   constructor(parts: FollowerParts) {
@@ -243,7 +249,8 @@ export class Follower {
    * other data.
    */
   async prepareEdge(): Promise<void> {
-    // Why: no port is open yet, and the timers of the client do not keep the process alive.
+    // This timer keeps the process from exiting during the wait: no port is open yet, and the
+    // client's timers do not keep it alive.
     const keepAlive = setInterval(() => undefined, TIMEOUT_MS);
     const refusal = await this.#becomeEdge().finally(() => clearInterval(keepAlive));
     if (refusal === undefined || isFailure(refusal)) return;

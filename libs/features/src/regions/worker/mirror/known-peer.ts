@@ -16,6 +16,7 @@ import { type MirrorClient, ORIGIN, TIMEOUT_MS } from './store.ts';
 import { runsEarlierRelease } from './succession.ts';
 
 interface Stored {
+  /** This store's `historyId` when it wrote the record. */
   readonly writer: string;
   readonly peer: KnownPeer;
 }
@@ -26,12 +27,14 @@ export async function knownPeer(
   client: MirrorClient,
   state: MirrorState,
 ): Promise<KnownPeer | undefined> {
+  // `turn` counts role changes, so this store has always been a primary.
   if (state.turn === 0) return undefined;
   const found = await new Definitions(client, ORIGIN.principal).get(ID, TIMEOUT_MS);
   if (found === undefined) return undefined;
   const { writer, peer } = JSON.parse(decodeUtf8(orThrow(found).body)) as Stored;
-  // A restore raises the lineage of a promoted standby, but does not change its cursor at the
-  // source.
+  // A record from an earlier lineage is normally invalid. The exception is a promoted standby's
+  // record of its former source: a restore raises the standby's lineage, but does not change how
+  // far it had copied that source.
   const describesSource = peer.cluster === state.source && peer.lineage === state.sourceLineage;
   if (state.role === 'primary' && describesSource) return peer;
   return writer === historyId(clusterOf(client), state.lineage) ? peer : undefined;
@@ -49,8 +52,9 @@ export async function rememberPeer(
 }
 
 /**
- * A source that runs an earlier release does not include its turn (role change counter) in its
- * pages. So the promoted store records the turn in which the source was demoted.
+ * Records the turn in which the former source was demoted, taken from its status (`other`). A
+ * standby normally learns the source's turn while it copies, but an earlier release does not send
+ * it.
  */
 export async function rememberDemotion(
   client: MirrorClient,

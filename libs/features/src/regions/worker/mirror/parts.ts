@@ -2,7 +2,10 @@
 import { type MirrorItem, writeMirrorItem } from '@kvstore/state-machine';
 import { ByteWriter } from '@kvstore/std';
 
-/** A single item always fits. The item limit keeps a part from delaying other log entries for long. */
+/**
+ * The limits of one part. An item above the byte limit still gets a part. The item limit keeps a
+ * part from delaying other log entries for long.
+ */
 const PART_MAX = { bytes: 224 * 1024, items: 2_000 } as const;
 
 export class Parts {
@@ -42,7 +45,10 @@ export function partsOf(items: Iterable<MirrorItem>): readonly Uint8Array[] {
   return parts.finish();
 }
 
-/** The size of an item in bytes, excluding key and attributes, for which a command has room to spare. */
+/**
+ * The size of an item's value. Its key and attributes are not counted, because `PART_MAX` leaves
+ * room for them in a command.
+ */
 function payloadOf(item: MirrorItem): number {
   if (item.kind === 'put') return item.content.value.length;
   if (item.kind === 'chunk') return item.bytes.length;

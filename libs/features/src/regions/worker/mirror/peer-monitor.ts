@@ -29,7 +29,10 @@ interface Parts {
   readonly hasWitness?: boolean;
 }
 
-/** Which region was recreated as a new store. `unknown` if one of the regions has not listed its sinks. */
+/**
+ * Which region was recreated as a new store. The check needs the sinks of both regions, because a
+ * primary keeps a sink for its standby. `unknown` means that they could not be read.
+ */
 type Replaced = 'own' | 'peer' | 'unknown' | undefined;
 
 const TWO_PRIMARIES = 'The other region is a primary too, and the two diverge: demote one of them.';
@@ -42,9 +45,12 @@ const ROLES_UNKNOWN = failure(
   'Nothing was written: this gateway does not know the roles of the regions yet.',
 );
 const ASK_PEER_MS = 2_000;
-/** Longer than the time from one status request to the end of the next. */
+/**
+ * How long a check of the peer stays valid. Longer than the time from one status request to the end
+ * of the next.
+ */
 const CONFIRMED_MS = 3 * ASK_PEER_MS;
-/** Shorter than the timeout of the peer's status request. */
+/** How long `beforeStatus` may delay a reply. Shorter than the timeout of the peer's status request. */
 const STATUS_WAIT_MS = 1_500;
 
 export class PeerMonitor {
@@ -99,12 +105,14 @@ export class PeerMonitor {
   }
 
   /**
-   * A primary that runs an earlier release steps down as soon as its former standby reports the
-   * primary role. So before reporting its status, a former standby checks whether it must step down
-   * itself. Returns whether the peer was asked. Throws `FailureException`.
+   * Called before this store reports its status. A primary on an earlier release steps down as soon
+   * as its former standby reports the primary role. If that standby then stepped down too, no
+   * primary would be left. So it first checks whether it must step down itself. Returns whether the
+   * peer was asked. Throws `FailureException`.
    */
   async beforeStatus(state: MirrorState): Promise<boolean> {
     if (state.role !== 'primary' || state.source === '' || this.#isPeerUpgraded) return false;
+    // The record of a peer on an earlier release has an empty fingerprint.
     if ((await knownPeer(this.#parts.client, state))?.fingerprint !== '') return false;
     await Promise.race([this.#checkOnce(state), delay(STATUS_WAIT_MS, undefined, { ref: false })]);
     return true;
@@ -116,7 +124,8 @@ export class PeerMonitor {
     for (let asked = 0; asked <= link.peer.addressCount; asked++) {
       const state = await ask(client, { kind: 'mirror' });
       if (this.isConfirmed(state) || !(await isNewStore(client, state))) return undefined;
-      // The failure may come from the demotion, and says nothing about the caller's write.
+      // Return `ROLES_UNKNOWN` instead of the check's own failure. That one may come from the
+      // demotion, and the caller would mistake it for the outcome of its write.
       if ((await this.#checkOnce(state)) !== undefined) break;
     }
     return ROLES_UNKNOWN;
@@ -143,8 +152,9 @@ export class PeerMonitor {
       const replaced = await this.#replacedRegion(other, state);
       if (replaced === 'own' && (await this.#demoteIfNew(state))) return;
       const isPeerAlsoPrimary = isSecondPrimary(other, state, clusterOf(client));
-      // A demoted store must not remember an unrelated peer, which would then yield to this store's
-      // forced promotion.
+      // Yielding (stepping down) also records the peer as known. A demoted store must not record an
+      // unrelated peer: if this store were later promoted by force, the record would make that peer
+      // step down.
       const mayYield = isPeerAlsoPrimary && (replaced === undefined || state.role === 'primary');
       if (mayYield && (await this.#isReplacedBy(other, state))) return this.#yieldTo(other, state);
       if (replaced !== 'unknown' || isPeerAlsoPrimary)
@@ -162,7 +172,10 @@ export class PeerMonitor {
     return typeof found === 'object' ? 'unknown' : found;
   }
 
-  /** Demotes a new store, unless it has a witness (it is fenced anyway) or keys (users rely on it). */
+  /**
+   * Demotes a new store, and returns whether it did. A store with keys is spared, because users
+   * rely on it. So is one with a failover witness, because it cannot serve without a lease anyway.
+   */
   async #demoteIfNew(state: MirrorState): Promise<boolean> {
     const { client, hasWitness = false } = this.#parts;
     if (hasWitness || state.turn > 0) return false;
@@ -198,8 +211,9 @@ export class PeerMonitor {
     };
     if (!mustYield(own, other)) return false;
     if (!hasWitness) return true;
-    // The older generation of a pair yields or advances by itself. If the newer generation stepped
-    // down too, neither region would serve.
+    // With a witness, the failover protocol ranks paired regions by "generation", and handles the
+    // older one itself. So step down here only if the peer is unpaired or newer. If the newer
+    // region stepped down too, neither would serve.
     const { pair, generation } = orThrow(
       await link.peer.call<ReplyOf<'FailoverStatus'>>(
         'GET',
@@ -238,7 +252,7 @@ export class PeerMonitor {
 }
 
 function isSecondPrimary(other: Status, { turn }: MirrorState, cluster: string): boolean {
-  // Stores begin as primaries.
+  // Every store begins as a primary, so two stores whose roles have never changed are no conflict.
   const areNew = turn === 0 && (other.turn ?? 0) === 0;
   return other.role === 'primary' && !areNew && other.cluster !== cluster;
 }

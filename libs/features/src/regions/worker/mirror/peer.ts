@@ -18,7 +18,10 @@ interface Connection {
   readonly authorization: string | undefined;
 }
 
-/** Enough for a full page in base64, with the largest settings that are likely. */
+/**
+ * Enough for the largest likely reply: a full page of mirrored changes in base64, plus the source's
+ * settings.
+ */
 const ANSWER_BYTES_MAX = 64 * 1024 * 1024;
 const DETAIL_LENGTH_MAX = 600;
 const UNTRUSTED = /SELF_SIGNED|UNABLE_TO_(GET_ISSUER|VERIFY_LEAF)/;

@@ -46,6 +46,7 @@ export function parsePosition(text: string): Position {
 
 /** The position at which a gateway resumes copying after it has claimed the mirror. */
 export function storedPosition({ cursor: revision, copy }: MirrorState): string {
+  // In the stored state, an empty `place` means a full copy that has made no progress yet.
   if (copy?.place === '') return START;
   return positionText({ revision, taken: 0, chunk: 0, place: copy?.place ?? '' });
 }

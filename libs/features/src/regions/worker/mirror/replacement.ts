@@ -25,7 +25,10 @@ export async function replacedRegion(
     return undefined;
   const holds = await holdsByName(client);
   if (holds.has(holdName(peer))) return undefined;
+  // This store remembers a partner, and it is not the peer.
   if (state.source !== '' || holds.size > 0) return other.role === 'standby' ? undefined : 'peer';
+  // This store remembers no partner. It is the replacement if the peer remembers a different one,
+  // as its source or through a hold.
   if (peerSource !== '') return 'own';
   const { sinks } = orThrow(await sinksOfPeer());
   const peerHolds = (sinks ?? []).map(({ name }) => name ?? '').filter(isHoldName);

@@ -46,7 +46,10 @@ export function isIncomplete({ role, copy, syncedAt }: MirrorState): boolean {
   return copy !== undefined || (role === 'standby' && syncedAt === 0);
 }
 
-/** Returns the generation of a revision. A standby has a higher generation than its source. */
+/**
+ * Returns the generation of a revision: the number of its block of `REVISIONS_APART` revisions. A
+ * standby has a higher generation than its source.
+ */
 export function generationOf(at: number): number {
   return Math.floor(at / REVISIONS_APART);
 }
@@ -78,8 +81,8 @@ export async function promote(client: Client, how: Promotion, timeoutMs: number)
 
 /** Moves a primary to a later generation. */
 export function advance(client: Client, generation: number, timeoutMs: number): Changed {
-  // Why + 1: an export from the start of the generation has to fail, because it would miss the
-  // older keys.
+  // The + 1 puts the start of the generation outside the readable history. An export from there
+  // must fail, because it would silently miss the keys of earlier generations.
   const base = revision(generation * REVISIONS_APART + 1);
   return control(client, { kind: 'advance', base }, timeoutMs);
 }
@@ -123,7 +126,8 @@ export function follow(client: MirrorClient, link: MirrorLink, options: FollowOp
     const nextGenerationStart =
       (Math.floor(Math.max(sourceInfo.revision ?? 0, ownRevision) / REVISIONS_APART) + 1) *
       REVISIONS_APART;
-    // Why the offset: an edge must not share revisions with a standby, or with another edge.
+    // An edge must not share revisions with a standby or with another edge. So it starts at a
+    // random one of 512 offsets in the upper half of the generation.
     const base = revision(
       nextGenerationStart + (edge === undefined ? 0 : randomInt(2 ** 9, 2 ** 10) * 2 ** 34),
     );

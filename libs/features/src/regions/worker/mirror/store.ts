@@ -14,7 +14,10 @@ export type MirrorClient = DefinitionsClient &
   FeedSource;
 
 export const TIMEOUT_MS = 5_000;
-/** These commands concern all namespaces, but every write has to name a namespace. */
+/**
+ * The common fields of a mirror's commands. They concern all namespaces, so 'default' is only a
+ * placeholder: every write has to name one.
+ */
 export const ORIGIN = {
   namespace: 'default',
   principal: 'mirror',

@@ -1,13 +1,16 @@
 /**
  * Decides which of two primaries must yield (step down). Both regions decide from the same two
- * status documents.
+ * status documents. In these, `turn` increases with each role change of a store, and `known_peer`
+ * has the last turn that it has seen of the other store.
  *
  * Invariants
- *   1. A yields to B only if B was promoted knowing that A had become the primary, and A was not
- *      promoted knowing the same about B. So at most one region yields.
- *   2. A region that runs an earlier release yields to any of its former standbys. So such a
- *      standby yields only if it has seen that region demoted, and yields before it reports its own
- *      role (`PeerMonitor.beforeStatus`).
+ *   1. A region yields only to a promotion that is known to be later than its own. That is, the
+ *      other region knew of this one's promotion, and not the reverse. So at most one region
+ *      yields.
+ *   2. An earlier release lacks that rule: it yields whenever its former standby reports the
+ *      primary role. To keep both from yielding, that standby normally stays the primary. It yields
+ *      only if it has seen the other region demoted, which proves that region's promotion to be
+ *      later. It then yields before it reports its own role (`PeerMonitor.beforeStatus`).
  */
 import type { Status } from './status.ts';
 
@@ -29,8 +32,9 @@ function knewOf(region: Status, other: Status): boolean {
     if (!isReinstated(other)) return true;
     return runsEarlierRelease(region) && (region.cursor ?? 0) > (other.changed_revision ?? 0);
   }
-  // In a planned switch `region` has handed over, even if it never saw the result. For a store of an
-  // earlier release, only the turn of its demotion is known.
+  // A region that handed over in a planned switch counts as knowing of the promotion, even if it
+  // never saw the result. `lost_from` is unset after such a switch. For a region on an earlier
+  // release, a turn is recorded only at its demotion, so `isLater` also proves that demotion.
   const wasDemoted = other.lost_from === undefined || runsEarlierRelease(region);
   const hasHandedOver = isSuccessor(other, region) && wasDemoted;
   const isLater = (region.turn ?? 0) > (knownTurn(other, region) ?? Infinity);
@@ -44,8 +48,8 @@ function knownTurn({ known_peer: known }: Status, other: Status): number | undef
 }
 
 /**
- * Whether the store was demoted and then promoted again. A standby may have stopped following it
- * before that.
+ * Whether the store was demoted and then promoted again. Its standby may have stopped following it
+ * earlier, and so may not know of that promotion.
  */
 function isReinstated({ source, turn = 0 }: Status): boolean {
   return source === undefined && turn > 0;

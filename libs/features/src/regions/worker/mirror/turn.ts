@@ -1,16 +1,18 @@
 /**
- * One gateway's turn at copying the source, from its claim until a step fails. It fetches the next
- * page while it applies the previous one. The only recovery is a new turn, which begins at the
- * stored cursor.
+ * One gateway's turn at copying the source. A turn lasts from the gateway's claim until a step (one
+ * `mirror-apply` command) fails. The next page is fetched while the previous one is applied. The
+ * only recovery is a new turn, which begins at the stored cursor.
  *
  * Invariants
  *   1. Steps are numbered as they are sent, and the state machine accepts only the next number. So
  *      a step that is lost, late or of unknown outcome ends the turn, and nothing is applied twice
  *      or out of order.
  *   2. Two pages at most are in memory.
- *   3. The fingerprint of a page is stored before the page is applied, so it covers the cursor at any promotion.
- *   4. A page that arrives after a promotion is discarded. The source's turn, as stored at the time
- *      of the promotion, decides which of two primaries yields (`succession.ts`).
+ *   3. A page's fingerprint identifies the source's history up to that page. It is stored before
+ *      the page is applied, so at any promotion it covers everything that was copied.
+ *   4. A page that arrives after a promotion is discarded. Each page carries the source's count of
+ *      role changes (`page.turn`). The count that was stored at the promotion must not change,
+ *      because it decides which of two primaries yields (`succession.ts`).
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { KnownPeer, MirrorReadResponse } from '@kvstore/api';
@@ -94,6 +96,7 @@ export class Turn {
 
   /** Resolves after `stop`, or with the reason why the turn cannot continue. Rejects only on a bug. */
   async run(): Promise<Failure | undefined> {
+    // An empty step renews the claim.
     const renewal = setInterval(() => void this.#write(NOTHING).catch(() => this.stop()), RENEW_MS);
     try {
       await this.#copy();
@@ -171,8 +174,8 @@ export class Turn {
     const { source, sourceLineage: lineage, namespace, prefix } = this.#state;
     const { signal } = this.#stop;
     if (pauseMs > 0) await delay(pauseMs, undefined, { signal }).catch(() => undefined);
-    // Also due while there is no digest, because a standby must not count as complete before its
-    // definitions have arrived.
+    // The source sends its definitions only in reply to an acknowledgement. So one is always due
+    // until their digest has arrived: a standby must not count as complete without them.
     const isAcknowledgementDue =
       this.#digest === '' || performance.now() - this.#acknowledgedMs >= ACKNOWLEDGE_MS;
     const askedAt = client.logTimeMs;

@@ -26,6 +26,8 @@ export async function copiedBy(client: MirrorClient, other: Status): Promise<num
   const { cursor = 0, known_peer: known } = other;
   if (!isSuccessor(other, { cluster: clusterOf(client), lineage: result.lineage }))
     return undefined;
+  // If the other region has copied history that this store no longer has, revisions may have been
+  // reused here, and its cursor proves nothing.
   const hasLostWrites =
     cursor > revision || (await isForeign(client, known?.fingerprint ?? '', revision));
   return hasLostWrites ? undefined : cursor;

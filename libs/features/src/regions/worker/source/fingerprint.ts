@@ -1,9 +1,9 @@
 /**
  * Detects that a mirror's history has diverged from this store's. A fingerprint is
  * `<revision>.<last revision up to it that changed a key>.<log time of that change>`. The two
- * revisions differ after a step of an index build. A store that starts from an older copy of its
- * disk reuses revisions, but with later log times. So the divergence is detected no matter how much
- * was written since.
+ * revisions can differ, because an index build takes revisions without changing keys. A store that
+ * starts from an older copy of its disk reuses revisions, but with later log times. So the
+ * divergence is detected no matter how much was written since.
  */
 import { isFailure, orThrow } from '@kvstore/contract';
 import { type StoredRecord, writtenAt } from '@kvstore/state-machine';

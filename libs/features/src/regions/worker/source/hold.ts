@@ -1,6 +1,7 @@
 /**
- * A source retains history for a standby with a pull sink, called a hold, so the standby's lag is
- * covered by the metrics and alerts of sinks. All functions throw `FailureException`.
+ * A source retains history for each standby through a "hold": a sink whose cursor the standby moves
+ * as it pulls changes. Because a hold is a sink, the metrics and alerts of sinks also cover the
+ * standby's lag. All functions throw `FailureException`.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { Definitions } from '@kvstore/cluster-client';
@@ -45,7 +46,8 @@ export async function hold(
   const before = await findHold(client, standby);
   const isHeld = before?.mode === 'active' && before.cursor.revision >= revision;
   if (isHeld && isDeepStrictEqual(before.contact, standby.contact)) {
-    // A refusal of this write, as on a full disk, must not stop the copy.
+    // This write only refreshes the time of the last contact. Its failure, as on a full disk, must
+    // not stop the copy.
     if (isContactDue(before, client.logTimeMs))
       await catchFailure(() => storeHold(client, standby, before));
     return;

@@ -1,6 +1,7 @@
 /**
- * Reads the keys of a full copy, or the changes after it, into the items of one page. A page may end
- * within a revision or a large value.
+ * Builds one page for a mirror: the keys of a full copy, or the changes after it. In a `Position`,
+ * `taken` counts the changes already read of the next revision, and `place` is where a full copy
+ * continues. A page may end within a revision or a large value.
  *
  * Invariant: successive pages have every change of the range once, in order. If a change is missing
  * from history, the read fails with REVISION_COMPACTED. Keys attached to leases are omitted, or
@@ -20,12 +21,18 @@ export interface Range {
   readonly prefix: string;
 }
 
-/** An edge has little memory, and a standby has to keep up over a long round trip. */
+/**
+ * The page size limits. An edge gets small pages because it has little memory. A standby gets large
+ * ones, to keep up despite a long round trip.
+ */
 const PAGE_BYTES = { edge: 512 * 1024, standby: 4 * 1024 * 1024 } as const;
 /** The most bytes that one read adds to a page. */
 const STEP_BYTES = Limits.entryBytesMax;
 const PAGE_MS = 1_000;
-/** How long a read waits for a change if there is none. The mirror's age depends on it. */
+/**
+ * How long a read waits for a change if there is none. An idle mirror learns that it is up to date
+ * only this often.
+ */
 const WAIT_MS = 500;
 const KEYS = { limit: 1_000, bytesMax: 192 * 1024 } as const;
 /** Sorts after every key, including keys written through the etcd API, which may contain any byte. */
@@ -90,8 +97,9 @@ export class PageReader {
       const { modRevision } = change.record;
       if (modRevision !== revision) [revision, taken] = [modRevision, 0];
       const before = (revision - 1) as Revision;
-      // This also applies to a change outside the range, because the page may end within that
-      // change's revision.
+      // A new revision begins, so tell the mirror that the earlier ones are complete. Pending
+      // changes are committed even if this change is outside the range, because the page may end
+      // within its revision.
       if (taken === 0 && (this.#hasUncommittedChanges || this.#isInRange(change)))
         this.#commit(before);
       const next = this.#isInRange(change) ? await this.#add(change, chunk) : undefined;
@@ -161,7 +169,8 @@ export class PageReader {
       if (record === undefined || record.lease !== undefined) continue;
       const next = await this.#add({ namespace, key, record }, chunk);
       if (next !== undefined) return recordProgress(placeOf(namespace, key), next);
-      // A mirror accepts only one large value at a time.
+      // A mirror buffers only one large value at a time. A progress item makes it write this one
+      // before the next begins.
       if (record.chunks !== undefined) recordProgress(placeOf(namespace, key));
       chunk = 0;
     }

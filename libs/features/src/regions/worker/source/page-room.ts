@@ -7,7 +7,7 @@ import { failure, FailureException, orThrow } from '@kvstore/contract';
 import type { AnswerMemory } from '@kvstore/service';
 import type { StoredRecord } from '@kvstore/state-machine';
 
-/** Memory per byte of a page: its parts, plus their base64 text. */
+/** Bytes of memory per byte of a page, which is held both in binary and as base64 text. */
 const COPIES = 2.5;
 /** The estimated size of a change's attributes, excluding tags. */
 const CHANGE_BYTES = 64;
@@ -30,7 +30,10 @@ export class PageRoom {
     return missing <= 0 || this.#memory.tryReserve(missing);
   }
 
-  /** Waits until a page of this size fits, or has all the memory that an answer may have. Throws `FailureException`. */
+  /**
+   * Waits until memory for a page of this size is reserved. The reservation is capped at the limit
+   * for one response. Throws `FailureException`.
+   */
   async waitFor(pageBytes: number): Promise<void> {
     const { budget, bytes } = this.#memory;
     const missing = Math.min(this.#unreservedBytes(pageBytes), budget.answerBytesMax - bytes);
@@ -38,8 +41,8 @@ export class PageRoom {
   }
 
   /**
-   * Like `waitFor`, for a caller that already holds a read result in memory. Fails if the queue is
-   * too long.
+   * Like `waitFor`, for a caller that already holds a read result. That result takes unreserved
+   * memory during the wait, so the call fails if too many responses are waiting.
    */
   async waitHolding(pageBytes: number): Promise<void> {
     if (this.#memory.budget.waiting < WAITING_MAX) return this.waitFor(pageBytes);

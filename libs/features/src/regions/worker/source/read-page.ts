@@ -1,6 +1,7 @@
 /**
  * Serves `MirrorRead`, by which a mirror pulls pages from its source. The caller checks
- * permissions.
+ * permissions. A position has the revision that the mirror has reached and, during a full copy, a
+ * `place` in that copy. `turn` counts the store's role changes.
  *
  * Invariants
  *   1. A page is returned only if the store was the expected source both before and after it was read.
@@ -74,7 +75,8 @@ export async function readPage(
     : parsePosition(request.position);
   const proof = await proofOfRollback(client, request, from.revision, present);
   if (proof !== undefined) {
-    // An edge needs only the permission to read, which must not be enough to pause sinks.
+    // Recording a rollback pauses this store's sinks. Only a standby may cause that, because an
+    // edge needs no more than read permission.
     const extra = isStandby
       ? { common_revision: await recordRollback(client, standby, present) }
       : {};
@@ -119,7 +121,10 @@ export async function readPage(
   };
 }
 
-/** Answers a store that does not follow yet. A dry run sets `acknowledged` to get the settings, which it compares. */
+/**
+ * Answers a store that does not follow yet. A dry run also needs this store's settings and access
+ * rules, to compare them with its own. It asks for them by setting `acknowledged`.
+ */
 async function handshakeReply(
   client: MirrorClient,
   request: Request,
@@ -150,7 +155,11 @@ async function proofOfRollback(
   return 'The source has lost writes that the mirror has, for example by starting from an older copy of its disk.';
 }
 
-/** A demoted store is copied as of its demotion, so that its successor has the later expiries for its sinks. */
+/**
+ * Returns the revision at which a new copy is taken. A demoted store is copied as of its demotion,
+ * if history reaches back that far. Later key expiries then arrive as changes, which the next
+ * primary's sinks can deliver.
+ */
 async function startOfCopy(
   client: MirrorClient,
   state: MirrorState,
@@ -161,6 +170,7 @@ async function startOfCopy(
   return state.changedRevision >= oldest ? state.changedRevision : present;
 }
 
+/** Identifies the store that was the primary before this one, if known. */
 async function predecessorOf(
   client: MirrorClient,
   state: MirrorState,

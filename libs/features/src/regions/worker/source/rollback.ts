@@ -34,13 +34,16 @@ export async function recordRollback(
   if (!isRecorded) {
     await pauseSinks(client);
     const contact = { ...standby.contact, provedRollback: true } as const;
-    // The disk may predate the standby, and so have no hold (history-retaining sink) for it. A
-    // `restored` hold acknowledges no revision.
+    // A hold is the sink that retains history for a standby. If this disk predates the standby, it
+    // has none. One is then created in mode `restored`, so that its cursor does not count as
+    // acknowledged.
     const position = hold ?? ({ mode: 'restored', cursor: cursorAfter(present) } as const);
     await storeHold(client, { ...standby, contact }, position);
   }
   // The cursor comes from the older disk, so the standby acknowledged it before the histories diverged.
   if (hold !== undefined && hold.mode !== 'restored') return hold.cursor.revision;
+  // No acknowledgement is known, so fall back to the revision at which this store's current
+  // numbering began.
   return generationOf(present) * REVISIONS_APART;
 }
 

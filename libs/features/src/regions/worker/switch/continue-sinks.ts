@@ -13,7 +13,10 @@ import { ask, type MirrorClient, NOTHING, ORIGIN, TIMEOUT_MS } from '../mirror/s
 const ALL_KEYS = { namespace: '', from: NOTHING, to: undefined };
 const PAGE_BYTES = 192 * 1024;
 
-/** `demotedAt`: log time of the old primary. `promoted`: this store's revision at its promotion. Throws `FailureException`. */
+/**
+ * Resumes this store's copies of `sinks`. `demotedAt` is the old primary's log time at its
+ * demotion. `promoted` is this store's revision at its promotion. Throws `FailureException`.
+ */
 export async function continueSinks(
   client: MirrorClient,
   sinks: readonly Sink[],
@@ -30,6 +33,7 @@ export async function continueSinks(
     if (answer === undefined) continue;
     const found = orThrow(answer);
     const sink = decodeSink(found);
+    // A copied sink stays in mode `restored` until it is resumed.
     if (sink.mode !== 'restored') continue;
     const body = encodeSink({ ...sink, cursor, mode: state === 'paused' ? 'paused' : 'active' });
     orThrow(await definitions.set(found.id, body, found.version, TIMEOUT_MS));
@@ -53,8 +57,9 @@ async function revisionAt(client: MirrorClient, time: number, last: Revision): P
 }
 
 /**
- * A demoted store reports no expiries, so the new primary has to report those that happened during
- * the switch.
+ * Returns the revision just before the first key expiry that follows `after`, but at most `last`.
+ * The sinks resume there: a demoted store delivers no expiries, so the new primary must deliver
+ * those that happened during the switch.
  */
 async function beforeFirstExpiry(
   client: MirrorClient,

@@ -39,7 +39,7 @@ export async function sinksAt(peer: Peer): Promise<Sink[]> {
   const { sinks } = orThrow(
     await peer.call<SinkListResponse>('GET', '/admin/sinks', {}, TIMEOUT_MS),
   );
-  // Only a sink that was paused by a restore or a promotion has a detail.
+  // A restore or a promotion pauses a sink until it is resynced. Only such a pause sets `detail`.
   const needsResync = ({ state, detail }: Sink) =>
     state === 'lost' || (state === 'paused' && Boolean(detail));
   return sinks.filter((sink) => !isHoldName(sink.name) && !needsResync(sink));

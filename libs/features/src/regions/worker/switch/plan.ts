@@ -23,7 +23,7 @@ interface ForceOptions {
 const NO_CHANGE: MirrorPlan = { waits_for: [], would_lose: [] };
 const LEASES = 'Leases, their keys and locks are not copied.';
 
-/** `destinations` are the sink destinations configured on this gateway. */
+/** The dry run of a planned switch. `destinations` are the sink destinations configured on this gateway. */
 export async function planSwitch(
   client: MirrorClient,
   peer: Peer,

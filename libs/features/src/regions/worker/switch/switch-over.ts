@@ -111,6 +111,8 @@ async function takeOver(
   const demoted = orThrow(
     await peer.call<Status>('POST', '/admin/mirror/demote', { if_cluster: source }, TIMEOUT_MS),
   );
+  // `turn` counts the source's role changes, and so identifies this demotion. This store's
+  // `drained` is set to that number once it has copied all of the source's writes.
   const { turn = 0 } = demoted;
   // An earlier release does not say at which revision it was demoted.
   const last = demoted.changed_revision ?? revisionOf(await sinksAt(peer));
@@ -133,7 +135,10 @@ async function takeOver(
   return { promoted, demotedAt, delivered: sinks.filter((sink) => hasDelivered(sink, last)) };
 }
 
-/** Polls until there are no obstacles. Returns those that are left at `endMs`. */
+/**
+ * Polls until there are no obstacles. Returns those that are left at `endMs` as one text, or '' if
+ * there are none.
+ */
 async function waitFor(
   obstacles: () => Promise<readonly string[]>,
   endMs: number,

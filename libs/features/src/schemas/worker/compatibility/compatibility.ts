@@ -71,7 +71,10 @@ class Comparison {
   readonly #writerDefinitions: Definitions;
   readonly #readerDefinitions: Definitions;
   readonly #readerName: string;
-  /** Pairs that have passed or are being compared. A recursive schema meets them again. */
+  /**
+   * The writer/reader pairs that have passed or are being compared. A pair that is met again counts
+   * as passed, so the comparison of recursive schemas terminates.
+   */
   readonly #pairs = new Set<string>();
   /** The entries of `#pairs`, in the order in which their comparisons began. */
   readonly #trail: string[] = [];
@@ -137,8 +140,9 @@ class Comparison {
   }
 
   /**
-   * A single branch must accept all values, or all values of each type or enum choice. For `oneOf`,
-   * no other branch may accept any of them.
+   * Checks the writer against a union of the reader. One branch must accept all of the writer's
+   * values. Failing that, the values are split by type or enum choice, and each part is checked
+   * separately. For `oneOf`, a value must also match no second branch.
    */
   #compareUnion(writer: Constraints, union: Constraint, at: string): Loss {
     const candidates = (branchesOf(union) ?? [])
@@ -169,6 +173,11 @@ class Comparison {
     );
   }
 
+  /**
+   * A group is the `properties`, `patternProperties` and `additionalProperties` of one subschema.
+   * Patterns are compared only as text, so the writer needs a group with exactly the reader's
+   * patterns.
+   */
   #compareProperties(writer: Constraints, reader: Keywords, at: string): Loss {
     const groups = ofKind(writer, 'properties');
     const required = requiredOf(writer);

@@ -13,7 +13,7 @@ import {
 } from '../normalize/normal-form.ts';
 
 export interface Constraint {
-  /** The keyword, or the first one of its group. */
+  /** The keyword itself or, for a group, the keyword that names the group in `GROUPS`. */
   readonly kind: string;
   readonly keywords: Keywords;
 }
@@ -29,7 +29,10 @@ const GROUPS = new Map([
   ['minContains', 'contains'],
   ['maxContains', 'contains'],
 ]);
-/** The types are disjoint: `number` stands for numbers that are not integers. */
+/**
+ * In this list, `number` stands only for non-integers, so that the types are disjoint. In a
+ * schema's `type` keyword, `number` includes integers.
+ */
 const TYPES = ['null', 'boolean', 'number', 'integer', 'string', 'array', 'object'];
 
 export function constraintsOf(schema: Subschema, definitions: Definitions): Constraints {

@@ -66,7 +66,10 @@ export function constraintApplies(kind: string, writer: Constraints): boolean {
   );
 }
 
-/** Says how `reader` is narrower than `writer`, as a sentence without its subject. */
+/**
+ * Describes how `reader` is stricter than `writer`, in a phrase such as 'requires unique items'.
+ * Returns undefined if it is not stricter.
+ */
 export function narrowing(writer: Constraints, reader: Constraint): string | undefined {
   const { kind, keywords } = reader;
   switch (kind) {
@@ -110,6 +113,7 @@ function impliesMultiple(writer: Constraints, divisor: JsonNumber): boolean {
   return numbersOf(writer, 'multipleOf').some((each) => isMultiple(each, divisor));
 }
 
+/** Whether every value that `writer` allows satisfies the reader's bound. */
 function impliesBound(writer: Constraints, kind: string, bound: Size): boolean {
   const isLower = LOWER_BOUNDS.includes(kind);
   const meetsInclusive = (size: Size): boolean => (isLower ? size >= bound : size <= bound);

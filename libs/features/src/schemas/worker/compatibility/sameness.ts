@@ -1,4 +1,7 @@
-/** Whether two subschemas have the same keywords, whatever their definitions are named and wherever they are inlined. */
+/**
+ * Compares two subschemas structurally. References are followed, so a definition equals a renamed
+ * or inlined copy of itself.
+ */
 import type { Json, JsonObject } from '../json.ts';
 import { canonical } from '../keywords/equality.ts';
 import {

@@ -1,11 +1,15 @@
-/** `multipleOf` in decimal arithmetic, without a tolerance. A number counts as the shortest decimal that denotes its double. */
+/**
+ * `multipleOf` in decimal arithmetic, without a tolerance. A double is treated as the decimal that
+ * it prints as, so 0.3 is a multiple of 0.1.
+ */
 import type { ExactNumber } from '@kvstore/std';
 
 export function isMultiple(value: number | ExactNumber, divisor: number | ExactNumber): boolean {
   const arePlain = typeof value === 'number' && typeof divisor === 'number';
   if (arePlain && Number.isInteger(value) && Number.isSafeInteger(divisor)) {
-    // Above 2^53, the user may have written either the double's exact value or its shortest
-    // decimal: 2^60 prints as 1152921504606847000.
+    // Above 2^53, a double's exact value and its printed form can differ: 2^60 prints as
+    // 1152921504606847000. The user may have written either, so the exact value is tried here, and
+    // the printed form below.
     if (value % divisor === 0) return true;
     if (Number.isSafeInteger(value)) return false;
   }

@@ -9,7 +9,10 @@
 const LEADING_FLAGS = /^\(\?([ims]+)\)/;
 /** An escape, a character class, a quantifier, the start of Python's named group, or a brace. */
 const TOKENS = /\\[pPu]\{[^}]*\}|\\.|\[(?:\\.|[^\\\]])*\]|\{[\d,]+\}|\(\?P<|[{}]/gsu;
-/** A shorthand such as `\w` with the hyphens beside it, which cannot form a range, or another escape. */
+/**
+ * Matches an escape inside a character class. For a shorthand such as `\w`, the match includes
+ * adjacent hyphens: they cannot form a range, so Unicode mode needs them escaped.
+ */
 const CLASS_TOKENS = /-?\\[dsw]-?|\\./gisu;
 const SPELLINGS = new Map([
   ['\\A', '(?<![^])'],
@@ -44,7 +47,7 @@ function translate(token: string): string {
   return token.replaceAll(CLASS_TOKENS, (inner) => translateEscape(inner).replaceAll('-', '\\-'));
 }
 
-/** Escaped punctuation stands for itself. */
+/** Rewrites escaped punctuation, such as `\_`, as a code point escape, which Unicode mode always accepts. */
 function translateEscape(token: string): string {
   return /^\\[^a-zA-Z0-9]$/u.test(token) ? `\\u{${token.codePointAt(1)?.toString(16)}}` : token;
 }

@@ -21,6 +21,8 @@ export function replaceKeyword(
     compile(_: unknown, schema: Keywords) {
       const check = checkFor(schema);
       const validate = (value: Json, context?: Place): boolean => {
+        // ajv validates a copy in which large integers are rounded. `check` gets the exact
+        // original.
         const fault = check(
           unrounded(value, context?.parentData, context?.parentDataProperty ?? ''),
         );

@@ -1,7 +1,7 @@
 /**
  * `unevaluatedProperties` and `unevaluatedItems` (JSON Schema Core 2020-12, section 11). ajv loses
- * track of what `if`, `contains` and nested `items` have evaluated. This module works it out
- * afterwards, by visiting the subschemas that match.
+ * track of what `if`, `contains` and nested `items` have evaluated. So this module finds the
+ * evaluated properties and items itself, by visiting the subschemas that the value matches.
  *
  * Invariant: a definition is evaluated at most once for each object or array, so nested values do
  * not double the work.

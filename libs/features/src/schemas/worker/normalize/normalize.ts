@@ -27,13 +27,16 @@ export interface Normalized extends NormalForm {
    * offending keyword.
    */
   readonly refusal: string | undefined;
-  /** Whether the schema has references that dialect 1 does not support or interprets differently. */
+  /**
+   * Whether the schema has references that release 0.2.0 (dialect 1) does not support or interprets
+   * differently.
+   */
   readonly hasNewReferences: boolean;
 }
 
 /**
- * More subschemas than the text of a schema can contain. Only dynamic scopes and overlapping
- * references can reach this limit.
+ * No schema text is long enough to contain this many subschemas. The limit is reached only if
+ * references cause the same subschemas to be translated many times.
  */
 const SUBSCHEMAS_MAX = 50_000;
 const WITH_SUBSCHEMAS = new Set([
@@ -153,6 +156,7 @@ class Normalizer implements Normalized {
     schema: JsonObject,
   ): readonly string[] {
     const enforced: string[] = [];
+    // Draft 7 ignores the siblings of `$ref`. Dialect 1 enforces them anyway, as release 0.2.0 did.
     const isOnlyReference = draft === '7' && '$ref' in schema && this.#dialect !== 1;
     for (const keyword of Object.keys(schema)) {
       const treatment = treatmentOf(keyword, schema, draft);

@@ -115,6 +115,7 @@ export class References {
   #identify(given: Located, schema: JsonObject): Located {
     const { $id, $anchor, $dynamicAnchor } = schema;
     const outer = given.resource;
+    // Draft 7 ignores the siblings of `$ref`, including `$id`.
     const hasId = typeof $id === 'string' && !(outer.draft === '7' && '$ref' in schema);
     const [uri, fragment] = splitUri(hasId ? $id : '', outer.uri);
     let located = given;

@@ -6,8 +6,9 @@ import { isObject, type Json, type JsonObject } from '../json.ts';
 import type { Keywords, Subschema } from './normal-form.ts';
 
 /**
- * The subschemas of `given` are in the normal form already. Its references are subschemas with only a `$ref`, and its
- * dependencies are all subschemas. `define` makes a definition, and returns the reference to it.
+ * Rewrites the keywords of one schema object, whose subschemas are already normalized. In `given`,
+ * the values of `$ref` and `$dynamicRef` are objects `{ $ref: name }`, and every dependency is a
+ * subschema. `define` stores a subschema as a definition, and returns a reference to it.
  */
 export function respell(given: JsonObject, define: (schema: Subschema) => Keywords): Subschema {
   const {
@@ -45,8 +46,8 @@ export function respell(given: JsonObject, define: (schema: Subschema) => Keywor
     delete schema['items'];
     add(withoutUndefined({ prefixItems: items, items: additionalItems }));
   }
-  // `contains` moves into a definition, because next to `prefixItems` or within a loop, ajv lets an
-  // empty array pass `contains`.
+  // ajv wrongly lets an empty array pass `contains` next to `prefixItems`, or inside a loop of its
+  // generated code. Moving `contains` into its own definition avoids both cases.
   if (contains !== undefined)
     addToAllOf(define(withoutUndefined({ contains, minContains, maxContains })));
   // ajv skips the name `__proto__`, so it is matched with a pattern.

@@ -2,8 +2,9 @@
  * Publishes events to a NATS JetStream stream, creating the stream if needed. Each namespace has a
  * subject, and `Nats-Msg-Id` lets the server deduplicate retries.
  *
- * The server compares only that header, across the whole stream. Another destination uses the same
- * event ids, and so does a store started from a copy of this store's disk.
+ * The server compares only that header, across the whole stream. So it may drop a message that is
+ * no retry: another destination uses the same event ids, and so does a store started from a copy of
+ * this store's disk.
  *
  * Invariant: a message that the server drops as a duplicate counts as delivered only if the stored
  * message has the same subject and body. Either the stored message is read back, or the header has
@@ -38,7 +39,11 @@ export interface Stream {
   readonly subject: string;
   /** Used if the stream has to be created. */
   readonly config: Partial<StreamConfig>;
-  /** With `event`, a digest is added to `Nats-Msg-Id` only after the plain id was reported as a duplicate. */
+  /**
+   * The form of `Nats-Msg-Id`. `digest`: the event id plus a digest of the message. `event`: the
+   * plain event id; the digest is added only to resend a message that may have been wrongly dropped
+   * as a duplicate.
+   */
   readonly messageId: 'event' | 'digest';
 }
 
@@ -106,7 +111,8 @@ export class StreamPublisher implements Connection {
       { nats, socket, manager, stream },
       Math.min(...limits) - HEADER_BYTES,
     );
-    // Why: the library sends the subscription later, and messages must not overtake it.
+    // The library buffers the subscription for acknowledgements. Flush it, or our direct socket
+    // writes could overtake it.
     await nats.flush();
     return publisher;
   }

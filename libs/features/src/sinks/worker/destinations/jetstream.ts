@@ -31,6 +31,8 @@ export const jetstream: DestinationType = {
   ],
   make(fields, log, siblings) {
     const { hasTls, place, isPlain } = serversOf(fields, 'nats', DEFAULT_PORT);
+    // A stream deduplicates by message id across all its subjects. Destinations that share a stream
+    // would drop each other's events, so their ids include a digest by default.
     const isShared = siblings.some((sibling) => sharesStream(fields, sibling));
     const messageId = fields.choice(
       'message_id',

@@ -20,7 +20,7 @@ import type { DestinationType, SinkEvent } from './destination.ts';
 import { abortable, serversOf } from './servers.ts';
 
 const REQUEST_MS = 8_000;
-/** The largest overhead of a record: framing, header, and its key. */
+/** An upper bound for a record's framing and header. `KEY_BYTES_MAX` bounds its key. */
 const RECORD_BYTES = 128;
 const KEY_BYTES_MAX = 2_048;
 const HEADERS = new Map([
@@ -163,13 +163,16 @@ function* splitBySize(
   yield events.slice(first);
 }
 
-/** A `reset` goes to each of the `partitions`, so that it comes before the keys in every partition. */
+/**
+ * A `reset` tells consumers to drop their copy before all keys are sent again. It goes to every
+ * partition, so that it precedes the keys in each.
+ */
 function messagesOf({ type, namespace, key, json }: SinkEvent, topic: string, partitions: number) {
   const name = Buffer.from(`${namespace}/${key}`);
   const value = Buffer.from(json);
   if (type !== 'reset') return [{ topic, key: name, value, headers: HEADERS }];
-  // The bare prefix cannot be the record key: in a compacted topic it would replace the record of
-  // the key with that name.
+  // The `key` of a reset is the sink's prefix, which may also be the name of a real key. `reset:`
+  // keeps a compacted topic from replacing that key's record.
   const message = { topic, key: Buffer.from(`reset:${namespace}/${key}`), value, headers: HEADERS };
   return Array.from({ length: partitions }, (_, partition) => ({ ...message, partition }));
 }

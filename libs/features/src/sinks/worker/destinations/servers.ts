@@ -6,8 +6,9 @@ import { hostPort, isLoopback, withoutBrackets } from '@kvstore/std';
 export interface Servers {
   readonly addresses: readonly { readonly host: string; readonly port: number }[];
   readonly hasTls: boolean;
-  /** See the members of the same name in `Destination`. */
+  /** The addresses as shown in messages. */
   readonly place: string;
+  /** Whether traffic leaves this machine unencrypted. */
   readonly isPlain: boolean;
 }
 

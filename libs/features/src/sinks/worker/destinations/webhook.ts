@@ -61,8 +61,8 @@ export const webhook: DestinationType = {
 };
 
 function signedHeaders(key: Buffer, body: Buffer): OutgoingHttpHeaders {
-  // The id is a hash of the body, because receivers drop a request with a known id, and a retry may
-  // carry more events.
+  // Receivers drop a request whose id they have seen. A retry may carry additional events and then
+  // needs a new id, so the id is a hash of the body.
   const id = createHash('sha256').update(body).digest('base64url');
   const seconds = Math.floor(Date.now() / 1_000);
   const mac = createHmac('sha256', key).update(`${id}.${seconds}.`).update(body);
