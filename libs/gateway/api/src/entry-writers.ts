@@ -1,6 +1,7 @@
 /**
  * Writes an `Entry` straight from a stored record, as JSON or protobuf, without building a message
- * object.
+ * object. The numbers passed to the protobuf writers are the field numbers of `Entry` in
+ * `kvstore.proto`. The `put…` functions write into reserved bytes, and return the end offset.
  *
  * Invariant: the output is byte for byte what `encodeJson` and `encodeMessage` produce for the same
  * record.
@@ -85,7 +86,10 @@ const jsonTypes = new LiteralCache((name) => `,"content_type":${JSON.stringify(n
 const protoNamespaces = new LiteralCache((name) => name);
 const protoTypes = new LiteralCache((name) => name);
 
-/** Writes an entry as a complete JSON object. */
+/**
+ * Writes an entry as a complete JSON object. The value is written as text if it is valid UTF-8, and
+ * otherwise as base64.
+ */
 export function writeEntryJson(
   to: JsonWriter,
   namespace: string,

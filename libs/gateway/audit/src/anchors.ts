@@ -63,8 +63,9 @@ export class Anchors {
 }
 
 /**
- * Returns the latest anchor of each chain. Chains are ordered by their last occurrence, with the
- * running chains last.
+ * Returns one anchor per chain: the one with the highest sequence number. `running` has the heads
+ * of the chains being written now. They go last, so that only older chains are dropped beyond
+ * `CHAINS_MAX`.
  */
 function merged(earlier: readonly Anchor[], running: readonly Anchor[]): readonly Anchor[] {
   const furthest = new Map<string, Anchor>();

@@ -71,14 +71,17 @@ export class AuditLog {
   }
 
   /**
-   * Releases files that were renamed. Writing a record is enough, because each write checks the
-   * path first.
+   * Switches to a new file after an external log rotation. Writing a record is enough, because each
+   * write first checks whether the path still names the open file.
    */
   reopen(): void {
     if (!this.#isClosed) this.record({ event: 'audit', operation: 'reopen' });
   }
 
-  /** Never waits. With `isImportant`, the entry may use the reserve of a full queue. */
+  /**
+   * Queues an entry without waiting. A full queue drops it, unless `isImportant` lets it use the
+   * queue's reserve space.
+   */
   record<Entry extends AuditEntry>(entry: Entry, isImportant = false): void {
     this.add(encodeEntry(entry), isImportant);
   }
@@ -118,6 +121,7 @@ export class AuditLog {
     await this.#withTimeout(() => Promise.allSettled(all.map((each) => each.close())));
   }
 
+  /** Returns true if `work` succeeds within `waitMs`. */
   async #withTimeout(work: (signal: AbortSignal) => Promise<unknown>): Promise<boolean> {
     const timeout = new AbortController();
     const timer = setTimeout(() => timeout.abort(), this.#options.waitMs);

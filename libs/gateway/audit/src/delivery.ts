@@ -55,6 +55,8 @@ export class Delivery {
     this.#queueBytesMax = configured.queueBytesMax;
     this.#chainer = new Chainer(key, this.name);
     this.#log = log;
+    // A syslog server may refuse lines after their write seemed to succeed. The destination keeps
+    // those lines, and resends them with the next write.
     this.#destination.onRefused?.(() => {
       this.#logState();
       if (!this.#isSending) this.#scheduleSend(BATCH_RETRY.pauseMsMin);
@@ -104,7 +106,10 @@ export class Delivery {
     await this.#destination.sync?.();
   }
 
-  /** Returns the anchor of the last durable record, or undefined if there is none. */
+  /**
+   * Returns the anchor (sequence number and HMAC, to be saved in the store) of the last durable
+   * record, or undefined if there is none.
+   */
   async anchor(): Promise<Anchor | undefined> {
     const head = this.#head;
     await this.#destination.sync?.();
@@ -170,7 +175,8 @@ export class Delivery {
       if (count === countMax || bytes >= BATCH_MAX.bytes) break;
     }
     const entries = this.#queue.slice(0, count);
-    // Why: the `open` record proves that nothing was removed from the beginning of the file.
+    // A newly opened file first gets an `open` record with the file's size. A verifier can then
+    // detect bytes removed before it.
     if (opened !== undefined)
       entries.unshift(encodeEntry({ event: 'audit', operation: 'open', ...opened }));
     const { lines, head } = await this.#chainer.chain(this.#head, entries);

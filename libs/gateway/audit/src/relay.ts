@@ -1,6 +1,7 @@
 /**
  * Forwards the audit entries of a gateway's worker threads to the main thread in batches, so that a
  * gateway has one HMAC chain and one file for each destination. A thread encodes its own entries.
+ * In `ask(0, …)`, 0 is the index of the main thread.
  *
  * Invariants
  *   1. The entries of one thread keep their order.
@@ -24,6 +25,7 @@ const SETTINGS = 'audit settings';
 const BATCH = 'audit batch';
 const AWAITED = 'awaited audit entry';
 const BATCH_DELAY_MS = 10;
+/** The limit on entries whose receipt the main thread has not confirmed yet. */
 const UNCONFIRMED_BYTES_MAX = 4 * 1024 * 1024;
 /** Extra buffer space beyond `UNCONFIRMED_BYTES_MAX`, reserved for administrative changes. */
 const RESERVE_BYTES = 256 * 1024;

@@ -59,8 +59,8 @@ interface Run {
   readonly first: SignedRecord;
   last: SignedRecord;
   /**
-   * The sequence number of the record preceding this run in the file. Set only if the numbers do
-   * not increase there.
+   * Set if the sequence numbers go back or repeat at the start of this run: the number of the
+   * chain's preceding record in the file.
    */
   readonly stepsBackFrom: number | undefined;
 }
@@ -101,7 +101,10 @@ class Verifier {
   async read({ name, lines }: AuditFile): Promise<void> {
     const runs = new Map<string, Run>();
     let before: SignedRecord | undefined;
-    /** A crash explains an incomplete line only at the end of what a gateway wrote. */
+    /**
+     * The place of the previous line, if it was cut short. A crash explains such a line only if the
+     * gateway stopped writing there, so the next line decides how it is reported.
+     */
     let incomplete: string | undefined;
     let [number, nextOffset] = [0, 0];
     for await (const raw of lines) {
@@ -211,8 +214,9 @@ class Verifier {
   }
 
   /**
-   * Records resent to a server may start before the server's current file does, but must then catch
-   * up with the previous record.
+   * Checks a run at whose start the sequence numbers go back. In a file that a gateway wrote, this
+   * is always a fault. In a server's log, it may be a resent batch, which must then reach at least
+   * the number that it went back from.
    */
   #checkOrder({ place, first, last, stepsBackFrom }: Run): void {
     if (stepsBackFrom === undefined || (!isFileDestination(first) && last.seq >= stepsBackFrom))
@@ -222,6 +226,7 @@ class Verifier {
     );
   }
 
+  /** Checks that the runs of one chain fit together and reach its anchor, and summarizes the chain. */
   #join(runs: readonly Run[]): ChainSummary {
     const [oldest, ...others] = runs.toSorted((a, b) => a.first.seq - b.first.seq) as [
       Run,

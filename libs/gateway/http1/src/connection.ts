@@ -117,6 +117,7 @@ export class Http1Connection implements AnswerSink {
     else this.#proceed();
   }
 
+  /** Enforces the timeouts. A request that takes more than one tick to arrive is handed over. */
   tick(nowMs: number): void {
     const { idleMsMax, firstByteMsMax, tickMs } = this.#owner.limits;
     const quietMs = nowMs - this.#lastActivityMs;
@@ -242,7 +243,8 @@ export class Http1Connection implements AnswerSink {
 
   answered(request: Http1Request): void {
     if (this.#state === 'gone') {
-      // Why: the code that waits for the end of the answer must not wait forever.
+      // The connection is closed, but a handler may be awaiting its streamed response.
+      // `#writeParts` then writes nothing, and only signals completion.
       if (request.parts !== undefined) this.#writeParts(request, request.parts).catch(crash);
       return;
     }

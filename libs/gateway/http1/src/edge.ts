@@ -89,6 +89,10 @@ export class Http1Edge implements ConnectionOwner {
     for (const connection of this.#connections) connection.destroy();
   }
 
+  /**
+   * Returns the final lines of a response head. `last` is true if the connection closes after this
+   * response.
+   */
   ends(last: boolean): string {
     return this.#ends.at(Date.now(), last);
   }

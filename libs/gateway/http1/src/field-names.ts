@@ -7,11 +7,15 @@
 export const FieldRole = {
   /** The field is ignored. */
   skipped: 0,
+  // Handlers need the field, so its value is kept.
   asked: 1,
   host: 2,
   contentLength: 3,
   connection: 4,
-  /** The field changes the framing or the protocol, so the request is unusual and is handed over. */
+  /**
+   * The field changes the framing or the protocol, so the request is handed over to the `node:http`
+   * server.
+   */
   refused: 5,
 } as const;
 export type FieldRole = (typeof FieldRole)[keyof typeof FieldRole];

@@ -201,7 +201,10 @@ export class HeadParser implements RequestHead {
     }
   }
 
-  /** Stores a field. Returns false for a duplicate, which Node joins or drops depending on the field. */
+  /**
+   * Stores a field. Returns false for a duplicate, so that the request is left to Node, whose
+   * handling of duplicates differs by field.
+   */
   #keep(name: string, value: string): boolean {
     const { fields } = this;
     if (this.field(name) !== undefined) return false;
@@ -236,8 +239,8 @@ export class HeadParser implements RequestHead {
 }
 
 /**
- * Compares case-insensitively. `lower` may contain only lower-case letters, and symbols that no
- * letter is folded to.
+ * Compares printable ASCII case-insensitively, by setting the lower-case bit of each byte. This is
+ * exact if `lower` has only lower-case letters and hyphens.
  */
 function equalsLowered(bytes: Buffer, start: number, lower: Buffer): boolean {
   for (let i = 0; i < lower.length; i++) {

@@ -35,10 +35,11 @@ export class GuardedChecks {
   }
 
   /**
-   * Concurrent checks with equal `credentials` share one result, as when a client opens many
-   * connections at once. `isRevalidation` means that the caller is revalidating credentials that it has
-   * cached as correct; failed attempts by others then do not block the check. The result `false`
-   * means a wrong password.
+   * Runs `verify` within the limits. Its result `false` means a wrong password. Concurrent checks
+   * with equal `credentials` share one result, as when a client opens many connections at once.
+   *
+   * `isRevalidation` marks a recheck of credentials that the caller has cached as correct. It
+   * bypasses the limit on failed attempts, so that an attacker cannot lock out a logged-in user.
    */
   check<Answer>(
     username: string,

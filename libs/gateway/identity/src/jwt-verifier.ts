@@ -52,7 +52,9 @@ export interface JwtOptions {
 export interface JwtParts {
   readonly log: EventLog;
   readonly shutdown: Shutdown;
+  /** Reloads the key file whenever it changes. */
   readonly follow: FollowKeyFile;
+  /** How often the key file is checked for changes. */
   readonly lookMs?: number;
   /**
    * Called when the provider's keys have changed. Tokens that were verified earlier must be

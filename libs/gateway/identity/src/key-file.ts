@@ -6,8 +6,9 @@ import { DecodeError } from '@kvstore/std';
 import { type KeySet, parseKeySet } from './key-set.ts';
 
 /**
- * The type of `reloadOnChange` from `@kvstore/process`, which is in a higher layer and cannot be
- * imported here.
+ * Reloads a key file when it changes, checking every `lookMs`. `first` is its initial content, and
+ * `unusable` is the message logged if a reload fails. This is the type of `reloadOnChange` from
+ * `@kvstore/process`, which is in a higher layer and cannot be imported here.
  */
 export type FollowKeyFile = (options: {
   readonly paths: readonly string[];

@@ -51,7 +51,8 @@ function usableKey(jwk: unknown): readonly JWK[] {
     const key = createPublicKey({ key: jwk, format: 'jwk' });
     const { modulusLength = RSA_BITS_MIN } = key.asymmetricKeyDetails ?? {};
     if (modulusLength < RSA_BITS_MIN) return [];
-    // Why: EdDSA and Ed25519 name one algorithm (RFC 9864), and a token may use the other name.
+    // EdDSA and Ed25519 name the same algorithm (RFC 9864). `alg` is dropped from such a key, so
+    // that it matches a token with either name.
     const hasTwoNames = jwk['alg'] === 'EdDSA' || jwk['alg'] === 'Ed25519';
     const kept =
       hasTwoNames && jwk['kty'] === 'OKP' ? ['kid', 'key_ops'] : ['kid', 'alg', 'key_ops'];

@@ -47,8 +47,8 @@ async function findGroups(
     filter: has(attribute, value),
     attributes: [attribute],
   });
-  // Compare the name again here, because a server may also ignore accents. One person would then
-  // have several usernames in the store.
+  // The server's match may ignore accents, which would let one person log in under several
+  // usernames. So the entry's name is compared again here.
   const directoryName =
     entry && valuesOf(entry).find((each) => foldUsername(each) === foldUsername(value));
   if (entry === undefined || directoryName === undefined || others.length > 0) {

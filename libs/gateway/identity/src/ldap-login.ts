@@ -78,9 +78,10 @@ export class LdapLogin {
   }
 
   /**
-   * A directory ignores case and spaces in names, so callers must identify their users by the exact
-   * name. `wasRight` marks the revalidation of a password that was correct before (see
-   * `GuardedChecks`).
+   * Returns whether the password is correct. A directory ignores case and spaces in names, so
+   * success does not prove that `username` is spelled as in the directory. Callers must match their
+   * own users by the exact name. `wasRight` marks the recheck of a password that was correct
+   * before, which bypasses the limit on failed attempts.
    */
   check(username: string, password: string, wasRight = false): Promise<boolean | Failure> {
     return this.#withBind({ username, password, wasRight }, 'check', async () => true);
@@ -111,8 +112,8 @@ export class LdapLogin {
     purpose: string,
     use: (client: Client, name: string) => Promise<Answer>,
   ): Promise<Answer | false | Failure> {
-    // Why: a bind without a password is an anonymous one, which succeeds (RFC 4513, section 5.1.2). Some servers end
-    // a password at its first NUL.
+    // A bind with an empty password is anonymous, and succeeds (RFC 4513, section 5.1.2). NUL is
+    // refused too, because some servers truncate a password there.
     if (password === '' || password.includes('\0') || !isUsername(username)) return false;
     const name = this.#names.of(username);
     if (name === undefined) return false;

@@ -4,7 +4,10 @@ import { StartError } from '@kvstore/lifecycle';
 const PLACEHOLDER = '{username}';
 const PRINCIPAL_NAME = /^\{username\}@[\w.-]+$/;
 const DOWN_LEVEL_NAME = /^[\w.-]+\\\{username\}$/;
-/** Logon names have no escapes. With these characters, a username could name another domain or a DN. */
+/**
+ * Characters that are refused in a logon name. They cannot be escaped, and would let a username
+ * refer to another domain or a DN.
+ */
 const NOT_IN_LOGON_NAMES = /["/\\[\]:;|=,+*?<>@]/;
 
 const ATTRIBUTE_WITH_PLACEHOLDER = /([\w-]+)=([^,+=]*\{username\}[^,+]*)/;

@@ -78,6 +78,7 @@ export class ProviderKeys {
     });
   }
 
+  /** Returns true if the keys were fetched, whether or not they have changed. */
   async #fetch(): Promise<boolean> {
     try {
       const keys = await this.#options.fetch();

@@ -1,7 +1,10 @@
 /** Reads the claims of a JWT whose signature has been verified. */
 import type { JWTPayload } from 'jose';
 
-/** A missing claim has the value undefined. A `fault` continues the phrase "the claim NAME". */
+/**
+ * A claim's value, which is undefined if the claim is missing, or the reason why it cannot be used.
+ * A `fault` is a phrase such as "is not verified", which follows the claim's name in messages.
+ */
 export type Claim = { readonly value: unknown } | { readonly fault: string };
 
 export type Claims = (name: string) => Claim;
@@ -54,7 +57,10 @@ function claimIn(payload: JWTPayload, name: string): unknown {
   return memberOf(payload, name) ?? nestedIn(payload, name.split('.'));
 }
 
-/** A name at any depth may have dots. Shorter names are tried first, and no member is visited twice. */
+/**
+ * Follows a path that was split at its dots. A member's own name may contain dots, so each level
+ * tries the first part, then the first two parts joined, and so on.
+ */
 function nestedIn(value: unknown, parts: readonly string[]): unknown {
   if (value === undefined || parts.length === 0) return value;
   for (let count = 1; count <= parts.length; count++) {

@@ -80,11 +80,12 @@ export interface WorkerHost {
 export interface ApiHooks {
   /** Handlers find these objects by their class, in `OperationContext.featureState`. */
   readonly state?: readonly object[];
-  /** At most one feature may provide this hook. */
+  /** Observes the keys that callers use. At most one feature may provide this hook. */
   readonly keyMonitor?: KeyMonitor;
   /**
-   * At most one feature may provide this hook. The gate writes to `client`. Handlers look it up by
-   * class, like the objects in `state`.
+   * Creates the gate that every caller's write passes after its access check. The gate writes to
+   * `client`. Handlers look it up by class, like the objects in `state`. At most one feature may
+   * provide this hook.
    */
   openWriteGate?(client: KvClient): WriteGate;
   /**
@@ -92,11 +93,17 @@ export interface ApiHooks {
    * provide it.
    */
   readonly callersClient?: KvClient | undefined;
-  /** At most one feature may provide this hook. */
+  /** Names the stores that exchange keys with this one. At most one feature may provide this hook. */
   readonly relatives?: Relatives;
-  /** At most one feature may provide this hook. */
+  /**
+   * Returns the last revision whose key expiries a watch may report. At most one feature may
+   * provide this hook.
+   */
   readonly watchExpiryLimit?: WatchExpiryLimit | undefined;
-  /** At most one feature may provide this hook. */
+  /**
+   * Looks up the index of a live query, and returns the range to watch. At most one feature may
+   * provide this hook.
+   */
   readonly resolveLiveQuery?: LiveQueryResolver;
   /** Called after the gateway's last request has ended. */
   close?(): Promise<void>;

@@ -130,6 +130,7 @@ export class Calls {
     let handler = owner.handlers[name] as Handler<Name>;
     for (const each of hooks) handler = each.wrapHandler?.(name, handler) ?? handler;
     const traits: OperationTraits = owner.traits?.[name] ?? {};
+    // Reserve memory for the reply of a read, unless its handler does so itself.
     if (isDeclaredRead(name) && traits.reservesMemory !== true) handler = withCountedReply(handler);
     const audit = this.#parts.audit?.operation(protocol, name, traits.audit);
     const monitor = this.#parts.monitor.operation(protocol, label, traits);
@@ -185,9 +186,10 @@ export class Calls {
   }
 
   /**
-   * Authenticates a connection with watches, whose credentials are not checked again when a request
-   * is refused. A gateway that has just started knows no users yet, and would treat a user as
-   * anonymous. So this reads the access rules first.
+   * Authenticates a connection that carries watches. A gateway that has just started knows no users
+   * yet, and would treat a user as anonymous. An ordinary request is authenticated again when it is
+   * refused, but such a connection is not. So if the credentials are still unchecked
+   * (`caller.verify` is set), the access rules are read first.
    */
   async authenticateWatcher(credentials: Credentials): Promise<Caller | Failure> {
     const caller = await this.authenticate(credentials);
@@ -241,8 +243,8 @@ export class Calls {
     const audited = audit?.begin(call);
     const memory = call.memory ?? new AnswerMemory(this.#parts.gateway.answers, call);
     try {
-      // Decode first to look for a ticket. A ticket replaces credentials, and the handler verifies
-      // it.
+      // Some operations accept a ticket in their input instead of credentials, and their handler
+      // verifies it. Such input is decoded early, without a principal, to look for the ticket.
       const hasTicket = traits.hasTicket?.(await codec.decode(call, ''));
       const pending = hasTicket ? ANONYMOUS : this.authenticate(call.credentials);
       const caller = pending instanceof Promise ? await pending : pending;

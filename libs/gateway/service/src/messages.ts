@@ -1,4 +1,4 @@
-/** Converts between the declared messages and the input and output of handlers. */
+/** Converts between the API messages declared in `proto/` and the input and output of handlers. */
 import type { OperationName, ReplyOf, RequestOf } from '@kvstore/api';
 import type { PutRequest } from '@kvstore/cluster-client';
 import { type Failure, orThrow } from '@kvstore/contract';
@@ -59,7 +59,7 @@ export function deleteInputOf(
 export interface MessageCall<Name extends OperationName> extends Call {
   /** May throw `FailureException`. */
   request(): RequestOf<Name>;
-  /** Whether `Get` reads a value that is stored in chunks. */
+  /** Whether the caller of `Get` wants the value. If not, a large value's chunks are not read. */
   readonly needsValue?: boolean;
 }
 

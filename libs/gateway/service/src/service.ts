@@ -33,7 +33,7 @@ export interface ServiceParts
   readonly shared?: SharedState | undefined;
   /** Default: the budget of a large machine. */
   readonly answers?: AnswerBudget;
-  /** Handlers find the workers by their class, like `ApiHooks.state`. */
+  /** The background workers of the features. A handler looks one up by its class in `featureState`. */
   readonly workers?: readonly FeatureWorker[];
 }
 
@@ -68,6 +68,7 @@ export class Service {
       stopping: this.#stop.signal,
     };
     const hooks = parts.features.flatMap((each) => each.open?.(gateway) ?? []);
+    // A feature may replace the cluster client that serves the callers' requests.
     const callersClient = soleHook(hooks, 'callersClient') ?? client;
     const gate = soleHook(hooks, 'openWriteGate')?.(callersClient);
     const states = hooks.flatMap(({ state }) => state ?? []);
@@ -120,6 +121,7 @@ export class Service {
   }
 }
 
+/** Returns a hook that at most one feature may provide, or undefined if none does. */
 function soleHook<Name extends keyof ApiHooks>(
   hooks: readonly ApiHooks[],
   name: Name,

@@ -62,6 +62,10 @@ function message(
   return decoded;
 }
 
+/**
+ * A client may pass a value as JSON, in the member `json`. Converts that form to the ordinary one:
+ * text in `value`, with a JSON content type by default.
+ */
 function withJsonAsText(schema: MessageSchema, { json, ...fields }: Fields, path: string): Fields {
   for (const name of ['value', 'number', ENCODING, 'content_encoding']) {
     if (Object.hasOwn(fields, name)) refuse(`has both ${path}json and ${name}: use only one`);
@@ -93,7 +97,7 @@ function unknown(name: string, known: readonly FieldSchema[], path: string): str
   return `has no field ${JSON.stringify(path + name.slice(0, 64))}; ${hint}`;
 }
 
-/** null means unset for an optional field, where unset differs from the default. */
+/** Decodes one field. Only an optional field accepts null, which leaves it unset. */
 function fieldValue(field: FieldSchema, value: unknown, path: string, encoding: Encoding): unknown {
   if (value === null && field.rule === 'optional') return undefined;
   if (field.rule === 'map') return mapOf(value, path);

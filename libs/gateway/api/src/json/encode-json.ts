@@ -28,6 +28,10 @@ interface Member {
   readonly writeItem: Write | undefined;
 }
 
+/**
+ * With the value form `json`, a stored JSON value is embedded as the member `json`, instead of as a
+ * string in `value`.
+ */
 const INLINED: Member = {
   head: `"${JSON_MEMBER}":`,
   isBytes: false,

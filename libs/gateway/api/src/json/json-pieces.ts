@@ -4,7 +4,7 @@
  */
 import { type Encoding, textOfBytes } from './encoding.ts';
 
-/** Only the last piece of a document is shorter. */
+/** Text is collected until a piece has this size. Only the last piece of a document may be shorter. */
 export const PIECE_BYTES_MIN = 96 * 1024;
 /** Room for the minimum plus one more escaped entry. */
 export const PIECE_BYTES_MAX = 320 * 1024;

@@ -15,7 +15,10 @@ import {
 } from '@kvstore/std';
 import { FieldError } from '../field-error.ts';
 
-/** More than any legal request has outside of its JSON values. */
+/**
+ * A limit on the parsed members and array items of one request. No legal request reaches it,
+ * because the user documents to be stored stay unparsed and their contents are not counted.
+ */
 const ITEMS_MAX = 100_000;
 const [SPACE, QUOTE] = [0x20, 0x22];
 

@@ -6,7 +6,10 @@ const ESCAPE = /\\(?:["\\/bfnrt]|u[\da-fA-F]{4})/y;
 const SPACE = /[ \t\n\r]*/y;
 const [QUOTE, COMMA, BACKSLASH, OPEN_ARRAY, OPEN_OBJECT] = [0x22, 0x2c, 0x5c, 0x5b, 0x7b];
 
-/** An upper bound for the members and items at all levels. The text need not be JSON. */
+/**
+ * Returns an upper bound on the number of object members and array items, at all depths. The text
+ * need not be valid JSON.
+ */
 export function itemsIn(text: string): number {
   let items = 0;
   for (let at = 0; at < text.length; at++) {

@@ -181,8 +181,10 @@ function isPlain(code: number): boolean {
 }
 
 /**
- * Tests four bytes at once. All four high bits of the result are 0 if each byte `isPlain`, because
- * a subtraction sets the high bit of a byte below its bound.
+ * Tests four bytes at once. The result has no byte with its high bit set if all four bytes pass
+ * `isPlain`. Subtracting 0x20 sets the high bit of a control character. XOR turns a quote or
+ * backslash into 0, and subtracting 1 then sets its high bit. A non-ASCII byte has that bit set
+ * already.
  */
 function specialBits(word: number): number {
   const control = (word - 0x2020_2020) | 0;

@@ -11,10 +11,17 @@ import { checkJsonSyntax, itemsIn } from './json-syntax.ts';
 /** The member that gives a value as JSON, in place of `value`. */
 export const JSON_MEMBER = 'json';
 
-/** A text is dense if it has too many items to parse into a tree, in total or relative to its length. */
+/**
+ * Many tiny items take far more memory as a parsed tree than as text. A text of at least `charsMin`
+ * characters counts as dense if it has more than `items` items, or fewer than `charsPerItem`
+ * characters per item.
+ */
 const DENSE = { charsMin: 16 * 1024, items: 50_000, charsPerItem: 8 } as const;
 
-/** Numbers keep their digits inside of members named `exactMember`. In a dense text, such a member may be a `JsonSource`. */
+/**
+ * Numbers inside members named `exactMember` are not rounded. In a dense text, an object or array
+ * in such a member is left unparsed, as a `JsonSource`.
+ */
 export function parseJson(bytes: Uint8Array, exactMember = JSON_MEMBER): unknown {
   const text = decodeBody(bytes);
   if (text === '') throw new FieldError('The body is not JSON: it is empty.');

@@ -20,8 +20,8 @@ export function numberRange(kind: ScalarKind): NumberRange {
 }
 
 /**
- * Names are written in lower case, and read case-insensitively. The value 0 means "none", and has
- * no name here.
+ * Returns the enum's own spelling of the name `text`, ignoring case. Returns undefined for an
+ * unknown name, and for the name of the value 0, which means "unspecified".
  */
 export function enumValue({ numbers }: EnumSchema, text: string): string | undefined {
   const name = text.toUpperCase();

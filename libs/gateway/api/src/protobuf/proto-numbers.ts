@@ -1,6 +1,7 @@
 /**
- * Writes varints and times into reserved bytes. Each function returns the end offset, and may
- * overwrite up to three further bytes within its maximum size.
+ * Writes varints and times into reserved bytes. Each `put…` function returns the end offset.
+ * Varints are stored four bytes at a time, so up to three bytes after that offset may be
+ * overwritten. The `…_BYTES_MAX` sizes allow for this.
  */
 export const VARINT = 0;
 export const BYTES = 2;
@@ -50,6 +51,7 @@ export function putTimestamp(view: DataView, start: number, time: number): numbe
 
 /** Writes an integer below 2^28 with a single 32-bit store. */
 function putShort(view: DataView, at: number, value: number): number {
+  // The number of significant bits, divided by 7 and rounded up.
   const length = ((38 - Math.clz32(value | 1)) / 7) | 0;
   view.setInt32(at, spread(value) | (0x80_8080 >> (32 - 8 * length)), true);
   return at + length;

@@ -86,8 +86,8 @@ export class ProtoReader {
     const last = this.#at - 1;
     if (last - start < VARINT_BYTES_MAX - 1 || ((this.#bytes[last] as number) & 1) === 0)
       return value;
-    // Why: the unsigned form of a small negative number loses precision, but its distance to -1
-    // does not.
+    // The number is negative. Its unsigned form is near 2^64, where a double loses precision. So
+    // read the inverted bits, which give its distance below -1.
     let distance = 0;
     let scale = 1;
     for (let at = start; at < last; at++) {
@@ -116,7 +116,8 @@ export class ProtoReader {
   bool(): boolean {
     const last = this.#at + VARINT_BYTES_MAX - 1;
     const value = this.uint64();
-    // Why: other decoders drop the bits beyond the 64th, and would read some of these as false.
+    // Reject a varint of more than 64 bits. Other decoders drop the extra bits, and could read
+    // false where this one would read true.
     if (this.#at > last && (this.#bytes[last] as number) > 1)
       throw new DecodeError('a number has more than 64 bits');
     return value !== 0;

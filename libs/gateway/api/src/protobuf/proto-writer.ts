@@ -192,7 +192,8 @@ export class ProtoWriter {
     const into = this.#bytes;
     let at = this.#at;
     let units = 0;
-    // For a few bytes, a loop is faster than a view.
+    // For a few bytes, a loop copies faster than `subarray` and `set`. ORing the bytes together
+    // shows whether all are ASCII.
     for (let i = from; i < to; i++) units |= into[at++] = bytes[i] as number;
     const isValid = units < 0x80 || isUtf8(bytes.subarray(from, to));
     this.#at = isValid ? at : start;
@@ -253,7 +254,8 @@ export class ProtoWriter {
       this.#bytes.copyWithin(start + needed, start + prefixBytes, this.#at);
       this.#prefixBytes = needed;
     }
-    // Why not `putVarint`: it would overwrite the first bytes of the message.
+    // `putVarint` cannot be used here: it stores four bytes at once, and would overwrite the start
+    // of the message.
     const bytes = this.#bytes;
     let at = start;
     let rest = length;

@@ -82,6 +82,7 @@ function file(fields: Fields, { gateway, isAlone }: Surroundings): Destination {
   const given = fields.path('path');
   if (given.endsWith('/')) fields.refuse('path is a folder: add the name of a file');
   const { dir, name, ext } = parse(given);
+  // Gateways must not share a file. Where they could, the gateway's name is added to the file name.
   const isExclusive = isAlone || given.includes('{gateway}');
   const path = isExclusive ? given : format({ dir, name: `${name}.{gateway}`, ext });
   const files = fields.text('max_files', '10');

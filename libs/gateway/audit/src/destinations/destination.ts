@@ -8,8 +8,8 @@ export interface Destination {
   /** Whether records leave this machine unencrypted. */
   readonly isPlain?: boolean;
   /**
-   * The reason why the server may have rejected lines after `write` had reported success. This
-   * object keeps those lines for resending.
+   * A syslog server may reject lines after `write` has reported success. If that is suspected, this
+   * field has the reason, and the destination keeps the lines for resending.
    */
   readonly refusal?: string | undefined;
   /**
@@ -18,8 +18,8 @@ export interface Destination {
    */
   onRefused?(listener: () => void): void;
   /**
-   * Called before each `write`. Describes the file if the next line is the first since the file was
-   * opened.
+   * Called before each `write`. Returns details of the file if it was just opened and nothing has
+   * been written to it since.
    */
   prepare?(): Promise<OpenedFile | undefined>;
   /**

@@ -8,9 +8,10 @@ import type { Clock, Timers } from '@kvstore/std';
 
 const KEEP_ALIVE_MS = 10_000;
 /**
- * Maximum connection age at which a disconnect without a TLS alert may be a refusal. A server that
- * closes a socket with unread data resets it. The limit for an orderly close is lower, because
- * servers and proxies also close idle connections that way.
+ * A server may refuse a client just by disconnecting, without a TLS alert. So a disconnect counts
+ * as a possible refusal while the connection is younger than these limits. A reset suggests that
+ * the server left data unread, and gets the longer limit. An orderly close gets the shorter one,
+ * because servers and proxies also close idle connections that way.
  */
 export const REFUSAL_AGE_MS_MAX = { reset: 300_000, close: 20_000 } as const;
 
@@ -54,7 +55,10 @@ export class SyslogConnection {
     return String(this.#error?.code).includes('_ALERT_');
   }
 
-  /** Valid only at the moment the connection closes. */
+  /**
+   * Whether the disconnect may be a refusal. Depends on the connection's age, so read it as soon as
+   * the connection closes.
+   */
   get mayBeRefused(): boolean {
     if (this.hasAlert) return true;
     if (this.#error !== undefined) return this.ageMs < REFUSAL_AGE_MS_MAX.reset;

@@ -19,8 +19,8 @@ import { crash } from '@kvstore/std';
 import { REFUSAL_AGE_MS_MAX, SyslogConnection, type Time } from './syslog-connection.ts';
 
 /**
- * `usual` is well below the one second for which an administrative change or a shutdown waits for
- * its record.
+ * How long a new connection must stay open before its first write succeeds. An administrative
+ * change or a shutdown waits only one second for its record, so `usual` is well below that.
  */
 const PROBATION_MS = { usual: 400, afterRefusal: 3_000 } as const;
 /**
@@ -39,7 +39,10 @@ export class SyslogStream {
   #unconfirmed = '';
   #resending = Promise.resolve();
   #wasRefused = false;
-  /** A late refusal is reported until a connection reaches the age `untilAgeMs`. */
+  /**
+   * Set when a connection seems to have been refused after its probation. `refusal` reports it
+   * until a later connection has stayed open for `untilAgeMs`.
+   */
   #lateRefusal: { readonly reason: string; readonly untilAgeMs: number } | undefined;
 
   constructor(dial: () => Socket, time: Time) {

@@ -89,7 +89,8 @@ export class SyslogDestination implements Destination {
       for (let at = 0; at < messages.length; at += DATAGRAMS_AT_ONCE) {
         const some = messages.slice(at, at + DATAGRAMS_AT_ONCE);
         await Promise.all(some.map((message) => sendDatagram(socket, message)));
-        // Sleep twice, because the socket is polled for errors between two timers.
+        // A closed port is reported asynchronously. Two timers in a row ensure that the event loop
+        // has polled the socket for that error.
         await sleep(1);
         await sleep(1);
         if (refusal !== undefined) throw refusal;

@@ -43,6 +43,7 @@ export class BidiCall extends StreamCall implements MessageSink {
     this.#reader.push(bytes, start, end);
   }
 
+  /** A request that ends in the middle of a message aborts the call with an error status. */
   override requestEnded(): void {
     if (this.#reader.partial) this.cut(CARDINALITY);
     else if (!this.isEnded) this.run(() => this.#receiver?.halfClosed());

@@ -22,6 +22,7 @@ export interface CallLimits {
   readonly onError: (error: unknown) => void;
 }
 
+/** The status for a request with the wrong number of messages. */
 export const CARDINALITY: Status = {
   code: StatusCode.unimplemented,
   message: 'The method takes exactly one message.',

@@ -3,8 +3,8 @@
  * decompressed size.
  *
  * Messages of up to 64 KiB are decompressed synchronously. Larger ones go to the thread pool, one
- * after another for the whole server. So decompressing never holds more than twice the message size
- * limit. Callers wait for each other, but the event loop does not wait.
+ * after another for the whole server. This limits the working memory to twice the message size
+ * limit, without blocking the event loop.
  *
  * Invariant: calls hold at most `heldBytesMax` of large decompressed messages plus one message, and
  * the same amount of small messages. Further messages wait in their compressed form.
@@ -49,6 +49,10 @@ export class Decompressor {
     this.#heldBytesMax = heldBytesMax;
   }
 
+  /**
+   * Tries to decompress synchronously first. The call is queued if its message turns out too large
+   * for that, or if small messages already hold too much memory.
+   */
   add(call: CompressedCall): void {
     const { compressed = EMPTY, coding } = call;
     const bytesMax = Math.min(SYNC_BYTES_MAX, this.#bytesMax);

@@ -105,7 +105,7 @@ export class MessageReader {
     this.#reservedBytes = 0;
   }
 
-  /** Reads the prefix, and the message too if it is complete. */
+  /** Reads the prefix, and the message too if it is complete. Returns the offset of the first unread byte. */
   #begin(bytes: Buffer, start: number, end: number): number {
     const count = Math.min(PREFIX_BYTES - this.#prefixLength, end - start);
     bytes.copy(this.#prefix, this.#prefixLength, start, start + count);
@@ -150,8 +150,8 @@ export class MessageReader {
   #ensureCapacity(needed: number): boolean {
     const old = this.#collected as Buffer;
     if (needed <= old.length) return true;
-    // Round up to a power of two, so that the data of a stream's initial window never needs a
-    // buffer larger than that window.
+    // Grow to a power of two. A stream's initial flow-control window is one too, so data within
+    // that window never takes more budget than the window's size.
     const size = Math.min(
       this.#length,
       Math.max(2 ** Math.ceil(Math.log2(needed)), BUFFER_BYTES_MIN),

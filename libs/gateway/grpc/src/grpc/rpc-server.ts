@@ -68,8 +68,9 @@ export class RpcServer implements RequestHandler<CallHead<Method>> {
     };
     this.#refusalOf = options.refusalOf;
     const budget = new BufferBudget(bufferedBytesMax);
-    // The rest of the budget is for the initial flow-control windows of waiting calls, and for
-    // small messages.
+    // A call with a large message must be admitted before the rest of it is received. Admitted
+    // calls may use `ADMITTED_SHARE` of the budget. Waiting calls each buffer one initial
+    // flow-control window, and may use `WAITING_SHARE`. The remainder is for small messages.
     const largeMessages = new ByteSemaphore(
       bufferedBytesMax * ADMITTED_SHARE,
       (bufferedBytesMax * WAITING_SHARE) / FIRST_WINDOW_BYTES,
@@ -156,7 +157,8 @@ export class RpcServer implements RequestHandler<CallHead<Method>> {
   }
 
   #register(path: string, method: Method): void {
-    // Why: connections cache the method of a header block.
+    // Connections cache the routing result of each header block, so they could miss a method that
+    // is added later.
     assert(!this.#isServing, 'methods are registered before the server listens');
     assert(!this.#methods.has(path), `${path} is registered twice`);
     this.#methods.set(path, method);

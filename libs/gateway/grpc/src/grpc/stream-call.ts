@@ -4,8 +4,8 @@
  * timer or emitter.
  *
  * Invariants
- *   1. A writer that waits after `false` is never cut off because of unsent bytes. At most
- *      `HIGH_WATER_BYTES` plus one message are queued here.
+ *   1. A writer that waits after `write` returns false is never cut off because of unsent bytes. At
+ *      most `HIGH_WATER_BYTES` plus one message are queued here.
  *   2. A writer that does not wait is cut off when `WAITING_BYTES_MAX` plus one message would be
  *      exceeded.
  *   3. `onEnd` is called once, unless `end` was called before. Afterwards nothing is called or
@@ -48,6 +48,7 @@ const TOO_SLOW: Status = {
 export type StreamHandler = (message: Buffer, call: StreamCall) => void;
 
 export class StreamCall implements StreamReceiver {
+  /** False exempts the call from the time limit for sending a whole request. */
   readonly endsSoon: boolean = false;
   /**
    * Called after `write` has returned `false`, when the peer has read enough and `write` may be
@@ -81,8 +82,8 @@ export class StreamCall implements StreamReceiver {
     this.#limits = limits;
     this.#headers = headers;
     const { timeoutMs } = details;
-    // Skip timeouts that would overflow a timer. They cannot be clamped, because a connection may
-    // last for weeks.
+    // A timeout that is too long for a timer (over 24 days) is not enforced. Clamping it would end
+    // a long-lived call too early.
     if (timeoutMs !== undefined && timeoutMs <= TIMER_MS_MAX) {
       const leftMs = Math.max(timeoutMs - (performance.now() - stream.arrivedMs), 1);
       this.#deadline = setTimeout(
@@ -214,6 +215,10 @@ export class StreamCall implements StreamReceiver {
     // Nothing to do: the request has already ended.
   }
 
+  /**
+   * Called when the stream is reset or lost. Returns whether work for it continues, which is never
+   * the case here.
+   */
   reset(): boolean {
     if (this.#isEnded) return false;
     this.#markEnded();
@@ -221,6 +226,7 @@ export class StreamCall implements StreamReceiver {
     return false;
   }
 
+  /** Called when the server shuts down. Unrelated to `onDrain`. */
   drain(): void {
     // A single message that is being sent in parts may finish, like the response of a unary call.
     if (this.#isEnded || this.#isWriting) return;
@@ -228,6 +234,7 @@ export class StreamCall implements StreamReceiver {
     this.run(this.onEnd);
   }
 
+  /** Called when the send queue has shrunk to `roomBelow` bytes. */
   room(): void {
     if (!this.#isFull || this.#isEnded) return;
     if (this.#stream.queuedBytes > LOW_WATER_BYTES) {

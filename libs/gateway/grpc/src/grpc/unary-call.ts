@@ -6,7 +6,8 @@
  * Invariants
  *   1. The handler is called at most once, when the whole request has arrived.
  *   2. The caller gets one answer: from the handler, or a refusal before the handler was called.
- *   3. A large message waits for memory under flow control, until its caller or the stall limit ends the stream.
+ *   3. While a large message waits for memory, flow control pauses its sender. The wait is cut
+ *      short if the caller cancels or the stream times out as stalled.
  */
 import type { Duplex } from 'node:stream';
 import { assert, type Permit } from '@kvstore/std';
@@ -130,7 +131,7 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
     return streamCall;
   }
 
-  /** A message must wait for the end of the stream. */
+  /** Tells the `MessageReader` to buffer a message, because the request has not ended yet. */
   get holds(): boolean {
     return this.#stream.remoteOpen;
   }
@@ -148,6 +149,10 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
     this.#reader.push(bytes, start, end);
   }
 
+  /**
+   * Called with a message's length, before its body is collected. A message larger than the initial
+   * flow-control window needs a memory permit.
+   */
   announced(length: number): void {
     if (this.#message !== undefined) return this.refused(CARDINALITY);
     if (PREFIX_BYTES + length <= FIRST_WINDOW_BYTES) return;
@@ -189,6 +194,7 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
     }
   }
 
+  /** Called when the stream is reset or lost. Returns true if the handler is still working. */
   reset(): boolean {
     this.#cancelled = true;
     this.#message = undefined;

@@ -18,7 +18,10 @@ export class DynamicTable {
   #sizeMax: number;
   #size = 0;
   #count = 0;
-  /** A ring buffer whose length is a power of two. `#newest` is the slot of HPACK index 62. */
+  /**
+   * A ring buffer whose length is a power of two. `#newest` is the slot of the newest entry, whose
+   * HPACK index is 62, the first after the static table.
+   */
   #ring: (HeaderField | undefined)[] = new Array<undefined>(16);
   #newest = 0;
 

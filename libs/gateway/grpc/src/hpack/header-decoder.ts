@@ -3,7 +3,8 @@
  *
  * If a list is larger than `listBytesMax` (RFC 9113, section 6.5.2: 32 octets per field besides its
  * text), it is decoded to its end, so that the table stays in sync with the peer. Its fields are
- * dropped, and `tooLarge` is set. This matters because an index of one octet may stand for 4 KiB.
+ * dropped, and `tooLarge` is set. A limit on the encoded size alone would not do, because a
+ * one-octet index may expand to 4 KiB.
  *
  * An invalid block throws `HpackError`, and the decoder cannot be used afterwards. For a block in
  * parts, `SplitBlock` calls `begin`, then `add` and `pass` as often as needed, then `finish`.
@@ -71,8 +72,9 @@ export class HeaderDecoder {
   }
 
   /**
-   * Skips a literal whose text is not decoded. It must be too large for the list and for the table.
-   * If it is `indexed`, it empties the table.
+   * Accounts for a literal field that the caller skipped for being too large for both the list and
+   * the table. The list then counts as too large. If the field was to be added to the table
+   * (`indexed`), the table is emptied, as HPACK requires.
    */
   pass(indexed: boolean): void {
     this.#listBytes = Infinity;
@@ -89,7 +91,11 @@ export class HeaderDecoder {
     while (this.#at < end) this.#at = this.#next(bytes, this.#at, end);
   }
 
-  /** Decodes one field and returns its end. Changes nothing if the field is incomplete. */
+  /**
+   * Decodes one field and returns its end. Changes nothing if the field is incomplete. The leading
+   * bits give its kind: 1 an index, 01 a literal to add to the table, 001 a table size update, 000
+   * any other literal.
+   */
   #next(bytes: Buffer, at: number, end: number): number {
     const integer = this.#integer;
     const octet = bytes[at] as number;
@@ -122,7 +128,10 @@ export class HeaderDecoder {
     return integer.at;
   }
 
-  /** Leaves `#integer.at` after the string. */
+  /**
+   * Reads a string, which is Huffman-coded if its first bit is set. Leaves `#integer.at` after the
+   * string.
+   */
   #text(bytes: Buffer, start: number, end: number): string {
     const integer = this.#integer;
     const length = integer.read(bytes, start, end, 7);

@@ -59,7 +59,11 @@ export function decodeHuffman(
   return length;
 }
 
-/** The children of node n are at 2n and 2n+1. Each is an inner node, or -1 - symbol. */
+/**
+ * Builds the decoding tree. The children of node n are at `children[2n]` and `children[2n+1]`. Each
+ * is the number of an inner node, or -1 - symbol for a leaf. `endsWell[n]` is 1 if the input may
+ * end at node n, because the bits since the last symbol are valid padding.
+ */
 function buildTree(): { readonly children: Int32Array; readonly endsWell: Uint8Array } {
   const children = new Int32Array(NODES * 2);
   const symbols = LENGTHS.map((_, symbol) => symbol);

@@ -1,15 +1,16 @@
 /**
  * A header block that arrives in parts. Complete fields are decoded at once, and only an incomplete
- * one is kept. A literal of more than 32 KiB is skipped: it fits neither the list nor the table, so
- * only its length matters. So a block of any size needs the same memory.
+ * one is kept. A literal of more than 32 KiB is skipped: it exceeds the size limits of the header
+ * list and of HPACK's dynamic table, so only its length matters. So a block of any size needs the
+ * same memory.
  */
 import type { HeaderDecoder, HeaderList } from './header-decoder.ts';
 import { BlockEndsError } from './hpack-error.ts';
 import { IntegerReader } from './integer.ts';
 
 /**
- * Huffman coding takes at most 30 bits per octet, so a literal above this size has more than 8 KiB
- * of text.
+ * The most bytes kept of an incomplete field. Huffman coding takes at most 30 bits per octet, so a
+ * longer literal decodes to more than 8 KiB.
  */
 const HELD_BYTES_MAX = 32 * 1024;
 const NOTHING = Buffer.alloc(0);

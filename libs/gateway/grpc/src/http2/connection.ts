@@ -35,7 +35,7 @@ export interface RequestHandler<Request> {
   refusal(kind: 'malformed' | 'too-large', why: string): Buffer;
 }
 
-/** Each new stream returns this many idle frames to the budget. */
+/** Each new stream refunds this many tokens to the budget of idle frames. */
 const IDLE_FRAMES_PER_STREAM = 2;
 
 export class Http2Connection<Request = unknown> implements SenderHost {
@@ -59,7 +59,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
   #recent: Http2Stream | undefined;
   #lastId = 0;
   #working = 0;
-  /** Streams that were answered since the last reset. */
+  /** Streams that were answered since the last reset. Each refunds one token to the budget of resets. */
   #answered = 0;
   readonly #firstWindow: number;
   #receiveWindow: number;
@@ -343,9 +343,10 @@ export class Http2Connection<Request = unknown> implements SenderHost {
 
   #rstStream(id: number, start: number, end: number): void {
     if (end - start !== 4) throw frameSizeError('RST_STREAM');
-    // RFC 9113, section 5.1 requires a connection error here, but clients on gRPC's C core (Python,
-    // Ruby, PHP) reset a call whose deadline passes before its HEADERS are sent. The stream stays
-    // idle, because calls with lower ids may still be waiting in the client.
+    // The peer resets a stream that it never opened. RFC 9113, section 5.1 makes this a connection
+    // error. It is tolerated, because clients on gRPC's C core (Python, Ruby, PHP) do it when a
+    // deadline passes before HEADERS are sent. `#lastId` is not advanced, because the client may
+    // still open streams with lower ids.
     if (id > this.#lastId && (id & 1) === 1) return this.#chargeReset();
     const stream = this.#existing(id, 'RST_STREAM');
     if (stream === undefined) return this.#chargeIdleFrame();
@@ -440,6 +441,8 @@ export class Http2Connection<Request = unknown> implements SenderHost {
   #drop(stream: Http2Stream): void {
     this.#sender.forget(stream);
     this.#close(stream);
+    // `reset` returns true if the handler is still working. The stream then counts against
+    // `streamsMax` until it is answered.
     if (stream.receiver?.reset() !== true) this.workEnded(stream);
   }
 

@@ -69,6 +69,7 @@ export class FrameParser {
   }
 
   #deliver(bytes: Buffer, at: number, length: number): void {
+    // The mask (2^31-1) clears the reserved top bit of the stream id.
     const id =
       (((bytes[at + 5] as number) << 24) |
         ((bytes[at + 6] as number) << 16) |

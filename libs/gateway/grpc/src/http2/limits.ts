@@ -6,13 +6,12 @@ export interface Http2Limits {
   /** Decoded size of a request's fields, as RFC 9113 counts it. */
   readonly headerListBytesMax: number;
   /**
-   * Encoded size of a header block over all its frames. A larger block ends the connection. A block
-   * within this limit that exceeds `headerListBytesMax` ends only its call, and is not kept in
-   * memory.
+   * The limit on the encoded size of a header block, over all its frames. Exceeding it ends the
+   * connection, whereas exceeding `headerListBytesMax` fails only that call.
    */
   readonly headerBlockBytesMax: number;
   readonly continuationsMax: number;
-  /** The window of a stream once its receiver wants more than `FIRST_WINDOW_BYTES`. */
+  /** The receive window that a stream gets when its request outgrows `FIRST_WINDOW_BYTES`. */
   readonly streamWindowBytes: number;
   readonly connectionWindowBytes: number;
   /** Reading pauses while more bytes than this wait for the peer. */

@@ -2,9 +2,9 @@
  * Collects what a connection sends. Frames are appended to one buffer, which is written at the end
  * of the event-loop turn, however many responses it has.
  *
- * Buffers come from a pool. They are reused if the socket has sent them at once. Only a
- * `net.Socket` (or TLS over one) reveals this, by having nothing queued after `write`. Other
- * streams may retain the chunks written to them.
+ * Buffers come from a pool. A buffer may be reused only when the socket no longer refers to it. For
+ * a `net.Socket` (or TLS over one), that is so if nothing is queued after `write`. Other streams
+ * may retain their chunks, so they always get a copy.
  */
 import { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';

@@ -51,6 +51,7 @@ export const SettingId = {
 export const FRAME_HEAD_BYTES = 9;
 /** The default of SETTINGS_MAX_FRAME_SIZE. This side never uses more. */
 export const FRAME_BYTES_MAX = 16_384;
+/** The highest value that SETTINGS_MAX_FRAME_SIZE may have. */
 export const FRAME_BYTES_LIMIT = 0xff_ffff;
 export const WINDOW_DEFAULT = 65_535;
 export const WINDOW_MAX = 0x7fff_ffff;

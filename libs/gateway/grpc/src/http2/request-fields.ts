@@ -34,7 +34,10 @@ export function trimValues(fields: readonly HeaderField[]): readonly HeaderField
   );
 }
 
-/** Why not `String.trim`: it would also remove octets that belong to the text. */
+/**
+ * Trims only spaces and tabs. `String.trim` would also remove octets such as 0xA0, which may be
+ * part of a UTF-8 character.
+ */
 function trim(value: string): string {
   let start = 0;
   let end = value.length;
@@ -48,8 +51,8 @@ function isSpace(value: string, at: number): boolean {
 }
 
 /**
- * Spaces in pseudo-fields are kept and then refused: they come from the client library, not from
- * its user.
+ * Whether a value needs trimming. Pseudo-fields are never trimmed, so a padded one is refused: the
+ * tolerance is only for values that users write.
  */
 function isPadded({ name, value }: HeaderField): boolean {
   return !name.startsWith(':') && SPACE_AT_END.test(value);

@@ -41,8 +41,8 @@ export interface SenderHost {
 const COPY_BY_LOOP_MAX = 48;
 const BACKLOG_BYTES = 256 * 1024;
 /**
- * While the connection has a backlog, responses above this size are queued, so that their owners
- * can account for the memory.
+ * While the connection has a backlog, a response above this size goes to its stream's queue instead
+ * of the shared output buffer. The call can then see that it is unsent, and account for its memory.
  */
 const UNQUEUED_BYTES_MAX = 2 * 1024;
 

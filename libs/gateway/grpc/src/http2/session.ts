@@ -101,6 +101,7 @@ export class Http2Session {
       this.#sendFinalGoaway();
       return this.#end();
     }
+    // `WINDOW_MAX` (2^31-1) is also the highest stream id, so this GOAWAY refuses nothing.
     this.#goaway(WINDOW_MAX, ErrorCode.noError, '');
     this.#output.frame(FrameType.ping, 0, 0, DRAIN);
     this.#connection.drainStreams();

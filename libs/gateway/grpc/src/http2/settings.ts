@@ -12,8 +12,9 @@ import {
 const ENTRY_BYTES = 6;
 
 /**
- * The peer's settings that affect sending. Only the initial window does: frames never exceed the
- * smallest maximum, and header blocks use no dynamic table.
+ * The peer's settings. Only the initial window is stored. The others do not affect sending: our
+ * frames never exceed the 16 KiB that every peer must accept, and our header blocks use no dynamic
+ * table.
  */
 export class PeerSettings {
   initialWindow = WINDOW_DEFAULT;

@@ -75,7 +75,7 @@ export class Http2Stream {
   queue: SendQueue | undefined;
   /** Called once when the queue is sent or dropped. */
   onQueueEnd: (() => void) | undefined;
-  /** The receiver is notified once when at most this many bytes are queued. */
+  /** The receiver's `room` is called once when the queue shrinks to this many bytes. -1 disables the call. */
   roomBelow = -1;
   /** Sent when the queue is empty. */
   trailers: Uint8Array | undefined;

@@ -27,7 +27,7 @@ export class TokenBucket {
     return true;
   }
 
-  /** Returns tokens for useful work, up to the burst. */
+  /** Refunds `count` tokens as a reward for useful work. The bucket never holds more than `burst`. */
   giveBack(count: number): void {
     this.#tokens = Math.min(this.#burst, this.#tokens + count);
   }

@@ -1,10 +1,11 @@
 /**
- * Ensures one process per name, by asking whether another process answers to it. A running process
- * keeps its name; if two start concurrently, the one with the lower random number wins.
+ * Ensures that only one process uses a name, by sending a `hello` request to that name. If a
+ * running process answers, it keeps the name. If two start concurrently, the one with the lower
+ * random id (`process`) wins.
  *
- * This catches two nodes that were given the same id, which a directory lock cannot detect. The
- * check depends on a timely reply, so safety does not rely on it: voters are also identified by the
- * disk ids recorded when the cluster was founded.
+ * This catches two nodes that were given the same id, which a directory lock cannot detect. A late
+ * reply can defeat the check, so Raft's safety does not rely on it: voters are also identified by
+ * the disk ids recorded when the cluster was founded.
  */
 import {
   type Bus,
@@ -34,5 +35,6 @@ export async function claimName(
       'Give each member and each gateway a unique name, or stop the other process.',
     );
   }
+  // From now on, this process answers `hello` as running.
   self.run();
 }

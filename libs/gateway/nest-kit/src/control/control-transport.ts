@@ -30,7 +30,10 @@ export class ControlTransport extends Server implements CustomTransportStrategy 
     this.#server.close();
   }
 
-  /** The bus reports its own events. */
+  /**
+   * Nest requires this method for transport events. It does nothing, because the bus reports its
+   * own events.
+   */
   on(): void {}
 
   unwrap<T>(): T {

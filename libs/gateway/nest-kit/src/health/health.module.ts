@@ -28,6 +28,7 @@ export class HealthController {
 
   @Get('readyz')
   async ready(@Req() request: HttpRequest): Promise<Healthy> {
+    // A verbose request also runs the slower checks that query other processes.
     const inquires = hasQueryParameter(request, 'verbose');
     const awaitsCatchUp = hasQueryParameter(request, 'caught-up');
     return answer(await this.#health.answer({ kind: 'ready', inquires, awaitsCatchUp }), request);

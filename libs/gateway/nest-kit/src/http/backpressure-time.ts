@@ -35,8 +35,9 @@ export async function* excludingBackpressure<Part>(
 }
 
 /**
- * Extends a request that has reached Node's time limit, which Node reports only once. Calls
- * `expire` when the added time is over too, unless the body has arrived by then.
+ * Extends a request that has reached Node's time limit, by the time for which its handler paused
+ * reading. Node reports the timeout only once, so a timer takes over. It calls `expire` when the
+ * extension is over, unless the body has arrived by then.
  */
 export function extendTimeLimit(request: IncomingMessage, expire: () => void): void {
   const reachedMs = performance.now();

@@ -19,7 +19,7 @@ export interface BodyMemoryLimiterOptions {
 
 const SMALL_BYTES_MAX = 64 * 1024;
 const SMALL_SHARE = 1 / 4;
-/** Node reads up to this much of a request that waits. */
+/** Node buffers up to this much of a waiting request, so the number of waiting requests is limited too. */
 const READ_AHEAD_BYTES = 128 * 1024;
 const WAITING_MIN = 64;
 
@@ -79,7 +79,7 @@ export class BodyRoom {
   #bytesOf(request: IncomingMessage): number {
     const contentLength = request.headers['content-length'];
     if (contentLength === undefined && request.headers['transfer-encoding'] === undefined) return 0;
-    // No more is reserved, because a longer body is refused right after its headers.
+    // Reserve at most the size limit, because a body that is declared longer is refused unread.
     const largest = this.#options.largest(request);
     return Math.min(Number(contentLength ?? largest), largest);
   }

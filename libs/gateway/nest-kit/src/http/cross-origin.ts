@@ -94,13 +94,15 @@ export class CrossOrigin {
   /** Refuses WebSockets from disallowed origins. Browsers let any page open a WebSocket and read from it. */
   refusalOfSocket({ headers, url = '' }: IncomingMessage): Failure | undefined {
     const { origin, host, 'sec-fetch-site': site } = headers;
-    // Not every browser sends `Sec-Fetch-Site` with a WebSocket, but behind a proxy it is the only
-    // reliable header.
+    // Allow non-browser clients, which send no `Origin`, and same-origin pages. `Sec-Fetch-Site` is
+    // preferred, because a proxy may rewrite `Host`. Not every browser sends it with a WebSocket,
+    // so comparing `Origin` with `Host` is the fallback.
     if (origin === undefined || site === 'same-origin') return undefined;
     if (site === undefined && URL.parse(origin)?.host === host?.toLowerCase()) return undefined;
     return this.#allowedFor(origin, url) === undefined ? notAllowed() : undefined;
   }
 
+  /** Returns the value for `Access-Control-Allow-Origin`, or undefined if the origin is not allowed. */
   #allowedFor(origin: string | undefined, target: string): string | undefined {
     if (origin === undefined) return undefined;
     if (this.#named.has(origin)) return origin;

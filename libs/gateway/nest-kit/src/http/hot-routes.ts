@@ -58,7 +58,10 @@ export function serveHotRoutes(
 
 const PLAIN_MEDIA_TYPE = /^[a-z]+\/[a-z][a-z0-9.+-]*(; ?charset=[a-z0-9-]+)?$/i;
 
-/** Leaves a POST to the server if the server might refuse it because of its origin or Content-Type. */
+/**
+ * Hands a POST over to the `node:http` server if its origin or Content-Type might be refused. Only
+ * that server makes these checks.
+ */
 function withPostChecks(routes: HotRoutes): HotRoutes {
   return {
     ...routes,

@@ -130,7 +130,7 @@ export class HttpApp {
     return this.#app.get<T>(token, { strict: false });
   }
 
-  /** Serves these routes ahead of Nest and Fastify, on the same port. Call it before `listen`. */
+  /** Serves the hot (busiest) routes ahead of Nest and Fastify, on the same port. Call it before `listen`. */
   serveHot(routes: HotRoutes): void {
     assert(this.#edge === undefined, 'an application has one set of hot routes');
     this.#edge = serveHotRoutes(this.#server, routes, this.#log, this.#limits, this.#crossOrigin);
@@ -177,7 +177,8 @@ export class HttpApp {
   /** In place of `listen`: returns the function that serves a connection which was accepted elsewhere. */
   async acceptor(): Promise<(socket: Socket) => void> {
     await this.#app.getHttpAdapter().getInstance().ready();
-    // Why: Node enforces its time limits, and knows which connections are idle, only after this event.
+    // The server never listens itself, but Node starts enforcing timeouts and tracking idle
+    // connections only on this event.
     this.#server.emit('listening');
     return (socket) => void this.#server.emit('connection', socket);
   }
@@ -229,7 +230,8 @@ function fastifyAdapter(
       // Checked less often, because Node's timer runs even without connections, and would wake an
       // idle process every second.
       connectionsCheckingInterval: 5 * limits.timeoutCheckMs,
-      // Why: Node answers a missing Host without a body; `configure` checks it.
+      // Node would refuse a missing Host header without a problem document, so `configure` makes
+      // this check instead.
       requireHostHeader: false,
       shouldUpgradeCallback: (request) => sockets.shouldUpgrade(request),
       ...(!crossOrigin.isOff && { ServerResponse: responseClass(crossOrigin) }),
@@ -262,6 +264,7 @@ function configure(
     done(null, body),
   );
   fastify.addHook('onRoute', (route) => routes.add(route.method, route.url));
+  // Makes pipelined reads and writes on one connection wait for each other.
   const turns = new Turns();
   fastify.addHook('onRequest', (request, reply) => turns.take(request.raw, reply.raw));
   fastify.addHook('onRequest', (request, _reply, done) => {

@@ -3,7 +3,8 @@ import type { ServerResponse } from 'node:http';
 
 /** Calls back once when the response is sent or its connection is lost. Returns a function that cancels this. */
 export function onClosed(response: ServerResponse, callback: () => void): () => void {
-  // Listen on the socket too: a pipelined response gets no event when its connection closes.
+  // A pipelined response that still waits behind another has no socket yet, and gets no event when
+  // the connection closes. For such a response, listen on the request's socket too.
   const { socket } = response.req;
   const cancel = (): void => {
     response.off('close', closed);

@@ -44,8 +44,8 @@ export class ProblemFilter implements ExceptionFilter {
       });
     }
     reply.hijack();
-    // Node reads and drops what is left of the body: closing instead would reset the connection
-    // before a client that is still sending could read the answer.
+    // The connection stays open, and Node discards the rest of the request body. Closing would
+    // reset it, so a client that is still sending could not read the answer.
     writeProblem(raw, found.failure, request.id, found.headers);
   }
 

@@ -20,7 +20,10 @@ export class WebSocketRoutes {
     this.#crossOrigin = crossOrigin;
   }
 
-  /** `target` has no query, because a parameter would be silently ignored. */
+  /**
+   * Registers a path, which must match a request's URL exactly. A request with a query string is
+   * thus not upgraded, instead of having its parameters silently ignored.
+   */
   add(target: string, take: UpgradeHandler): void {
     this.#routes.set(target, take);
   }

@@ -1,8 +1,8 @@
 /**
  * This gateway's copy of the access rules. The gateway does not watch them for changes. Instead,
  * responses from the store carry the revision of the rules, and a response with a newer revision is
- * held back until those rules are loaded (`AccessView`). So the rules are enforced even before the
- * gateway has loaded them.
+ * held back until those rules are loaded (`AccessView`). So no response is released under outdated
+ * rules.
  */
 import {
   type AccessView,
@@ -25,7 +25,10 @@ const EVENTUAL = { consistency: { kind: 'eventual' }, minRevision: undefined } a
 const EVENTUAL_READ_MS = 1_000;
 const READ_MS = 2_000;
 const PAUSE_MS = 100;
-/** Any key will do: every answer carries the revision of the rules. */
+/**
+ * A dummy read. Its key is irrelevant: any answer carries the revision of the rules, and so
+ * triggers a reload if this copy is stale.
+ */
 const PROBE: GetRequest = {
   namespace: DEFAULT_NAMESPACE,
   key: Buffer.from('rules'),
@@ -62,7 +65,10 @@ export class Access implements AccessView {
     return this.#rules.revision;
   }
 
-  /** Sets the client through which the rules are read. This object is that client's `AccessView`. */
+  /**
+   * Sets the client through which the rules are read. It cannot be a constructor parameter, because
+   * the client is built with this object as its `AccessView`.
+   */
   attachClient(client: RulesClient): void {
     this.#client = client;
     if (this.#initial !== undefined)
@@ -79,6 +85,7 @@ export class Access implements AccessView {
     this.#stopped = true;
   }
 
+  /** Resolves once rules of at least this revision are loaded, or after `stop`. */
   reach(revision: number): Promise<void> {
     this.#wantedRevision = Math.max(this.#wantedRevision, revision);
     if (this.revision >= revision) return Promise.resolve();
@@ -121,8 +128,9 @@ export class Access implements AccessView {
   }
 
   /**
-   * Writes the initial rules to the store. If the store already has rules, the configured ones are
-   * ignored.
+   * Writes the initial rules to the store. If the store already has rules, the write is rejected
+   * and the stored ones are loaded. The outcome has the revision to load: in `access` on success,
+   * and in `actualVersion` on rejection.
    */
   async #storeInitial(client: RulesClient, document: Uint8Array): Promise<void> {
     const command = {

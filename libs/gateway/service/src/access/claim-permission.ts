@@ -92,6 +92,7 @@ export function expand(
     [[]],
   );
   return combinations.map((chosen) => {
+    // `String.raw` interleaves the literals with the chosen values.
     const key = String.raw({ raw: literals }, ...claims.map((name) => chosen[names.indexOf(name)]));
     const keys = unpooled((isPrefix ? keysWithPrefix : onlyKey)(Buffer.from(key)));
     return { text: `${head}${key}${isPrefix ? '*' : ''}`, service: 'kvstore', verbs, keys };

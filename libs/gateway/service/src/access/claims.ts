@@ -1,5 +1,6 @@
 /**
- * The claims of a login, and which of their values may be used in a key.
+ * The claims of a login, and which of their values may be used in a key. A separator is a character
+ * that follows a claim in a permission, such as the last `/` in `users/${sub}/`.
  *
  * Invariants
  *   1. Logins of different sources never have the same `sub`.
@@ -11,8 +12,8 @@ import { foldUsername, isUsername, USERNAME_FORM } from '@kvstore/std';
 export const NO_CLAIMS: Claims = () => ({ value: undefined });
 
 /**
- * The delimiter is `~` because a colon often separates the parts of a key, and a value must not
- * contain a separator.
+ * Matches the prefix of the `sub` claim of a login without a JWT. It ends with `~` instead of a
+ * colon, because a colon is often a separator.
  */
 const OTHER_SOURCE = /^(certificate|ldap|password)~/;
 

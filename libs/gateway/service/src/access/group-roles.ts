@@ -1,8 +1,9 @@
 /**
  * Maps LDAP or JWT groups to roles, for people who have no user account in the store.
  *
- * Such a mapped user is not persisted. Its principal is `ldap:NAME` or `jwt:NAME`, so it shares no
- * leases with a person of that name from the other source, and cannot be `token` or `anonymous`.
+ * Such a mapped user is not added to the access rules. Its principal is `ldap:NAME` or `jwt:NAME`,
+ * so it shares no leases with a person of that name from the other source, and cannot be `token` or
+ * `anonymous`.
  */
 import type { Config } from '@kvstore/config';
 import { StartError } from '@kvstore/lifecycle';
@@ -31,8 +32,8 @@ export interface MappedUser extends Pick<User, 'username'>, UserLimits {
   /** The name in the directory or the JWT. `username` is the principal. */
   readonly sourceName: string;
   /**
-   * The roles that apply in all namespaces. Version 0.3.0 reads only these roles from the stored
-   * owner of a sink.
+   * The roles that apply in all namespaces. A mapped user is stored as the owner of its sinks, and
+   * release 0.3.0 reads only this field, not `bindings`.
    */
   readonly roles: readonly string[];
   /** The roles that apply in some namespaces. */

@@ -120,7 +120,10 @@ export class GuardedClient implements KvClient {
     this.#caller = caller;
   }
 
-  /** Changes when credentials are verified late (`Caller.verify`). */
+  /**
+   * The principal may change. While the store seems to have no users, credentials go unchecked and
+   * the caller is anonymous. They are verified late (`Caller.verify`) if users turn out to exist.
+   */
   get principal(): string {
     return this.#caller.principal;
   }
@@ -207,7 +210,8 @@ export class GuardedClient implements KvClient {
       const retried = this.#gate.retry?.(command, result, endMs, revision);
       if (retried !== undefined) result = await retried;
       if (result.kind === 'decided' && result.outcome.kind === 'access-set') {
-        // Answer only when the new rules are in force at this gateway too.
+        // This write changed the rules, and `outcome.access` is their new revision. Answer only
+        // when they are in force at this gateway too.
         await this.#access.reachOnAllThreads(result.outcome.access);
       }
       if (!hadOutdatedRules(result))
@@ -218,7 +222,11 @@ export class GuardedClient implements KvClient {
     return failure('UNAVAILABLE', detail, { retryAfterMs: RETRY_AFTER_MS });
   }
 
-  /** Returns undefined if the write can be sent at once. */
+  /**
+   * Checks the user's right to the leases in a write. An isolated user (a guest, or one confined by
+   * claim-based permissions) may use no lease of another user. Returns undefined if the write can
+   * be sent at once.
+   */
   #checkLeases(
     user: KnownUser,
     request: WriteRequest,
@@ -268,7 +276,10 @@ export class GuardedClient implements KvClient {
     return leaseRefusal ?? { ...answer, result: this.#visible(query, answer.result) };
   }
 
-  /** The watch ends as soon as the caller loses its permission. */
+  /**
+   * Opens a watch, which ends as soon as the caller loses its permission. If the cached rules deny
+   * the watch, they are refreshed first, because the permission may have just been granted.
+   */
   watch(request: WatchRequest, sink: WatchSink): Watch {
     if (this.#refusal(needsOfWatch, request)?.code !== 'PERMISSION_DENIED')
       return this.#watch(request, sink);
@@ -357,8 +368,8 @@ export class GuardedClient implements KvClient {
   }
 
   /**
-   * Does not confirm the rules: before the cluster is founded there are none to read, and
-   * afterwards `init` changes nothing.
+   * Unlike other changes, `init` does not confirm the rules with a leader. Before the cluster is
+   * founded there are no rules to read, and afterwards `init` changes nothing.
    */
   async init(timeoutMs: number): Promise<InitResult> {
     return this.#report(needsOfInit, undefined, () => this.#client.init(timeoutMs));
@@ -448,8 +459,8 @@ export class GuardedClient implements KvClient {
   }
 
   /**
-   * Confirms the rules, then authorizes. Used for requests that reach no storage, and so get no
-   * answer that would reveal newer rules.
+   * Authorizes by the latest rules. Normally a storage's answer reveals that the cached rules are
+   * outdated. Some requests reach no storage, so this method checks for newer rules explicitly.
    */
   async #authorizeByCurrentRules<Subject>(
     needsOf: NeedsOf<Subject>,
@@ -483,7 +494,10 @@ export class GuardedClient implements KvClient {
     return request.principal === principal ? request : { ...request, principal };
   }
 
-  /** Undefined if the caller is unrestricted. */
+  /**
+   * The caller's user under the cached rules, a failure if its login is not valid, or undefined if
+   * the caller is unrestricted.
+   */
   get #user(): KnownUser | Failure | undefined {
     const { isOwner, revoked, isKnown, mapped } = this.#caller;
     if (revoked !== undefined) return revoked;

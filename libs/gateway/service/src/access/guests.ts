@@ -57,7 +57,11 @@ function missingOptionError(option: string): StartError {
   );
 }
 
-/** Refuses a key that two guests could choose by chance. An empty string means that no key was sent. */
+/**
+ * Refuses an idempotency key that is so short that two guests could choose it by chance. A lifetime
+ * parameter at its end does not count towards the length. An empty string means that no key was
+ * sent.
+ */
 export function refusalOfGuestKey(key: string): Failure | undefined {
   const length = key.length - idempotencyLife(key).parameter.length;
   if (key === '' || length >= IDEMPOTENCY_KEY_LENGTH_MIN) return undefined;
@@ -74,8 +78,8 @@ export function refusalOfGuestKey(key: string): Failure | undefined {
 export function withGuestKey(request: WriteRequest): WriteRequest {
   if (request.idempotencyKey === undefined) return request;
   const { idempotencyKey: key } = request;
-  // Use the state machine's digest, which leaves out what differs in a retry, such as the id of an
-  // upload.
+  // Encoding and decoding the command yields the state machine's digest of it. That digest is the
+  // same for a retry, because it leaves out parts such as the id of an upload.
   const writer = new ByteWriter(commandBytesMax(request));
   encodeCommand(writer, request);
   const command = decodeCommand(writer.finish());

@@ -63,6 +63,10 @@ export class RoleTable {
     return valuesOf(claims('sub'), this.#separators).usable[0];
   }
 
+  /**
+   * A mapped user is not stored in the rules: it gets its roles from its groups, or as a guest. A
+   * binding is a set of roles with the namespaces in which they apply.
+   */
   resolve(user: User | MappedUser, claims: Claims): KnownUser {
     const isMapped = 'sourceName' in user;
     const isGuest = user.auth_method === 'none';

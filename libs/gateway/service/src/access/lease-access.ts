@@ -8,7 +8,8 @@
  *   - A lease without an owner may be kept alive by every writer of its namespace, and revoked by a
  *     user who may write all of its keys.
  *
- * A key that is attached after the check is deleted, too: its writer has chosen this lease.
+ * A revocation also deletes keys that were attached after the check. This race is accepted, because
+ * their writers chose this lease.
  */
 import { type KvClient, LINEARIZABLE } from '@kvstore/cluster-client';
 import { type Failure, failure, isFailure } from '@kvstore/contract';
@@ -45,6 +46,7 @@ export async function refusalOfLeaseChange(
     const owner = found && ownerOf(found);
     const hasOwner = owner !== undefined;
     if (hasOwner && (owner === user.username || isAdministrator)) return undefined;
+    // `some` asks whether the user may write at least one key of the namespace.
     if (!mayWrite('some')) return permissionDenied(user, { ...write, keys: 'some' });
     // Allow the request if the lease is gone: it may be a retried revocation, which the store
     // answers by its idempotency key.

@@ -2,10 +2,11 @@
  * The rate limits of users and namespaces at this gateway. After an idle period, a burst of one
  * second's allowance is admitted.
  *
- * Invariant: only the first step of a request is refused. If a later step were refused, a retry
- * would fail at the same step.
- * Invariant: the meters of idle users are dropped, so the number of meters tracks the number of
- * active users.
+ * A request may make several cluster calls, such as for the chunks of an upload. Only the first can
+ * be refused. If a later one (`isFollowUp`) were refused, a retry would fail at the same point.
+ *
+ * A meter tracks the usage of one user or namespace. The meters of idle users are dropped, so their
+ * number tracks the number of active users.
  */
 import type { RequestStep } from '@kvstore/cluster-client';
 import { failure, type Failure } from '@kvstore/contract';
@@ -86,7 +87,10 @@ export class Limits {
     if (watches !== undefined) this.#meterOf(username).removeWatch();
   }
 
-  /** Sweeps whenever the number of meters has doubled, which takes constant time on average. */
+  /**
+   * Returns the user's meter. Idle meters are dropped whenever the number of meters has doubled,
+   * which takes constant time on average.
+   */
   #meterOf(username: string): Meter {
     const meters = this.#userMeters;
     if (meters.size >= this.#sweepSize) {

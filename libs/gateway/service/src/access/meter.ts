@@ -21,8 +21,9 @@ export const METER_CELLS = 6;
 const WATCHES = 0;
 const PAID_OFF_AT_MS = 1;
 /**
- * The cell offset of each debt, which is usage not yet paid off. The following cell holds the time
- * of its last change. A debt is a count, not a duration, because the limit may change.
+ * The cell offset of each rate's debt. Usage adds to the debt, which drains at the allowed rate, as
+ * in a leaky bucket. The following cell holds the time of its last change. A debt is stored in
+ * requests or bytes, not as a duration, because the limit may change.
  */
 const DEBTS = { requests_per_second: 2, bytes_per_second: 4 } as const;
 const SECOND_MS = 1_000;
@@ -42,7 +43,8 @@ export class CellMeter implements Meter {
     const debt = DEBTS[rate];
     const paid = ((nowMs - this.#get(debt + 1)) * perSecond) / SECOND_MS;
     const owed = Math.max(this.#get(debt) - paid, 0);
-    // More than a second's allowance is admitted only if nothing is owed.
+    // The debt plus `count` must fit one second's allowance. A `count` that alone exceeds the
+    // allowance is admitted if nothing is owed.
     const excess = owed - Math.max(perSecond - count, 0);
     if (excess > 0 && !isAdmitted) return Math.ceil((excess / perSecond) * SECOND_MS);
     this.#set(debt, owed + count);

@@ -158,7 +158,8 @@ export function needsOfQuery(query: Query, kinds: DefinitionKinds): readonly Nee
     // The prefix of the index is known only from the answer: see `needsOfIndex`.
     case 'index':
       return needsOfIndexedKeys(query, 'some');
-    // Only the watch hub sends these queries. Each live query is authorized by `needsOfWatch`.
+    // Only the gateway itself sends these queries, to feed watches on an index. Each such watch is
+    // authorized by `needsOfWatch`.
     case 'index-changes':
     case 'index-terms':
       return needsOfChanges(undefined, ALL_KEYS);
@@ -218,8 +219,8 @@ function needsOfRange({ namespace, prefix, from, to: end, give }: RangeQuery): r
 }
 
 /**
- * Any answer of an index, even a refusal, needs access to all keys that the index covers within the
- * prefix of the query.
+ * The permissions to see the answer of an index query, even if that answer is a refusal. The caller
+ * needs access to every key that has both the index's prefix and the query's prefix.
  */
 export function needsOfIndex(query: IndexQuery, { spec }: IndexResult): readonly Need[] {
   if (spec === undefined) return NO_PERMISSIONS;

@@ -68,8 +68,8 @@ export class OwnLeases {
     const answer = await this.#client.query(query, LINEARIZABLE, timeoutMs);
     if (isFailure(answer)) return answer;
     const { lease: found } = answer.result;
-    // A put passes if its lease does not exist, because it may be a retry, which the store answers
-    // by its idempotency key.
+    // A write that names a missing lease is passed on, unless it revokes or renews that lease. It
+    // may be the retry of a successful put, which the store answers by its idempotency key.
     const passes = found === undefined ? !isLeaseChange(request) : found.owner === username;
     return passes ? undefined : leaseNotFound(answer.revision);
   }

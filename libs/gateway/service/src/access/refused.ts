@@ -24,8 +24,8 @@ export function permissionDenied(user: KnownUser, need: Need): Failure {
     return failure('PERMISSION_DENIED', `${username} lacks ${permission}: ${rolesText}.`);
   }
   const { namespace, index } = need;
-  // Hide the range if the index covers none of the user's keys, because the range would reveal the
-  // index's prefix.
+  // If the user has no access to any key of the index, its range is left out of the message, so as
+  // not to reveal the index's prefix. `some` stands for no particular range.
   const keys = isForeignIndex(user, need) ? 'some' : need.keys;
   const keysClause = keysText(keys, index);
   const where = namespace === undefined ? 'all namespaces' : `the namespace ${namespace}`;

@@ -35,7 +35,11 @@ export class RestoreAccess {
     return this.#parts.access.rules.hasUsers;
   }
 
-  /** Returns the state of the ticket's restore. A ticket gives access to nothing else. */
+  /**
+   * Returns the state of the restore that a ticket was issued for. A caller without credentials
+   * gets a ticket when it starts a restore, because the restored users may lock it out. A ticket
+   * gives access to nothing else.
+   */
   async stateOf(ticket: string, timeoutMs: number): Promise<RestoreState | Failure> {
     const state = await restoreOfTicket(this.#parts.client, ticket, timeoutMs);
     return isFailure(state) ? state : this.withLockoutWarning(state);

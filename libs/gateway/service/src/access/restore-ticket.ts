@@ -26,6 +26,7 @@ export async function restoreOfTicket(
   const report = await client.backups({ kind: 'restore-state' }, timeoutMs);
   if (isFailure(report)) return report;
   const { restore } = report;
+  // `changedKey` is removed, because a ticket gives no right to see the names of keys.
   return restore?.ticketHash === hashOf(ticket) ? { ...restore, changedKey: undefined } : INVALID;
 }
 

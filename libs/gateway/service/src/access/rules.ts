@@ -71,8 +71,8 @@ export class Rules {
   }
 
   /**
-   * Whether a stored user has this name, compared after `foldUsername`. A stored user takes
-   * precedence over group mappings.
+   * Whether a stored user has this name, ignoring differences such as case (`foldUsername`). A
+   * stored user takes precedence over group mappings.
    */
   hasNameLike(name: string): boolean {
     this.#foldedNames ??= new Set(Array.from(this.#users.keys(), foldUsername));
@@ -123,6 +123,10 @@ function permits(permission: Permission | string, service: Service, verb: Verb):
   return permission.verbs.includes(verb);
 }
 
+/**
+ * Whether the user has a needed permission. With `keys: 'some'`, a grant for any key of the
+ * namespace suffices.
+ */
 export function allows(user: KnownUser, need: Need): boolean {
   if (need.service !== 'kvstore') {
     return user.grants.some((grant) => permits(grant, need.service, need.verb));

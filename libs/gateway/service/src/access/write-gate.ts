@@ -9,8 +9,9 @@ import type { WriteRequest } from '@kvstore/state-machine';
 export interface WriteGate {
   write(request: WriteRequest, timeoutMs: number, allowedBy: number): Promise<WriteResult>;
   /**
-   * Called with each result of `write`. Returns undefined if that result is final, so that most
-   * writes allocate no extra promise. `endMs` is the deadline on the `performance.now()` clock.
+   * Lets the gate resend a write, for example after validating it against newer schemas. Called
+   * with each result of `write`. Returns undefined if that result is final, so that most writes
+   * allocate no extra promise. `endMs` is the deadline on the `performance.now()` clock.
    */
   retry?(
     request: WriteRequest,

@@ -50,7 +50,10 @@ const WRITES_MIN = 100;
 const REVISION_BYTES = 150;
 /** History is large if it reaches both this multiple of the live data and this fraction of the disk. */
 const HISTORY_LARGE = { ofLive: 3, ofDisk: 0.1 };
-/** The "last minute" window covers 55 to 60 seconds, so a fully busy thread may show only 92 %. */
+/**
+ * The CPU use from which a thread counts as saturated. The "last minute" window covers only 55 to
+ * 60 seconds, so even a fully busy thread may show just 92 %.
+ */
 const SATURATED_PERCENT = 80;
 const HOT_READS_PER_SECOND = 500;
 /** A key is worth caching if it is read at least this many times per write. */
@@ -108,8 +111,9 @@ function otherStore({ consensus }: NodeStatus): Advice | undefined {
 }
 
 /**
- * Finds nodes that could bootstrap a second store after losing their data. If all members are
- * founders there is no such risk, because the first store is then lost too.
+ * Finds nodes that could bootstrap a second store. Founders are the nodes that create a store when
+ * they all start without data. If the cluster has other members too, the first store survives on
+ * those, and there are then two.
  */
 function secondStore({ nodes }: Observed): readonly Advice[] {
   return nodes.flatMap(({ node, consensus }) => {
@@ -243,8 +247,9 @@ function largeHistory({ nodes }: Observed): readonly Advice[] {
     if (bytes < HISTORY_LARGE.ofDisk * disk.limit) continue;
     const kept = revision - history.oldest;
     const wanted = Math.ceil(kept / 4);
-    // Lowering the retention does not free history that a sink still needs, or the history of the
-    // last two minutes.
+    // Skip the advice where a lower retention would free nothing. History far beyond the configured
+    // retention is taken to be held by a sink. The last two minutes are always kept, and `writes`
+    // counts one minute.
     const isHeld = history.revisions !== 0 && kept > 1.5 * history.revisions;
     const isWithinTwoMinutes = wanted <= 2 * writes;
     if (isHeld || isWithinTwoMinutes) continue;

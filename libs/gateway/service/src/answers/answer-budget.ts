@@ -7,8 +7,8 @@
  * answer at a time has priority, and may use the rest. The answer that has waited longest gets
  * priority next.
  *
- * Each gateway thread of a node has an equal part of that shared third, and the priority passes
- * between them.
+ * Each gateway thread of a node has an equal part of that shared third. The threads publish their
+ * usage and pass the priority on through an `AnswerLedger` in shared memory.
  *
  * Invariants
  *   1. No grant raises `heldBytes`, summed over the threads, above the size of the budget.
@@ -49,7 +49,10 @@ const MIB = 1024 ** 2;
 const BYTES_DEFAULT = 1024 * MIB;
 /** The size limit of a small answer. The buffer of an idle socket accepts this much immediately. */
 const SMALL_BYTES_MAX = 64 * 1024;
-/** An answer of this size takes no more memory than a waiting request. */
+/**
+ * An answer up to this size counts as small even on a backed-up connection, because making its
+ * request wait would save no memory.
+ */
 const TINY_BYTES_MAX = 2 * 1024;
 const WAITERS_MAX = 16_384;
 /**
@@ -186,7 +189,10 @@ export class AnswerBudget {
     return sharedBytes <= sharedBytesMax / 2 || !isBackedUp(account);
   }
 
-  /** A pipelined answer gets no priority, because it cannot be sent before those ahead of it. */
+  /**
+   * Gives the answer priority if that is free, and returns whether it has priority. An answer on a
+   * backed-up connection gets none, because it cannot be sent before those ahead of it.
+   */
   #claimPriority(account: Account): boolean {
     if (this.#priority === undefined && !isBackedUp(account)) {
       if (this.#ledger?.claimPriority() === false) this.#scheduleSweep();
@@ -230,8 +236,8 @@ export class AnswerBudget {
     }
     this.#wake();
     this.#ledger?.setWaiting(this.#waiters.size);
-    // A refused priority claim schedules a sweep. If none is due, no answer on this thread still
-    // wants priority.
+    // Threads queue for priority. If `#wake` had asked for it in vain, that would have scheduled a
+    // sweep. So without a scheduled sweep, this thread no longer needs its place in the queue.
     if (!this.#isSweepScheduled) this.#ledger?.leaveQueue();
     if (this.#waiters.size > 0) this.#scheduleSweep();
   }

@@ -1,7 +1,8 @@
 /**
  * The part of an `AnswerBudget` that the gateway threads of a node share: how much memory each
- * thread holds, and which thread has the answer with priority. Loaded only if there are several
- * threads.
+ * thread holds, and which thread has the answer with priority. The budget limits the memory of
+ * responses. One response at a time has priority and may exceed its thread's share, so that growing
+ * responses cannot deadlock. This module is loaded only if there are several threads.
  *
  * Invariants
  *   1. At most one thread has the priority.
@@ -56,7 +57,10 @@ export class AnswerLedger {
     Atomics.store(this.#waiting, this.#index, BigInt(count));
   }
 
-  /** After a refusal this thread is queued. It must ask again, or call `leaveQueue`. */
+  /**
+   * Returns true if this thread has got the priority. Otherwise the thread is queued, and must ask
+   * again or call `leaveQueue`.
+   */
   claimPriority(): boolean {
     const ticket =
       Atomics.load(this.#tickets, this.#index) || Atomics.add(this.#lastTicket, 0, 1n) + 1n;

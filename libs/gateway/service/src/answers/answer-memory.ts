@@ -16,7 +16,10 @@ export class AnswerMemory {
   readonly budget: AnswerBudget;
   readonly #account: Account;
 
-  /** Without a recipient, small amounts are counted too. */
+  /**
+   * `recipient` is the client that the answer is for. Small answers to a client are exempt from the
+   * budget. Without a recipient, every byte counts.
+   */
   constructor(budget: AnswerBudget, recipient?: Recipient) {
     this.budget = budget;
     this.#account = { recipient, bytes: 0, isCounted: false, isClosed: false };
@@ -95,7 +98,10 @@ export class AnswerMemory {
     this.add(-bytes);
   }
 
-  /** Declares that the answer has stopped growing, so that another one can get priority. */
+  /**
+   * Declares that the answer has stopped growing. Only one answer at a time may grow beyond the
+   * shared part of the budget, and this call passes that priority on.
+   */
   settle(): void {
     this.budget.yieldPriority(this.#account);
   }

@@ -21,8 +21,9 @@ export function withCountedReply<Name extends HandlerName>(handler: Handler<Name
 }
 
 /**
- * Reserves memory for an entry that was just read, or waits for memory and reads it again. Return
- * the result without `await`: a suspended function would keep `found` alive.
+ * Reserves memory for an entry that was just read, or waits for memory and reads it again. Callers
+ * must return the result without `await`, because a suspended caller would keep `found` in memory
+ * during the wait.
  */
 export function reserveOrReread(
   found: Found,

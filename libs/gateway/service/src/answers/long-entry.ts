@@ -1,4 +1,7 @@
-/** Writes an entry with a long or inlined value as JSON, for the answers that are encoded with a shared `JsonWriter`. */
+/**
+ * Writes an entry as JSON in pieces, through a shared `JsonWriter`. Used if the value is long, or
+ * is embedded as JSON instead of as a string.
+ */
 import {
   type Draft,
   type Entry,

@@ -148,7 +148,10 @@ class AuditedRequest {
     this.#address = clientAddressOf(sender);
   }
 
-  /** An administrative change may run only after `recordBeforeRun` has succeeded. */
+  /**
+   * Whether the request is an audited administrative change. Such a change may run only after
+   * `recordBeforeRun` has succeeded.
+   */
   get isChange(): boolean {
     return this.#operation.isChange;
   }
@@ -175,6 +178,8 @@ class AuditedRequest {
   }
 
   end(error: Failure | undefined): void {
+    // A batch can succeed although some of its keys were denied. It then counts as an authorization
+    // failure, with those keys listed first.
     const denied = this.#output && deniedKeysOf(this.#output);
     const refusal = this.#refusalEventOf(denied === undefined ? error?.code : 'PERMISSION_DENIED');
     const event = refusal ?? this.#operation.event;

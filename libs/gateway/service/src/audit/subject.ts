@@ -84,7 +84,10 @@ function oneKey({ namespace, key }: { namespace: string; key: Uint8Array }): Sub
   return { namespace, keys: [decodeKey(key)] };
 }
 
-/** The subject of an administrative operation. */
+/**
+ * The subject of an administrative operation: all its numbers and booleans, but only the text
+ * fields that are explicitly listed.
+ */
 export function parametersOf(input: object, kinds: DefinitionKinds): Subject {
   const fields = Object.entries(input).filter(([field, value]) =>
     ADMINISTRATIVE_TEXTS.has(field) ||

@@ -39,7 +39,10 @@ export function certificateOf(username: string): string {
   return CERTIFICATE + username;
 }
 
-/** The credentials of a user who has logged in earlier, with the password of `Caller.passwordId`. */
+/**
+ * The credentials of a user who has logged in earlier. `passwordId` identifies the password used
+ * then, so they become invalid when it changes.
+ */
 export function earlierLoginOf(username: string, passwordId: string): string {
   return `${LOGIN}${passwordId} ${username}`;
 }
@@ -50,9 +53,9 @@ export function ldapLoginOf(session: LdapSession): string {
 }
 
 /**
- * Appends the client's address to a password, so that its cached check is valid for that address
- * only. Otherwise the cache entry of a logged-in user would confirm a correct password guess, no
- * matter how many wrong guesses preceded it.
+ * Appends the client's address to Basic credentials, so that a cached login is valid for that
+ * address only. Cache hits bypass the limit on wrong passwords. Without the address, an attacker
+ * could guess without limit, and a correct guess would hit the real user's cache entry.
  */
 export function withSenderAddress(address: string | undefined, authorization: string): string {
   return BASIC.test(authorization)

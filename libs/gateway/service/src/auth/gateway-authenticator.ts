@@ -72,8 +72,12 @@ export class GatewayAuthenticator implements Authenticator {
     if (tokenResult?.kind === 'caller') return tokenResult;
     if (hasUsers || this.#assignsRoles) return this.#identities.admit(credentials);
     if (credentials === undefined) return tokenResult ?? ANONYMOUS;
-    // The store may have users that this gateway does not know yet.
+    // The credentials are not a valid token. They may belong to a user that this gateway has not
+    // loaded yet, so if that could not be checked, report the outage instead of the token's
+    // refusal.
     if (tokenResult !== undefined) return this.#verificationFailure(credentials) ?? tokenResult;
+    // The store appears to be open, so the caller is anonymous. If users turn out to exist,
+    // `verify` checks the credentials then.
     const verify = async (): Promise<Caller | Failure> => {
       await this.#identities.verify(credentials);
       return this.#identities.admit(credentials);

@@ -157,10 +157,14 @@ export class Identities {
     this.#groupRoles = groupRoles;
     this.#onRevoked = onRevoked;
     access.onChange(() => this.#rulesChanged());
+    // Fires when the identity provider's signing keys change.
     verifiers.onOtherKeys?.(() => void this.#recheckTokens().catch(crash));
   }
 
-  /** Returns undefined if `admit` has a fresh answer already. */
+  /**
+   * Checks the credentials, and caches the result for `admit`. Returns undefined if a fresh result
+   * is already cached.
+   */
   verify(credentials: string): Promise<void> | undefined {
     const entry = this.#refusals.get(credentials) ?? this.#entries.get(credentials);
     if (entry !== undefined && Date.now() < entry.freshUntilMs) return undefined;
@@ -221,7 +225,8 @@ export class Identities {
 
   #cacheRefusal(credentials: string, refusal: Failure): void {
     const freshUntilMs = Date.now() + REFUSAL_MS;
-    // Any other code means that the check was not possible. Open watches then continue.
+    // Only UNAUTHENTICATED revokes a cached login. Any other code means that the check was not
+    // possible, so the caller's open watches continue.
     if (refusal.code === 'UNAUTHENTICATED' && this.#entries.has(credentials)) {
       this.#revokeAndNotify(credentials, refusal);
     }
@@ -356,6 +361,10 @@ export class Identities {
     return isAccepted && user !== undefined ? { user } : WRONG_PASSWORD;
   }
 
+  /**
+   * Only the gateway that opened an LDAP session has its password, and can ask the directory. Other
+   * gateways rely on that gateway's recent confirmation.
+   */
   async #checkLdapSession(session: LdapSession): Promise<Authenticated | Failure> {
     const { username, groups } = session;
     const { ldapSessions } = this.#verifiers;

@@ -3,8 +3,9 @@
  *
  * Querying the directory requires the password. So the gateway that accepted the login (the issuer)
  * keeps the password in memory and rechecks it every minute. Gateways cannot call each other, so
- * they signal through leases without keys, which do not advance the revision: the issuer confirms
- * each minute, and other gateways report that the token is still in use.
+ * they signal by creating leases with ids that both sides can compute. These leases have no keys,
+ * and do not advance the revision. The issuer creates a confirmation lease after each successful
+ * check. Other gateways renew a usage lease while the token is in use.
  *
  * Invariants
  *   1. The password is sent to the directory and nowhere else.

@@ -19,6 +19,7 @@ interface Parts {
   /** Required for LDAP sessions. */
   readonly client?: KvClient;
   readonly thread?: GatewayThread | undefined;
+  /** How often credential files are checked for changes. */
   readonly lookMs?: number;
 }
 

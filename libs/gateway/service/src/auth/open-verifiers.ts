@@ -18,6 +18,7 @@ interface Parts {
   readonly shutdown: Shutdown;
   /** Required for LDAP sessions. */
   readonly client?: KvClient;
+  /** How often the JWT key file is checked for changes. */
   readonly lookMs?: number;
 }
 
@@ -80,6 +81,9 @@ async function openLdapSessions(
   shutdown: Shutdown,
 ): Promise<Verifiers['ldapSessions']> {
   const { LdapSessions } = await import('./ldap-sessions.ts');
+  // The callback checks a session's password again, and returns the user's groups. `isMapped` means
+  // that the user's roles come from group mappings. `true` tells the directory client that the
+  // password was accepted before.
   const sessions = new LdapSessions(client, async ({ username, password, isMapped }) => {
     if (isMapped) return directory.groupsOf(username, password, true);
     const answer = await directory.check(username, password, true);

@@ -60,6 +60,7 @@ export class TokenAuthenticator implements Authenticator {
     for (const listener of this.#listeners) listener();
   }
 
+  /** Does nothing: tokens need no slow verification before `admit`. */
   verify(): undefined {}
 
   admit(credentials: Credentials): Caller | Failure {

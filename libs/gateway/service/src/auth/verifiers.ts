@@ -5,6 +5,7 @@ import type { LdapSession } from './credentials.ts';
 import type { LdapSessions } from './ldap-sessions.ts';
 
 export interface LdapSessionStore extends Pick<LdapSessions, 'open' | 'isConfirmed'> {
+  /** Returns the password that opened the session, or undefined if another gateway issued the session. */
   passwordOf(session: LdapSession): string | undefined | Promise<string | undefined>;
 }
 

@@ -35,8 +35,9 @@ import {
 } from './kv-input.ts';
 
 /**
- * The writes that clients can send. Only restores and imports move the revision ahead, and access
- * rules and definitions have checks of their own.
+ * The writes that clients can send. Commands that move the revision ahead are excluded, because
+ * only restores and imports send them. Changes of access rules and definitions have checks of their
+ * own.
  */
 export type ClientWrite = Exclude<
   WriteRequest,
@@ -172,6 +173,7 @@ function checkNested(
 
 function checkSize(request: TransactionRequest): Failure | undefined {
   const { transactionBytesMax: bytesMax } = Limits;
+  // Try a cheap upper bound first, to avoid encoding the transaction.
   if (commandBytesMax(request) <= bytesMax) return undefined;
   const length = storedBytesOf(request);
   if (length <= bytesMax) return undefined;
@@ -186,6 +188,7 @@ export function storedBytesOf(request: TransactionRequest): number {
 }
 
 function checkOperations(operations: readonly Operation[]): Failure | undefined {
+  // For each operation, the index of an earlier one that writes the same key, or -1.
   const earlier = earlierWrites(operations);
   for (let index = 0; index < operations.length; index++) {
     const operation = operations[index] as Operation;

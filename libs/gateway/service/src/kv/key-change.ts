@@ -37,6 +37,7 @@ export function keyChange(
         deliver: ({ changes }) => {
           const hasMatch = changes.some(matches);
           if (hasMatch) settle('changed');
+          // Returning false pauses the watch.
           return !hasMatch;
         },
         end: settle,

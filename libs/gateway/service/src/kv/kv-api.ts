@@ -99,7 +99,7 @@ export class KvApi {
   readonly values: Values;
   readonly #client: KvClient;
   readonly #steps: Steps = {
-    // The request that needs the upload has already been validated.
+    // Upload commands skip validation, because the request that they belong to has passed it.
     stage: (command, timeoutMs) => this.#send(command, timeoutMs),
     put: (command, timeoutMs) => this.write(command, timeoutMs),
   };
@@ -137,7 +137,8 @@ export class KvApi {
 
   /**
    * Like `write`, but each value may be up to 16 MiB. The largest values are uploaded separately
-   * until the command fits, and the time limit then applies to each step.
+   * until the command fits, and the timeout then applies to each upload command and to the
+   * transaction separately.
    */
   transact<Request extends TransactionRequest>(
     request: Request,

@@ -1,8 +1,8 @@
 /**
- * The steps of a lock. A lock is a key with the name of the lock. The holder writes it with its
- * lease, and only if the key does not exist. So the lock is released when the lease expires or is
- * revoked. The key's create revision is the fencing token: a transaction that compares it has no
- * effect for a former holder.
+ * Takes and releases locks, each in one transaction (a step). A lock is stored as a key of the same
+ * name. The holder writes it with its lease, and only if the key does not exist. So the lock is
+ * released when the lease expires or is revoked. The key's create revision is the fencing token: a
+ * transaction that compares it has no effect for a former holder.
  */
 import { followUp } from '@kvstore/cluster-client';
 import { type Failure, isFailure } from '@kvstore/contract';

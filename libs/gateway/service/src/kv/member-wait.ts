@@ -2,9 +2,9 @@
 const WAIT_MS_MIN = 5_000;
 
 /**
- * How long a status report waits for the members to answer. A frozen member uses up the whole wait,
- * and a first login without a quorum adds about a second. So only part of a long timeout is used.
- * Otherwise the caller would give up just before the answer arrives.
+ * How long a status report waits for the members to answer. Only part of a long timeout is used, so
+ * that the report arrives before the caller gives up. The margin is needed because a frozen member
+ * uses up the whole wait, and the caller's first login adds about a second if there is no quorum.
  */
 export function memberWaitMs(timeoutMs: number): number {
   if (timeoutMs <= WAIT_MS_MIN) return timeoutMs;

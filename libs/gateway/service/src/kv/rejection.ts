@@ -105,7 +105,8 @@ export function rejection(outcome: Rejected): Failure {
       return aboveWorkLimit(outcome, 'Change fewer keys at a time');
     case RejectCode.leaseWorkLimit:
       return aboveWorkLimit(outcome, 'Spread the keys over more leases');
-    // The gateway checks the request again and retries, so clients rarely see these.
+    // The gateway checks the request again and retries, so clients rarely see the following
+    // rejections.
     case RejectCode.deferred:
     case RejectCode.accessChanged:
     case RejectCode.schemasChanged:

@@ -56,11 +56,13 @@ export function addWrite(trace: Pick<Trace, 'add'>, timing: WriteTiming): void {
     parent = write,
   ) =>
     trace.add({ name, startMs, endMs: startMs + ms, attributes: { 'kvstore.node': node } }, parent);
-  // An earlier attempt may be the one that was committed.
+  // Assume that the last attempt was committed. If the reported durations do not fit after it, an
+  // earlier attempt was committed, so start from the first.
   const knownMs = (commit?.commitMs ?? 0) + (apply?.applyMs ?? 0);
   const sentMs = sent.lastMs + knownMs <= answeredMs ? sent.lastMs : firstMs;
   const unexplainedMs = Math.max(0, answeredMs - sentMs - knownMs);
-  // The entry's wait is measured from its first batch, which may not be this write's batch.
+  // The leader reports how long the entry's first batch waited to be proposed. This write's batch
+  // may have arrived later, so the wait is capped.
   const waitMs = Math.min(commit?.waitMs ?? 0, unexplainedMs);
   const hopMs = (unexplainedMs - waitMs) / HOPS;
   if (commit !== undefined) {

@@ -6,8 +6,8 @@ import { RequestLog } from './request-log.ts';
 import { RequestMonitor } from './request-monitor.ts';
 
 /**
- * Must be called before the gateway starts, so that the last spans are sent after the gateway has
- * stopped.
+ * Must be called before the gateway starts. Shutdown steps run in reverse order, so the last spans
+ * are then sent after the gateway has stopped.
  */
 export function openRequestMonitor(
   { config, otel, log, shutdown, thread }: ServiceStart,

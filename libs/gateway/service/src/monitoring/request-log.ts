@@ -73,6 +73,7 @@ export class RequestLog {
     this.#linesMax = Math.max(1, Math.floor(LINES_PER_SECOND_MAX / (options.threads ?? 1)));
   }
 
+  /** Returns whether to log the request, and counts it toward the limit of lines per second. */
   wants(code: RequestCode, durationMs: number, isLongRunning: boolean): boolean {
     if (this.#options.which === 'all') return true;
     if (this.#warningOf(code, durationMs, isLongRunning) === undefined) return false;

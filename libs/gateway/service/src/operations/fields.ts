@@ -129,7 +129,7 @@ export interface ContentFields {
   readonly keep_ttl?: boolean;
 }
 
-/** What the put of one key stores. */
+/** Converts the value and attributes of a put. */
 export function contentOf(request: ContentFields): Content {
   const { value, content_type: type, content_encoding: contentEncoding, tags, lease } = request;
   if (request.keep_ttl && (request.ttl_seconds !== 0 || lease !== 0)) {

@@ -38,7 +38,10 @@ export interface Call extends RequestFacts, Recipient {
   readonly timeoutMs: number;
   /** `KV-Retry-Age`: milliseconds since the first try of a write that may have been applied. */
   readonly retryAge?: string | undefined;
-  /** Set if the call is part of a larger answer, whose owner closes this memory. */
+  /**
+   * Set if the call is part of a larger answer, and shares that answer's memory reservation. The
+   * owner of the larger answer closes it.
+   */
   readonly memory?: AnswerMemory;
   /**
    * Closes `memory` once the answer has been written to the socket. If this method is absent,
@@ -91,14 +94,14 @@ export interface GatewayContext {
  */
 export interface OperationContext extends Store {
   readonly call: Call;
-  /** Holds what the handler has read, until the answer is sent. */
+  /** Reserves memory for the data that the handler has read, until the answer is sent. */
   readonly memory: AnswerMemory;
   readonly identity: GatewayIdentity;
   /** The requests of this gateway within the last minute. */
   readonly recent: Pick<RequestMonitor, 'lastMinute'>;
   /** The principal of the request. */
   readonly principal: string;
-  /** See `Authenticator`. */
+  /** The login methods that this gateway is configured for. See `Authenticator`. */
   readonly logins?: Logins | undefined;
   readonly restoreAccess: RestoreAccess;
   readonly features: readonly StatusSource[];

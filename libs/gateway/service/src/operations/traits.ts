@@ -28,7 +28,7 @@ export interface AuditTraits {
   readonly isRead?: boolean;
   /** The operation is recorded only if access is refused. */
   readonly isRoutine?: boolean;
-  /** What is recorded about an operation on data. A call that has failed has no `output`. */
+  /** Returns the audit fields of an operation on data. A failed call has no `output`. */
   readonly subjectOf?: (input: object, output?: object) => Subject;
 }
 

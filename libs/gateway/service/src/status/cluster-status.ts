@@ -23,7 +23,7 @@ export interface GatewayIdentity {
   readonly version: string;
   /** The NATS server that this gateway currently uses, or null if there is none. */
   readonly nats: () => NatsAnswer | null;
-  /** What this process sends or receives over the network without encryption. */
+  /** The traffic that this process sends or receives over the network without encryption. */
   readonly plainTraffic?: readonly string[];
   readonly warnings?: () => readonly ProcessWarning[];
   /** See `OpenGateways.find`. Absent if the store has no other gateways. */
@@ -110,7 +110,8 @@ function groupStatus(
   const leader = current.find((node) => node.consensus?.leader !== undefined)?.consensus?.leader;
   const leaderConsensus = nodes.find((node) => node.node === leader)?.consensus;
   // A member that is cut off from the majority cannot start a new term, so it still reports its
-  // last leader.
+  // last leader. A leader that did not answer is therefore shown only if at least half of the nodes
+  // report the current term.
   const isLeaderStale = leaderConsensus === undefined && 2 * current.length < nodes.length;
   return {
     group,

@@ -43,6 +43,7 @@ export function keyMismatch(nodes: readonly NodeStatus[]): string | undefined {
     byKey.set(masterKey, [...(byKey.get(masterKey) ?? []), nameOf(each)]);
   }
   const keys = [...byKey.keys()].filter((key) => key !== undefined);
+  // `state.opens` lists the name prefixes of the master keys that a process can decrypt with.
   const opensAll = ({ state }: Process): boolean =>
     keys.every((key) => state?.opens.some((prefix) => key.startsWith(prefix)));
   if (processes.every(opensAll)) return undefined;
@@ -112,6 +113,7 @@ function secretWarnings(processes: readonly Process[]): readonly string[] {
   return [...new Set(files.map(({ path }) => path))].map((path) => {
     const holders = files.filter((file) => file.path === path);
     const nodes = holders.map(({ node }) => node).join(', ');
+    // The `-also` file holds the second cluster secret, which is accepted during a rotation.
     const variable = path.endsWith('-also')
       ? 'KVSTORE_CLUSTER_SECRET_ALSO_FILE'
       : 'KVSTORE_CLUSTER_SECRET_FILE';

@@ -23,6 +23,7 @@ export function monitorMasterKeys(
   const backoff = new Backoff(CHECK_BACKOFF);
   const check = async (): Promise<void> => {
     const nodes = await client.encryption('status', STATUS_TIMEOUT_MS);
+    // The monitor was stopped during the request.
     if (timer === undefined) return;
     const found = isFailure(nodes) ? mismatch : keyMismatch(nodes);
     if (found !== undefined && found !== mismatch) {

@@ -5,15 +5,19 @@
  * Invariant: a request that lists store ids is served only by one of those stores. The protocols
  * check this before authentication, because another store has different users.
  *
- * The gateway only reports the ids of related stores. The client decides whether it accepts them,
- * and so learns the id of each region that it uses.
+ * Related stores are those in other regions that exchange keys with this one. The gateway reports
+ * their ids, but does not accept them in place of its own. The client decides whether to accept
+ * them, and so learns the id of each region that it uses.
  */
 import type { FeedSource } from '@kvstore/cluster-client';
 import { type Failure, failure, FailureException } from '@kvstore/contract';
 
 export const STORE_ID_HEADER = 'kv-store-id';
 
-/** Sent by a client that has learned no id yet. Released gateways ignore it. */
+/**
+ * Sent by a client that knows no id yet. The WRONG_STORE reply then tells it the ids. Gateways of
+ * earlier releases ignore it.
+ */
 const NONE = 'none';
 const ID = /^[\da-f]{13}$/;
 const ID_LIST = /^[\da-f]{13}(?:, ?[\da-f]{13})*$/;

@@ -1,7 +1,8 @@
 /**
- * The recent results of password checks, for all threads. Each thread caches its own logins, so
- * without this a client's next connection would count as another attempt. A lockout would then
- * refuse clients that are logged in, and one typing error could use up all attempts.
+ * The recent results of password checks, for all threads. Each thread caches only its own logins.
+ * Without this history, a client whose next connection reaches another thread would use up another
+ * login attempt. A lockout would then refuse clients that are logged in, and one typing error could
+ * use up all attempts.
  *
  * Invariant: wrong passwords never evict a correct one.
  */

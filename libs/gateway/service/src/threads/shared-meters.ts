@@ -44,7 +44,10 @@ export function shareMeters(
 interface Table {
   /** One lock for each set. */
   readonly locks: Int32Array;
-  /** The first slots of all sets come first, so pages become resident only as the table fills. */
+  /**
+   * Ordered by slot number: slot 0 of every set, then slot 1 of every set, and so on. So memory
+   * pages become resident only as the table fills.
+   */
   readonly cells: Float64Array;
 }
 
@@ -59,6 +62,10 @@ class SharedMeter implements Meter {
     this.#tag = tag;
   }
 
+  /**
+   * Returns the milliseconds to wait before a retry, or 0 if the request may proceed. A request
+   * that `isAdmitted` already is not refused for lack of a slot.
+   */
   charge(rate: Rate, perSecond: number, count: number, isAdmitted: boolean): number {
     const waitMs = this.#locked((meter) => meter.charge(rate, perSecond, count, isAdmitted));
     return waitMs ?? (isAdmitted ? 0 : NO_SLOT_RETRY_MS);
@@ -76,7 +83,7 @@ class SharedMeter implements Meter {
     this.#locked((meter) => meter.clear());
   }
 
-  /** Always true, because this object holds no state except the cached hash of a name. */
+  /** Always true: the meter's state is in the shared table, so this handle can be dropped at any time. */
   isIdle(): boolean {
     return true;
   }

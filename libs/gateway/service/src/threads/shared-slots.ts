@@ -1,7 +1,8 @@
 /**
- * Chunk upload slots shared by all threads. The main thread grants the slots, and receives the
- * latency of small writes, so an upload gives way to the writers on other threads too. Chunks stay
- * in their thread.
+ * Limits the chunks of large values that all threads together have in flight. Each chunk needs a
+ * slot, which the main thread grants. The other threads report the latency of their small writes to
+ * the main thread, so that uploads slow down when they delay writes on any thread. The chunks
+ * themselves stay in their thread.
  */
 import type { KvClient } from '@kvstore/cluster-client';
 import type { GatewayThread } from '@kvstore/lifecycle';

@@ -18,6 +18,7 @@ export async function shareVerifiers(
   open: () => Promise<Verifiers>,
 ): Promise<Verifiers> {
   const own = thread.index === 0 ? withHistory(await open()) : undefined;
+  // Returns a function that any thread can call to execute `run` on the main thread.
   const onMain = <Args extends unknown[], Result>(
     name: string,
     run: ((...args: Args) => Result | Promise<Result>) | undefined,

@@ -3,9 +3,8 @@
  * is to keep the mean and the worst latency of small writes close to what they are without chunks.
  * The limit grows slowly and shrinks quickly, so it settles where one window in ten is too slow.
  *
- * The small writes are measured instead of the chunks, because in every process and on every disk
- * of the cluster a small write waits behind the chunk before it, and only the small write's own
- * latency reveals that delay.
+ * A small write can queue behind a chunk in any process and on any disk of the cluster. Only the
+ * write's own latency reveals that delay, so the small writes are measured, not the chunks.
  *
  * Invariants
  *   1. Chunks may be in flight for at least a quarter of the time, so an upload always makes
@@ -83,7 +82,7 @@ export class ChunkShare {
     this.recordWrites({ writes: 1, sumMs: tookMs, slowestMs: tookMs }, answeredMs);
   }
 
-  /** The last of these writes was answered at `answeredMs`. */
+  /** Records the latencies of several small writes, the last of which was answered at `answeredMs`. */
   recordWrites({ writes, sumMs, slowestMs }: SmallWrites, answeredMs: number): void {
     if (answeredMs - this.#lastWriteMs > SILENCE_MS) this.#beginWindow(answeredMs);
     this.#lastWriteMs = answeredMs;

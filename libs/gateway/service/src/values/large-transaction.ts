@@ -39,6 +39,9 @@ export function putsToUpload(request: TransactionRequest): readonly Put[] | Fail
   if (invalid?.code !== 'VALUE_TOO_LARGE') return invalid ?? chosen;
   let excessBytes =
     storedBytesOf(draftOf(request, chosen)) + HEADER_BYTES - Limits.transactionBytesMax;
+  // The transaction is still too large, so upload smaller values too, largest first. Each is
+  // replaced by a reference of `UPLOADED_BYTES`. `joinedBytes` is the total size of these values,
+  // which has a limit of its own.
   let joinedBytes = 0;
   for (const put of puts.slice(chosen.length, UPLOADS_MAX)) {
     if (excessBytes <= 0 || put.value.length <= UPLOADED_BYTES) break;
@@ -64,6 +67,7 @@ export async function transactWithUploads<Request extends TransactionRequest, Do
   const staged = new Map<Put, Staged>();
   const remaining = [...puts];
   let refusal: Failure | undefined;
+  // Uploads the next value. Returns false if none is left, or an earlier upload has failed.
   const stageNext = async (): Promise<boolean> => {
     const put = remaining.shift();
     if (put === undefined || refusal !== undefined) return false;
@@ -78,7 +82,7 @@ export async function transactWithUploads<Request extends TransactionRequest, Do
     while (await stageNext());
   };
   // The first upload runs alone, because its rate-limit check admits or refuses the whole
-  // transaction.
+  // transaction. Later commands are follow-ups, which skip that check.
   const isFollowUp = await stageNext();
   await Promise.all(Array.from({ length: PARALLEL_UPLOADS }, stageRemaining));
   const done =

@@ -63,6 +63,7 @@ export class Slots {
   }
 
   get #limit(): number {
+    // The concurrency needed to send all waiting chunks within `CHUNK_INTERVAL_MS_MAX`.
     const needed = Math.ceil((this.#waiting.length * this.#meanMs) / CHUNK_INTERVAL_MS_MAX);
     return Math.floor(Math.min(this.#width, Math.max(1, needed, this.#shareWidth)));
   }
@@ -71,10 +72,14 @@ export class Slots {
     return this.#share?.widthAt(this.#clock.monotonicMs()) ?? Infinity;
   }
 
-  /** Releases a slot. If the share is less than one chunk, it pauses first. */
+  /**
+   * Releases a slot. A share below 1 is the fraction of the time during which a chunk may be in
+   * flight, so the slot is then held for a pause first.
+   */
   #releaseAfterPause(tookMs: number): void {
     const share = this.#share;
     const shareWidth = this.#shareWidth;
+    // The longest pause that still lets all waiting chunks be sent within `CHUNK_INTERVAL_MS_MAX`.
     const spareMs = CHUNK_INTERVAL_MS_MAX / (this.#waiting.length + 1) - this.#meanMs;
     const shouldPause = shareWidth < 1 && spareMs > 0 && this.#taken <= 1;
     if (share === undefined || !shouldPause) {
@@ -82,7 +87,8 @@ export class Slots {
       return;
     }
     const pauseMs = Math.min(tookMs / shareWidth - tookMs, spareMs);
-    // The first small write within this period around the planned end stops the pause.
+    // The pause ends within a period around `pauseMs`: when the first small write is answered, or
+    // else at `latestMs`.
     const periodMs = Math.min(pauseMs, ALIGNMENT_MS_MAX);
     const latestMs = Math.min(pauseMs + periodMs / 2, spareMs);
     const end = (): void => {

@@ -111,6 +111,7 @@ export async function stage(
   parts: AsyncIterable<Uint8Array>,
   announcedBytes: number | undefined,
 ): Promise<Staged | Failure> {
+  // `isFollowUp` exempts a command from rate limits, so that an upload is not stopped halfway.
   const write = { namespace, principal, idempotencyKey: undefined, isFollowUp: true };
   const begin = {
     kind: 'upload-begin',
@@ -182,7 +183,8 @@ async function sendWithRetries(
     if (failed !== undefined && !TRANSIENT_CODES.has(failed.code)) return failed;
     const pauseMs = failed?.retryAfterMs ?? RETRY_MS;
     if (performance.now() + pauseMs >= endMs) {
-      // The outcome of the put is known: even if this chunk was stored, the value is not visible.
+      // Report a timeout instead of an unknown outcome: even if this chunk was stored, the value
+      // never becomes visible.
       return failed === undefined || failed.code === 'COMMIT_UNKNOWN' ? TIMED_OUT : failed;
     }
     await new Promise((resolve) => setTimeout(resolve, pauseMs));

@@ -102,6 +102,7 @@ export class Values {
     const done = await this.#runUpload(steps, timeoutMs, (uploading) =>
       upload(uploading, put, parts, bytes),
     );
+    // UNAVAILABLE may mean that the cluster's feature level does not allow chunks yet.
     if (!isFailure(done) || done.code !== 'UNAVAILABLE') return done;
     return (
       this.#refuseBelowLevel(valueTooLarge(bytes, Limits.inlineBytesMax), CHUNKS_LEVEL) ?? done
@@ -144,7 +145,10 @@ export class Values {
     }
   }
 
-  /** Refuses a request as too large while processes below `level` hold back the upgrade. */
+  /**
+   * Returns VALUE_TOO_LARGE if the request needs feature level `level`, and outdated processes keep
+   * the cluster below it.
+   */
   #refuseBelowLevel({ detail }: Failure, level: number): Failure | undefined {
     const { upgradePending: pending, featureLevel } = this.#client;
     if (featureLevel >= level || pending.length === 0) return undefined;

@@ -48,7 +48,10 @@ const WAITING_MAX = 16;
 export const SMALL_MESSAGE_BYTES = 16 * 1024;
 /** A revision of this size takes no more memory than its watch does. */
 const TINY_BYTES = 2 * 1024;
-/** A larger revision is not copied, because it fills most of the reply buffers that it keeps alive. */
+/**
+ * Revisions above this size are not copied out of the storage's reply buffers. They fill most of
+ * those buffers, so a copy would free little.
+ */
 const COPIED_BYTES_MAX = 1024 * 1024;
 
 export class ChangeQueue {
@@ -90,9 +93,14 @@ export class ChangeQueue {
     return this.#waiting.length === 0;
   }
 
+  /**
+   * Returns true if more revisions may follow, and false if the watch must pause after this one.
+   * Returns 'declined' if there is no memory for this revision.
+   */
   add(watched: WatchedRevision): Delivered {
     if (this.#canBypassQueue(watched)) {
-      // An output without a format has a queue of its own.
+      // An output without a format queues revisions itself, so it gets a copy that keeps no reply
+      // buffer alive. `as` applies a function to the revision and caches the result.
       this.#write(this.#output.format === undefined ? watched.as(detached) : watched);
     } else {
       const waiting = this.#admit(watched);
@@ -100,7 +108,8 @@ export class ChangeQueue {
       this.#waiting.push(waiting);
       this.#sendNext();
     }
-    // One revision may wait for a full output, so that a short delay does not make the watch read history.
+    // Even while the output is full, one revision is queued. Otherwise every short delay would make
+    // the watch reread it from history.
     const waitingMax = this.#unsent === undefined ? WAITING_MAX : 1;
     this.#isPaused =
       watched.snapshot === undefined ? this.#waiting.length >= waitingMax : !this.#isIdle;
@@ -157,7 +166,7 @@ export class ChangeQueue {
     return undefined;
   }
 
-  /** This is a field because a closure in `#admit` would keep the declined revision alive. */
+  /** A field instead of a closure in `#admit`, which would keep the declined revision alive. */
   readonly #onError = (error: unknown): void => this.#owner.threw(error);
 
   async #resumeAfter(hold: Hold): Promise<void> {

@@ -62,8 +62,8 @@ export class CurrentWatch implements Watch {
     this.#request = request;
     this.#sink = sink;
     const { after = INCOMPLETE } = request;
-    // An index can be replaced without a new revision, so a client at that revision may have seen
-    // the former index.
+    // Replacing an index creates no new revision. A client that resumes at the revision at which
+    // the index became ready may therefore have seen the former index, and needs a new snapshot.
     const isAmbiguous = after === matchOf(request.range)?.index.build.readyAt;
     if (after === INCOMPLETE || isAmbiguous) this.#beginSnapshot();
     else this.#follow(after);
@@ -95,7 +95,7 @@ export class CurrentWatch implements Watch {
         this.#sendSnapshot(revision).catch(this.#parts.threw);
         this.#open();
       },
-      // These changes are read from history after the last page.
+      // Ignore changes during the snapshot. They are read from history after the last page.
       deliver: () => true,
       end: (why) => this.#failed(why),
     });
@@ -111,7 +111,8 @@ export class CurrentWatch implements Watch {
   }
 
   #replaceWatch(after: Revision | undefined, sink: WatchSink): void {
-    // The client sees a single watch, and a watch that is open waits through an outage.
+    // An open watch waits out an outage instead of failing. The replacement must do so too, because
+    // to the client it is the same watch.
     const waitsForStore = this.#isOpen || this.#request.waitsForStore === true;
     this.#isFollowing = after !== undefined;
     this.#watch?.close();

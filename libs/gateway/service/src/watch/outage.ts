@@ -11,8 +11,8 @@ const OUTAGES: ReadonlySet<ErrorCode> = new Set([
 ]);
 
 /**
- * Use only for a watch whose range was already accepted. INVALID_ARGUMENT then means that the
- * revision belongs to another history.
+ * Whether the watch cannot resume at its revision. Use only after the watch's range was accepted:
+ * INVALID_ARGUMENT can then only mean that the revision belongs to another history.
  */
 export function isPositionLost({ code }: Failure): boolean {
   return code === 'REVISION_COMPACTED' || code === 'INVALID_ARGUMENT';

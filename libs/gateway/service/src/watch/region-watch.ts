@@ -15,8 +15,8 @@ export type WatchExpiryLimit = () => number | undefined;
 
 const RETRY_MS = 100;
 /**
- * The delay before the watch ends. A client that knows no other region reconnects immediately, and
- * hits the same expiry again.
+ * Delays the end of the watch, to prevent a tight loop: a client that knows no other region
+ * reconnects immediately, and hits the same expiry again.
  */
 const END_AFTER_MS = 1_000;
 const DEMOTED = failure(
@@ -54,6 +54,7 @@ export class RegionWatch implements Watch, WatchSink {
     this.#sink.open(at);
   }
 
+  /** Returns the sink's answer, or false to pause the underlying watch while the revision is held back. */
   deliver(watched: WatchedRevision): Delivered {
     const limit = watched.changes.some(isExpiry) ? this.#limit() : Infinity;
     if (limit !== undefined && watched.revision <= limit) {

@@ -1,7 +1,8 @@
 /**
- * Builds the message for one revision, shared by all watches with the same range and format. The
- * previous entries are read once for all of them, a few at a time. Previous values that do not fit
- * are left out, like values above 320 KiB: the entry reports only their size.
+ * Builds the message for one revision, shared by all watches with the same range and format.
+ * Watches may ask for each key's previous entry, as it was before the change. These entries are
+ * read once for all watches, a few at a time. Previous values that do not fit are left out, like
+ * values above 320 KiB: the entry reports only their size.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { followUp, type KvClient, type KvEntry, WatchedRevision } from '@kvstore/cluster-client';
@@ -135,6 +136,10 @@ function bareSizesOf(changes: readonly Change[]): EventSizes {
   return sizes;
 }
 
+/**
+ * Drops the value, and makes the entry look like one stored in chunks, so that encoders report only
+ * its size and checksum.
+ */
 function withoutValue(entry: KvEntry): KvEntry {
   const { value } = entry;
   if (value.length === 0) return { ...entry, value: NO_VALUE };

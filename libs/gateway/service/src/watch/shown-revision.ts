@@ -78,7 +78,10 @@ function jsonOf(watched: WatchedRevision, form: ValueForm): Buffer {
   return Buffer.concat([...pieces, Buffer.from(']}')]);
 }
 
-/** Protobuf merges messages that are concatenated. */
+/**
+ * Encodes a revision as protobuf. The pieces can simply be concatenated, because a decoder merges
+ * them into one message.
+ */
 export function asMessage(watched: WatchedRevision): Buffer {
   if (isOnePiece(watched)) return encodeMessage(reply, responseOf(watched));
   const pieces = Array.from(piecesOf(watched), (events) => encodeMessage(reply, { events }));

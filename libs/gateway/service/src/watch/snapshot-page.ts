@@ -50,8 +50,8 @@ export async function readSnapshotPage(
     give: 'entries',
     limit: KEYS_MAX,
     bytesMax: BYTES_MAX,
-    // No log time is given, because an expired key must stay in the snapshot until a change removes
-    // it.
+    // Read without a log time, so that keys past their TTL are included. The watch reports their
+    // removal later, as a change.
     at: { revision, logTime: undefined },
     resumeAt,
   };
@@ -80,8 +80,9 @@ async function readMatches(
     spec === undefined ||
     !equalBytes(encodeIndexSpec(spec), match.index.build.body)
   ) {
-    // The storage may just be lagging. If the index was deleted, the watch that runs concurrently
-    // ends the snapshot.
+    // The index is missing or different at this storage, which may just be lagging, so the failure
+    // is retryable. If the index was really deleted, the caller's open watch fails and stops the
+    // retries.
     return failure('UNAVAILABLE', `The index ${query.name} is not ready at this storage.`);
   }
   const changes = putsOf(query.namespace, page).map((change) => matchedChange(match, change));

@@ -33,11 +33,11 @@ export type LiveQueryResolver = (
 
 export interface WatchTarget {
   readonly range: WatchRange;
-  /** Replaces `range` once its index has been looked up. */
+  /** Set for a watch of an index. Once the index has been looked up, the resulting range replaces `range`. */
   readonly liveQuery?: LiveQuery | undefined;
   /** The lease that the watch keeps alive. */
   readonly lease?: number | undefined;
-  /** The watch has no keys, so a gap in history does not end it. */
+  /** True if the watch only keeps a lease alive. It covers no keys, so a gap in history does not end it. */
   readonly leaseOnly?: boolean;
   readonly after: Revision | undefined;
   /** The id of the store that `after` belongs to, if it is known. */

@@ -105,12 +105,13 @@ export class Watches {
       if (isFailure(caller)) throw new FailureException(caller);
       const { client } = this.#parts.stores.of(caller);
       audited?.decoded(request, client);
-      // GraphQL clients treat every subscription error as final.
+      // GraphQL clients treat every subscription error as final, so their watches wait out an
+      // outage instead of failing.
       const waitsForStore = protocol === 'graphql';
       const target = { ...watchTargetOf(request), waitsForStore, store: this.#parts.identity };
       orThrow(checkTimeout(timeoutMs));
-      // Check the limit here too, because the cluster client's watch hub does not count watches
-      // that are still waiting for their index or lease.
+      // The cluster client enforces this limit too, but does not see watches that are still looking
+      // up their index or renewing their lease.
       if (this.#open[protocol].size >= WATCHERS_MAX) throw new FailureException(tooManyWatchers());
       const opener = { caller, credentials, client, timeoutMs, requestId: sender.requestId };
       return this.#start(protocol, opener, target, audited?.watching(output) ?? output);

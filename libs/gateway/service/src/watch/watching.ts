@@ -176,7 +176,10 @@ export class Watching implements WatchSink {
     return expiryLimit ? new RegionWatch(open, this, expiryLimit) : open(this);
   }
 
-  /** A watch without keys misses nothing in a gap of history, and continues at the present revision. */
+  /**
+   * Returns the sink for a watch that only keeps a lease alive. Such a watch misses nothing in a
+   * gap of history, so it restarts at the present revision.
+   */
   #sinkWithoutKeys(): WatchSink {
     return {
       open: (revision) => this.open(revision),
@@ -225,6 +228,10 @@ export class Watching implements WatchSink {
     }
   }
 
+  /**
+   * Handles a resume revision that belongs to another store. A watch with `current` starts over
+   * with a snapshot, and any other watch ends.
+   */
   #discardPosition(): void {
     const { current, afterStore } = this.#target;
     this.#watch.close();
@@ -238,7 +245,7 @@ export class Watching implements WatchSink {
 
   /**
    * Ends the watch if the gateway now serves a different store. The client then reconnects, and
-   * learns the new store's id.
+   * learns the new store's id. Returns true if the watch was ended.
    */
   #endIfReplaced(): boolean {
     if (this.#target.store?.id === this.#storeId) return false;

@@ -109,6 +109,7 @@ export const accessHandlers = {
     }),
 } satisfies Partial<Handlers>;
 
+/** Like `editRules`, but returns only the revision of the rules. */
 async function updateRules(context: OperationContext, edit: Edit) {
   const done = await editRules(context, edit);
   return isFailure(done) ? done : { access_revision: done.access_revision };
@@ -130,6 +131,10 @@ export async function readAccess(
   );
 }
 
+/**
+ * Applies `edit` to the stored rules, and retries after a concurrent change. `existed` is false if
+ * the edit changed nothing, as when the role or user to delete does not exist.
+ */
 async function editRules(
   context: OperationContext,
   edit: Edit,
@@ -182,6 +187,7 @@ function checkLockout(
 ): Failure | undefined {
   const lockout = caller.isOwner === true ? undefined : lockoutOf(next, logins);
   if (lockout === undefined) return undefined;
+  // A store without users or configured role assignments has no administrator to lock out.
   const staysOpen = before.users.length === 0 && next.users.length === 0 && !assignsRoles(logins);
   if (staysOpen) return undefined;
   if (lockout.kind === 'no-login') {

@@ -26,8 +26,8 @@ async function callBackupService(
 
 export const backupHandlers = {
   BackupList: async ({ restore_ticket: ticket }, context) => {
-    // Invariant: a caller with a ticket is not authenticated, and sees only the state of that
-    // ticket's restore.
+    // A ticket lets a caller without credentials follow the restore that it started. Such a caller
+    // is not authenticated, and must see only the state of that restore.
     if (!ticket) return callBackupService({ kind: 'list' }, context);
     const state = await context.restoreAccess.stateOf(ticket, context.timeoutMs);
     return isFailure(state) ? state : { backups: { restore: restoreDocument(state) } };

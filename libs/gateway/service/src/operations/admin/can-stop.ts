@@ -10,8 +10,11 @@ const ANSWER_MS_MAX = 2_000;
 const LEADER_MS_MAX = 5_000;
 
 export const canStop: Handler<'MemberCanStop'> = async ({ node }, { kv, identity, timeoutMs }) => {
+  // Each step gets a fraction of the request's timeout, so that all steps fit within it.
   const timeoutFraction = (divisor: number, msMax: number): number =>
     Math.min(Math.ceil(timeoutMs / divisor), msMax);
+  // `afterNewEntry` appends a no-op entry first, so that the members of an idle cluster must show
+  // that they can make progress.
   const [list, backups] = await Promise.all([
     kv.members({ kind: 'list', afterNewEntry: true }, timeoutFraction(3, LEADER_MS_MAX)),
     identity.backups?.(),

@@ -15,6 +15,7 @@ export const encryptionHandlers = {
     return isFailure(nodes) ? nodes : { encryption: encryptionStatus(nodes) };
   },
   EncryptionReseal: async ({ discard_unarchived: discards }, { client, timeoutMs }) => {
+    // The members are asked up to three times: to check, to discard and to reseal.
     const memberTimeoutMs = Math.min(timeoutMs / 3, MEMBER_TIMEOUT_MS);
     const before = await client.encryption('check', memberTimeoutMs);
     if (isFailure(before)) return before;

@@ -16,7 +16,8 @@ export async function invite(
 ) {
   const allowed = await readAccess({ client }, timeoutMs);
   if (isFailure(allowed)) return allowed;
-  // Validate the key first, because an invitation makes a single node restart.
+  // Validate the key first, by encrypting an empty secret with it. An invitation restarts a node
+  // that has been running alone, which an invalid request must not cause.
   if (sealSecret(publicKey, new Uint8Array(0)) === undefined) {
     return refuseField('public_key must be an X25519 key, as SubjectPublicKeyInfo in base64');
   }

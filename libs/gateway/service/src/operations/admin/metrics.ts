@@ -64,6 +64,7 @@ function nodeFigures({ node, consensus, storage }: NodeStatus, all: readonly Nod
   const reported = [consensus?.usage?.process, storage?.usage?.process].flatMap(
     (each) => each ?? [],
   );
+  // Consensus and storage may share a process, which must be counted once.
   const processes = [...new Map(reported.map((each) => [each.id, each])).values()];
   const sum = (of: 'cpuPercent' | 'memoryBytes'): number | undefined =>
     reported.length === 0 ? undefined : processes.reduce((sum, each) => sum + each[of], 0);

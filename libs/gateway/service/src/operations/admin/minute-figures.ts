@@ -27,7 +27,7 @@ export function minuteFigures(nodes: readonly NodeMinutes[], wallMs: number) {
     return {
       at,
       reads: storage.length === 0 ? undefined : storage.reduce((sum, { reads }) => sum + reads, 0),
-      // Every storage applies every write.
+      // Take the maximum instead of the sum, because every storage applies every write.
       writes: highest(storage.map(({ writes }) => writes)),
       commit_p99_us: highest(consensus.map(({ commitP99Us }) => commitP99Us)),
       fsync_p99_us: highest(consensus.map(({ syncP99Us }) => syncP99Us)),

@@ -22,6 +22,8 @@ const FROM_LENGTH_MAX = 1_024;
 
 export const restore: Handler<'Restore'> = async (request, context) => {
   const { client, timeoutMs, principal, restoreAccess } = context;
+  // An anonymous caller gets a ticket: a secret with which it can follow the restore without
+  // credentials.
   const { ticket, hash } = principal === ANONYMOUS.principal ? newTicket() : {};
   const restoreRequest = {
     ...requestOf(request),
@@ -32,7 +34,8 @@ export const restore: Handler<'Restore'> = async (request, context) => {
   if (isFailure(report)) return report;
   if (report.refused !== undefined) return refusalOf(report.refused);
   const state = report.restore && (await restoreAccess.withLockoutWarning(report.restore));
-  // An older backup service does not support tickets.
+  // Return the ticket only if the backup service has echoed its hash. An older service ignores
+  // tickets.
   const acceptedTicket = state?.ticketHash === hash ? ticket : undefined;
   return { restore: state && { ...restoreDocument(state), ticket: acceptedTicket } };
 };

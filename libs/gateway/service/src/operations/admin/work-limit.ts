@@ -1,6 +1,6 @@
 /**
- * `WorkLimitGet` and `WorkLimitSet`: the limit for the work of one atomic change, reported together
- * with the memory of the members.
+ * `WorkLimitGet` and `WorkLimitSet`. The work limit bounds the bytes needed to apply one atomic
+ * change. Replies also report the highest limit that is safe for the member with the least memory.
  */
 import type { Draft, WorkLimit as Shown } from '@kvstore/api';
 import { type WorkLimitView, workLimitView } from '@kvstore/cluster-client';
@@ -53,7 +53,10 @@ export const workLimitHandlers = {
   },
 } satisfies Partial<Handlers>;
 
-/** A member that did not answer may have the least memory, so the limit rises only if all have answered. */
+/**
+ * Chooses the automatic limit. A `silent` member, which did not answer, may have the least memory.
+ * So the limit rises only if all members have answered.
+ */
 function automaticBytes({ safeBytes, silent, limit }: WorkLimitView): number {
   return silent.length === 0 ? safeBytes : Math.min(safeBytes, limit?.bytes ?? WORK_LIMIT_MIN);
 }

@@ -42,6 +42,7 @@ export const leaseHandlers = {
     const keys: string[] = [];
     for (let from: Uint8Array = new Uint8Array(0); ;) {
       const query = { kind: 'lease', namespace, lease, from } as const;
+      // `keep` runs the query, and reserves memory for its result until the reply is sent.
       const { lease: found }: LeaseResult = await run.keep(query, memory, footprint);
       if (found === undefined) return leaseNotFound(run.revision ?? 0);
       keys.push(...decodeKeys(found.keys));
@@ -65,7 +66,10 @@ export const leaseHandlers = {
   },
 } satisfies Partial<Handlers>;
 
-/** Returns LEASE_NOT_FOUND if a read at `revision` or later finds that the lease does not exist. */
+/**
+ * Reads the lease at `revision` or later, and returns LEASE_NOT_FOUND if it is gone. A failed read
+ * is ignored.
+ */
 export async function checkLeaseExists(
   namespace: string,
   lease: number,

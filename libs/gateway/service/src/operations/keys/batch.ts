@@ -62,8 +62,9 @@ export const batchPut: Handler<'BatchPut'> = async (request, context) => {
 };
 
 /**
- * Copies field by field, because spreads cost several times as much, for each of up to a thousand
- * entries.
+ * Builds the put for one entry. `partOf` identifies the batch, so that its writes can be
+ * interleaved with other requests. Fields are copied one by one, because spreads cost several times
+ * as much, for each of up to a thousand entries.
  */
 function putOf(
   entry: BatchPutEntry,
@@ -182,6 +183,7 @@ class BatchSummary {
     const { code, detail, extra } = failed;
     this.#noteRevision(extra?.['revision']);
     if (errorRow(code).retryable) this.#outage ??= failed;
+    // The name of the unique index that the write violates, if any.
     const index = extra?.['index'];
     return { key, status: 'error', code, detail, ...(typeof index === 'string' && { index }) };
   }

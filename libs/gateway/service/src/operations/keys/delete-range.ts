@@ -36,6 +36,7 @@ export const deleteRange: Handler<'DeleteRange'> = async (request, context) => {
     };
     const outcome = await kv.write(step, Math.max(time.ms, 1));
     if (isFailure(outcome)) return done.steps === 0 ? outcome : partlyDeleted(outcome, done);
+    // Later commands skip keys that are newer than the revision before the first command.
     notAfter ??= outcome.before;
     done.deleted += outcome.deleted;
     done.revision = outcome.revision;

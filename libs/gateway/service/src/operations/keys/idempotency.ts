@@ -6,8 +6,9 @@ import { createHash } from 'node:crypto';
 import { idempotencyLife } from '@kvstore/state-machine';
 
 /**
- * Derives the idempotency key of the n-th write of a request, counted from 0. It has the same TTL
- * as the request's key. Undefined if the request has none.
+ * Derives the idempotency key of the n-th write of a request, counted from 0. The derived key keeps
+ * the `ttl` parameter of the request's key, and so expires with it. Undefined if the request has
+ * none.
  */
 export function partKey(idempotencyKey: string, n: number): string | undefined {
   if (idempotencyKey === '') return undefined;

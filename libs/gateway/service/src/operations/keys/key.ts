@@ -21,12 +21,17 @@ export const get: Handler<'Get'> = async ({ read, wait }, context) => {
   const found = await context.kv.get(read, context.timeoutMs);
   if (isFailure(found)) return found;
   const shouldWait = wait !== undefined && wait.isKnown(found.entry.modRevision);
+  // Reserve memory for the entry. If none is free, wait for it and read the entry again.
   if (!shouldWait) return reserveOrReread(found, read, context);
   // The client has this value, so the wait need not keep it in memory.
   const known = { ...found, entry: { ...found.entry, value: NO_VALUE } };
   return getIfChanged(known, read, wait.ms, context);
 };
 
+/**
+ * Waits up to `waitMs` for the key to change, and then reads it again. Returns `known` if it does
+ * not change.
+ */
 async function getIfChanged(
   known: Found,
   read: GetRequest,

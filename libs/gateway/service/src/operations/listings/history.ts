@@ -21,6 +21,7 @@ export const history: Handler<'History'> = async (request, { client, memory, tim
   const room = new PageRoom(request.limit);
   const run = new QueryRun(client, readOptionsOf(request), timeoutMs);
   const entries: Draft<Entry>[] = [];
+  // The next query reads the versions before this revision. Undefined starts with the newest.
   let below = cursor === '' ? undefined : decodeCursor(cursor, listing, readPosition);
   let oldest: Revision;
   do {

@@ -44,6 +44,7 @@ async function* partsOf(
   let part = first;
   for (;;) {
     const { at, resumeAt } = part;
+    // The answer has stopped growing for now, so another answer may get priority for memory.
     memory.settle();
     // Empty parts are yielded too, so that the reader can stop during a long run of deleted keys.
     yield* linesOf(query.namespace, part, left, form);
@@ -55,7 +56,8 @@ async function* partsOf(
       run.extend();
       return run.ask({ ...query, at, resumeAt });
     };
-    // A refusal would abort the stream, so a later part waits for memory as long as possible.
+    // Each later part waits for memory as long as possible, because giving up would abort a stream
+    // that has already begun.
     part = orThrow(await memory.read(read, footprintOf, Limits.timeoutMsMax));
   }
 }

@@ -113,7 +113,7 @@ export class ListPage {
     yield json.raw(`],${encodeJson(REPLY, this.#summary).slice('{'.length)}`).finish();
   }
 
-  /** Drops the buffers after the last encoding. `RangeResult.release` explains why. */
+  /** Drops the buffers. Call it after the last encoding (see `RangeResult.release`). */
   release(): void {
     for (const part of this.#parts) part.release();
   }
@@ -161,7 +161,11 @@ function writeJson(namespace: string, items: RangeItems): void {
   else writeEntryJson(json, namespace, items, items.record);
 }
 
-/** Whether the item is written straight from its buffer. */
+/**
+ * Whether the item can be written as JSON straight from its buffer. In the form `text`, the bytes
+ * after its key (from `to` to `end`) must be short. In other forms, the item must be a key without
+ * a record.
+ */
 function isDirect(items: RangeItems, form: ValueForm): boolean {
   return form === 'text' ? items.end - items.to <= SLICE_BYTES : items.record === undefined;
 }

@@ -34,6 +34,7 @@ export const list: Handler<'List'> = async (request, { client, memory, timeoutMs
   const query = rangeOf(request);
   const run = new QueryRun(client, readOptionsOf(request), timeoutMs);
   const listing = listingOf(request);
+  // With `every`, only every n-th key is listed, to split the range for parallel readers.
   if (request.every > 0) return splitPoints(run, query, request, listing, memory);
   if (request.count_only) return countOf(run, query);
   const { cursor } = request;
@@ -93,7 +94,8 @@ async function pageOf(
     if (resumeAt === undefined || part.count >= limit) break;
     for (const items = new RangeItems(part.items); items.next();)
       room.take(items.key, items.record);
-    // After many deletes a page may take long. An incomplete page is better than a failure.
+    // Skipping many deleted keys can take long. Near the deadline, return a short page instead of
+    // timing out.
   } while (!room.isFull && !run.isLate);
   return new ListPage(query.namespace, parts, {
     next_cursor: resumeAt && encodeCursor(listing, writePosition(at, resumeAt)),

@@ -6,11 +6,12 @@ const LIMIT_MAX = 1_000;
 const LIMIT_DEFAULT = 100;
 /** Less than the default limit of a gRPC client, 4 MiB. The last entry may exceed it. */
 const BYTES_MAX = 3.5 * 1024 * 1024;
-/** What an entry adds to an answer besides its stored fields. */
+/** The bytes that an entry adds to an answer besides its stored fields. */
 const ENTRY_BYTES = 192;
 
 export class PageRoom {
   limit: number;
+  /** The bytes that still fit. Likewise, `limit` is the number of entries that still fit. */
   bytesMax = BYTES_MAX;
 
   /** A `limit` of 0 means the default. Throws `FailureException`. */

@@ -30,15 +30,18 @@ export class Scan {
     return this.#run.isLate;
   }
 
-  /** Releases the slices that `ask` has reserved, and counts the `bytes` that the caller still holds instead. */
+  /**
+   * Replaces the memory reserved for the slices read so far with `bytes`, the amount that the
+   * caller still holds.
+   */
   retain(bytes: number): void {
     this.#context.memory.add(bytes - this.#heldBytes);
     this.#heldBytes = bytes;
   }
 
   /**
-   * A caller that keeps a slice beyond the current event-loop turn passes `bytesOf`. Throws
-   * `FailureException`.
+   * Reads one slice. To keep the slice beyond the current event-loop turn, pass `bytesOf`, which
+   * gives the memory to reserve for it. Throws `FailureException`.
    */
   async ask<Q extends Query>(
     query: Q,

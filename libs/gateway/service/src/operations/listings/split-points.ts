@@ -44,6 +44,7 @@ export async function splitPoints(
   let { at, skip, resumeAt } =
     cursor === '' ? { ...query, skip: 0 } : decodeCursor(cursor, listing, readPosition);
   do {
+    // Either read the keys to skip and discard them, or read the next split point and keep it.
     const next = { ...query, at, resumeAt, limit: skip || 1 };
     const part: RangeResult = await (skip === 0
       ? run.keep(next, memory, rangeFootprint)

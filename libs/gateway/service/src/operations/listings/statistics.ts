@@ -10,7 +10,10 @@ export class Statistics {
   #sum = 0;
   /** The accumulated rounding error of the sum (Neumaier's summation). */
   #compensation = 0;
-  /** The sum times `SCALE`, which cannot overflow. */
+  /**
+   * The sum scaled down by `SCALE`, so that it cannot overflow. The mean uses it if the plain sum
+   * has overflowed.
+   */
   #scaled = 0;
 
   add(value: number): void {

@@ -55,8 +55,8 @@ function firstPutOnlyField(operation: TransactionOperation): string | undefined 
 }
 
 /**
- * Refuses empty conditions. A client sends one by accident when the number to compare is undefined,
- * because JSON then leaves out the field.
+ * Returns the reason why an operation's conditions are invalid, if any. An empty condition is
+ * refused because it is usually an accident: JSON leaves out a field whose value is undefined.
  */
 function conditionFault(
   { conditions }: TransactionOperation,

@@ -74,7 +74,7 @@ function conditionsOf(operations: readonly TransactionOperation[]): readonly Con
   return all;
 }
 
-/** What each field of a condition compares. */
+/** Maps each field of a condition to the attribute that it compares. */
 const CONDITIONS = [
   ['if_version_match', 'version'],
   ['if_revision_match', 'mod-revision'],
@@ -88,6 +88,8 @@ function conflict(
   conditions: readonly Condition[],
 ): Failure {
   const violations = failed.flatMap(({ place, version, modRevision }) => {
+    // Here `place` is the index of the failed comparison, while `condition.place` is the index of
+    // its operation.
     const condition = conditions[place];
     if (condition === undefined) return [];
     const { name, key } = condition;

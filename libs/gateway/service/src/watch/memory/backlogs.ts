@@ -2,8 +2,8 @@
  * Tracks the connections whose clients have not read what their watches wrote. A message keeps its memory until it is
  * read, even after its watch has ended.
  *
- * Invariant: while anything waits for memory, a connection that stays backed up is closed: after
- * `STALLED_MS_MAX`, plus the same time for each `BACKLOG_STEP_BYTES` that it has to read.
+ * Invariant: while anything waits for memory, a connection that stays backed up is closed. Its
+ * timeout is `STALLED_MS_MAX` × (1 + unsent bytes / `BACKLOG_STEP_BYTES`).
  *
  * Many stalled clients could hold the memory one after another, each for the full timeout. So each
  * round of disconnects halves the timeout, until nothing is waiting for memory.
@@ -20,15 +20,18 @@ const STALLED_MS_MAX = 3_000;
 const STALLED_MS_MIN = 200;
 /** A socket does not show how much of one write was read, so a large message gets more time. */
 const BACKLOG_STEP_BYTES = 4 * 1024 * 1024;
-/** Where progress is visible, a client that reads 100 KB/s is not stalled. */
+/**
+ * Reading this many bytes takes one millisecond off a client's stall time. So a client that is seen
+ * to read 100 KB/s is not stalled.
+ */
 const READ_BYTES_PER_MS = 100;
 const SWEEP_MS = 25;
 
 interface Backlog {
   readonly holds: Pick<Hold, 'release'>[];
   /**
-   * How long the client has stalled. The time is counted in sweeps, so that a busy gateway does not
-   * blame its clients.
+   * How long the client has stalled. Each sweep adds `SWEEP_MS` instead of the elapsed time, so
+   * that the gateway's own delays do not count against the client.
    */
   stalledMs: number;
   /** The unsent bytes at the last sweep. */

@@ -23,6 +23,7 @@ export class EventSizes {
     this.nameJson += namespace.length + escapedLength(key, REPLACEMENT_BYTES) + liveBytes;
     if (entry === undefined) return this;
     const { value, tags, contentType } = entry;
+    // JSON escaping at most doubles the length of a content type.
     const attributes =
       2 * contentType.length + (tags.length === 0 ? 0 : Buffer.byteLength(JSON.stringify(tags)));
     this.entries += 1;
@@ -51,12 +52,16 @@ export interface MessageFormat {
   bytesOf(sizes: EventSizes): number;
 }
 
+/** The estimated heap overhead of one event or entry. */
 const OBJECT_BYTES = 224;
 /** The length of `\u0000`. */
 const ESCAPE_BYTES = 6;
 /** An invalid byte of a key becomes U+FFFD. */
 const REPLACEMENT_BYTES = 3;
-/** The length of `,"left":true`, or of `order` without its value. */
+/**
+ * The JSON bytes of the extra field in an event of a live query (a watch of an index):
+ * `,"left":true`, or `order` without its value.
+ */
 const LIVE_FIELD_BYTES = 12;
 const ATTRIBUTE_JSON_MAX = 32 * 1024;
 /** The bytes taken by field names, numbers and times. */

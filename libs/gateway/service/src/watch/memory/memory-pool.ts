@@ -1,6 +1,7 @@
 /**
- * A part of the `AnswerBudget` for changes in flight to clients. A `Hold` is a handle on a
- * reservation, and holds with the same key share one reservation.
+ * A part of the gateway's memory for answers (`AnswerBudget`), used for changes in flight to
+ * clients. A `Hold` is a handle on a reservation, and holds with the same key share one
+ * reservation.
  *
  * Invariants
  *   1. Reservations are granted in the order of their requests.

@@ -17,8 +17,8 @@ const MIB = 1024 ** 2;
 /** Enough for one value whose every byte is escaped in JSON. */
 const ORDINARY_BYTES_MAX = 2.5 * MIB;
 /**
- * Bounds on the size limit of a message. `min` fits one change with its previous value, and `max`
- * fits the longest string of a JavaScript client.
+ * Bounds for `messageBytesMax`. `min` has room for one change with its previous value. `max` stays
+ * within the longest string that a JavaScript client can hold.
  */
 const MESSAGE_BYTES = { min: 2 * ORDINARY_BYTES_MAX, max: 500 * MIB } as const;
 const READS = { min: 4, max: 64 } as const;
@@ -33,7 +33,7 @@ export class WatchMemory {
   readonly copies: MemoryPool;
   readonly backlogs: Backlogs;
   readonly messageBytesMax: number;
-  /** How many previous entries of one message are read at a time. */
+  /** How many previous values of changed keys are read concurrently for one message. */
   readonly readsMax: number;
   readonly snapshotReads: Semaphore;
 
