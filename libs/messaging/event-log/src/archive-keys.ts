@@ -16,6 +16,7 @@ import { encryptedBodyOf } from './encrypted-message.ts';
 import { LogStreams, type LogStreamsOptions, type Unavailable } from './log-streams.ts';
 
 export interface ArchiveKeysOptions extends Omit<LogStreamsOptions, 'callTimeoutMs'> {
+  /** `source.state` is undefined while this node is not the leader. */
   readonly source: Pick<ArchiveSource, 'state'>;
   readonly frames: FrameCodec;
   readonly keyring: Keyring;
@@ -74,8 +75,9 @@ export class ArchiveKeys {
   }
 
   /**
-   * Deletes the streams that are not under the current master key. Resolves to the reason why such
-   * a stream stays, or to undefined if none does. If a `hold` reason is given, nothing is deleted.
+   * Deletes the stale streams: those that are not under the current master key. Resolves to
+   * undefined if all are gone, or else to the reason why one remains. `hold` is the caller's reason
+   * to delete nothing, and is returned if a stale stream exists.
    */
   async deleteStale(hold?: string): Promise<string | undefined> {
     const { source, keyring } = this.#options;
@@ -111,9 +113,10 @@ export class ArchiveKeys {
   }
 
   /**
-   * Whether the archiver will leave this stale stream by itself. It will not if it cannot open the
-   * stream's key (it keeps waiting), or if the master key was replaced under the same name (it does
-   * not notice). In those cases, deleting the stream makes it start a new epoch.
+   * Whether the archiver will switch from this stale stream to a new epoch by itself. There are two
+   * cases in which it will not. If it cannot open the stream's key, it keeps waiting. If the master
+   * key was replaced under the same name, it does not notice. In both cases, deleting the stream
+   * forces a new epoch.
    */
   async #archiverMovesOn(key: WrappedKey | undefined): Promise<boolean> {
     const { keyring } = this.#options;

@@ -65,7 +65,10 @@ export interface OpenedMessage {
   readonly masterKey: string | undefined;
 }
 
-/** Opens a plain or an encrypted message. Without its key, nothing is known about the message. */
+/**
+ * Opens a plain or an encrypted message. Returns `Unavailable` if the key is missing, because the
+ * message may still be valid.
+ */
 export async function readMessage(
   frames: FrameCodec,
   keyring: Keyring | undefined,

@@ -23,6 +23,10 @@ export interface ArchiverConfig {
   readonly confirmLossMs: number;
   /** Interval between routine inspections of the stream. */
   readonly inspectPeriodMs: number;
+  /**
+   * The pause between epochs that replace lost streams doubles from `epochPauseMsMin` to
+   * `epochPauseMsMax`.
+   */
   readonly epochPauseMsMin: number;
   readonly epochPauseMsMax: number;
 }

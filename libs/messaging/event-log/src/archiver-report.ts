@@ -36,7 +36,8 @@ export const ArchiverPhase = {
   opening: 'opening',
   archiving: 'archiving',
   /**
-   * The stream is damaged. The next epoch begins when that is confirmed and the budget allows it.
+   * The stream is damaged. The next epoch begins when that is confirmed and the rate limit on new
+   * epochs allows it.
    */
   lost: 'lost',
   unavailable: 'unavailable',

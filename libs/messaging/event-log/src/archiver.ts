@@ -104,6 +104,11 @@ export class Archiver {
   readonly #formerStreams: FormerStreams;
   readonly #budget: EpochBudget;
   #phase: ArchiverPhase = ArchiverPhase.stopped;
+  /**
+   * The state of the current term as leader. `asked` is the epoch that this leader has requested,
+   * and `begins` is that epoch's first log index. `tidied` is the last epoch for which former
+   * streams were deleted.
+   */
   #tenure: Tenure | undefined;
   /** Consecutive failures, which determine the backoff. */
   #failures = 0;
@@ -237,7 +242,8 @@ export class Archiver {
   /** Finds the end of the epoch's stream. Creates the stream if this leader has begun the epoch. */
   async #open(tenure: Tenure, known: OpenStream | undefined, state: ArchiveState): Promise<number> {
     if (tenure.tidied < state.epoch) return this.#deleteFormerStreams(tenure, state.epoch);
-    // A stream that has acknowledged nothing can be created again: no reader relies on it.
+    // The stream may be created, or created again, if this leader began its epoch and no append has
+    // been acknowledged. No reader relies on such a stream.
     const fresh = tenure.asked === state.epoch && (known === undefined || known.sequence === 0);
     this.counters.inspections += 1;
     const acknowledged = fresh ? undefined : known;
@@ -390,8 +396,7 @@ export class Archiver {
     const { errors } = this.counters;
     errors.set(error, (errors.get(error) ?? 0) + 1);
     if (this.#stopped) return NO_PAUSE;
-    // Why: the server may have no space. Former streams that could not be deleted before may be
-    // deletable now.
+    // A refusal may mean that the server has no space, so try again to delete the former streams.
     if (error === StreamErrorKind.refused && this.#tenure !== undefined) this.#tenure.tidied = 0;
     if (this.#phase !== ArchiverPhase.unavailable) {
       this.#emit({ kind: 'unavailable', error, detail });

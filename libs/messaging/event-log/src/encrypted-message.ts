@@ -3,8 +3,8 @@
  *
  *   frame of kind `encryptedArchive`, body: u16+wrapped data key · salt (16) · encrypted body of a plain message · tag (16)
  *
- * The salt is random, so each message has a key of its own and needs no nonce. The MAC of the frame
- * covers the encrypted bytes: a damaged message and a missing key are never confused.
+ * The salt is random, so each message has a key of its own and can use a constant nonce. The MAC of
+ * the frame covers the encrypted bytes: a damaged message and a missing key are never confused.
  */
 import { randomBytes } from 'node:crypto';
 import { claimedKind, type FrameCodec, FrameKind, FrameRefusal } from '@kvstore/contract';

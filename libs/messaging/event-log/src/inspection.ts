@@ -117,6 +117,8 @@ async function isInLog(
   const [own] = await source.read(isCompacted ? state.firstIndex : entry.index, 1);
   if (own === undefined) return undefined;
   if (!isCompacted) return own.index === entry.index && own.chain === entry.chain;
+  // The entry itself is compacted away, and `own` is its successor. Check that `own` continues the
+  // entry's chain.
   return own.chain === nextChain(entry.chain, own.index, own.term, own.kind, own.body);
 }
 

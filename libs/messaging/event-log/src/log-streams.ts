@@ -94,9 +94,10 @@ export interface LogStreamsOptions {
 }
 
 /**
- * Detects a stream that was recreated and has as many messages as the old one, which the
- * expected-sequence check misses. The current archiver notices at its next inspection, but a
- * successor never saw the old stream and needs this header.
+ * Each message carries the creation time of the stream that it was meant for. A stream may be
+ * recreated and reach the same length as the old one, which the expected-sequence check cannot
+ * detect. The current archiver remembers the old creation time, and notices at its next inspection.
+ * A later leader never saw the old stream, and needs this header.
  */
 const STREAM_CREATED_HEADER = 'Kv-Stream-Created';
 
@@ -209,8 +210,8 @@ export class LogStreams {
           timeout: this.#options.callTimeoutMs,
           expect: { streamName: this.nameOf(epoch), lastSequence: end.sequence },
         });
-        // A duplicate counts as misplaced, because it may come from another leader and have another
-        // length.
+        // A duplicate counts as misplaced, because the stored message may come from another leader
+        // and hold a different number of entries.
         return { kind: !duplicate && seq === end.sequence + 1 ? 'appended' : 'misplaced' };
       },
       (error) => {

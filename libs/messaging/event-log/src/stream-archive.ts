@@ -117,8 +117,8 @@ export class StreamArchive implements EntryArchive {
   }
 
   /**
-   * Whether the stream of the epoch before holds the preceding entry, with a chain that leads to
-   * this one.
+   * Whether the previous epoch's stream holds the entry just before `beginning.entry`, with a
+   * matching chain.
    */
   async #continues(beginning: StreamStart, deadlineMs: number): Promise<boolean> {
     if (beginning.continues === true) return true;

@@ -15,6 +15,10 @@ export interface Tenure {
   stream: OpenStream | undefined;
   /** The epoch for which former streams were last deleted, or 0 if none. */
   tidied: number;
+  /**
+   * When the stream was first seen to be damaged. The loss counts only if it is seen again after a
+   * delay.
+   */
   suspectedAtMs: number | undefined;
 }
 
@@ -45,7 +49,8 @@ export function currentStream(
 
 /** The last archived entry. 0: none, or not known. */
 export function archivedIndexOf(tenure: Tenure | undefined, state: ArchiveState): LogIndex {
-  // After a stream has filled up, everything before `begins` is archived.
+  // The requested epoch's stream may not be open yet. The entries before `begins` then count as
+  // archived, because a full stream is continued at that index.
   const begins = tenure?.asked === state.epoch ? tenure.begins : 0;
   const next = currentStream(tenure, state)?.next ?? begins;
   return logIndex(Math.max(0, next - 1));

@@ -7,8 +7,8 @@
  * A link without certificates is then encrypted (`link-encryption.ts`) if both nonces offer it.
  * Version 0.1 treats the offer as random bytes, and makes no offer itself.
  *
- * Frames on the link carry a link tag in place of a MAC (`link-frames.ts`) if both nonces offer that
- * too. Version 0.2 does not.
+ * Frames on the link carry a link tag, a secret value for this connection, in place of a MAC
+ * (`link-frames.ts`) if both nonces offer that too. Version 0.2 does not offer it.
  *
  * Invariants
  *   1. The listener sends no MAC before the dialer has authenticated: an attacker gets nothing to
@@ -53,7 +53,10 @@ export interface LinkIdentity {
   readonly name: string;
   /** With two secrets, the first one signs and both are accepted. */
   readonly secret: FrameSecret;
-  /** See `FrameIdentity`. Required if frames with this tag are sent over the links. */
+  /**
+   * The secret value that stands in for the MAC of frames within this process (see
+   * `FrameIdentity`). Required if such frames are sent over the links.
+   */
   readonly localTag?: Uint8Array | undefined;
   /** If set, both sides need a certificate. */
   readonly tls: ReadTls | undefined;
@@ -129,8 +132,8 @@ export function acceptHandshake(
       if (identity.hasNoStore?.() !== true) channel.say(NO_PROOF);
       throw new RefusedCallError('secret', greeting);
     }
-    // Check the name only after authentication: this node may be replacing the dialled member, and
-    // must know that the caller is a real member.
+    // Refuse a wrong name only after authentication. This node may have taken over the address of
+    // the dialled member, and must know whether the call came from a real member.
     if (!isAddressee) throw new RefusedCallError('name', greeting);
     const encrypts = needsEncryption(socket, identity, greeting.nonce);
     channel.say(proofs.own('was dialled').proof);
@@ -198,8 +201,9 @@ class Proofs {
   }
 
   /**
-   * Undefined unless both sides sign with the same secret. Why: during a rotation, the MACs show the
-   * operator which processes still use the other one.
+   * Derives the link tag. Returns undefined if the two sides sign with different secrets, as during
+   * a rotation. Frames then keep their MACs, which show the operator which processes still use the
+   * other secret.
    */
   linkTag(peerKey: KeyObject): Uint8Array | undefined {
     if (peerKey !== this.#keys[0]) return undefined;

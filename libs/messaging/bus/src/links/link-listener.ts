@@ -34,14 +34,15 @@ export interface LinkListenerOptions {
 /** Handles a message. `from` and `address` identify the sending process. */
 type MessageHandler = (message: LinkMessage, from: string, address: string) => AcceptResult;
 
+/** The default for `receiptMs`: the longest delay before received messages are acknowledged. */
 const RECEIPT_MS = 25;
 
 interface Lane {
   readonly take: MessageHandler;
   readonly receiptMs: number;
   /**
-   * Whether a new link replaces the previous one of the same name. Otherwise `take` decides between
-   * them.
+   * If true, a peer's new link replaces its previous one. Otherwise both stay open, and `take`
+   * decides which to refuse.
    */
   readonly isSingle: boolean;
 }
@@ -111,7 +112,8 @@ export class LinkListener {
       requestCert: true,
       handshakeTimeout: HANDSHAKE_MS,
     });
-    // Prepend the listener, because the next listener starts the TLS handshake.
+    // Load renewed certificates for each connection. This handler is prepended so that it runs
+    // before the TLS handshake starts.
     server.prependListener('connection', () => {
       const next = read();
       if (next !== this.#currentTls) server.setSecureContext(linkTlsOptions(next));
@@ -152,6 +154,7 @@ export class LinkListener {
         this.identity,
         isServed,
       );
+      // The handshake upgrades the socket to TLS, unless the peer is too old for that.
       if (!(socket instanceof TLSSocket)) this.#plain.set(socket, from);
       if (this.#lanes.get(lane)?.isSingle === true) this.#replaceLink(`${lane} ${from}`, socket);
       const link = new ReceivingLink(socket, {

@@ -15,8 +15,8 @@ const CERTIFICATES = /-----BEGIN ((?:TRUSTED )?CERTIFICATE)-----.+?-----END \1--
 const CHAIN_MAX = 8;
 
 /**
- * Does not use `libs/platform/outbound`, because the listener has the same options, and a link verifies its
- * peer's chain, not a host name.
+ * The TLS options for both ends of a link. `libs/platform/outbound` is not used, because the
+ * listener needs these options too, and a link verifies its peer's chain, not a host name.
  */
 export function linkTlsOptions({ ca, own }: NatsTls) {
   return {

@@ -37,9 +37,9 @@ export interface LinkedBusOptions {
   readonly isOwn: (subject: string) => boolean;
   readonly locate: (peer: string) => Promise<Located>;
   /**
-   * Whether this lane carries heartbeats while the process is idle. After a pause, heartbeats take
-   * the fallback bus: a link costs two more wake-ups per heartbeat, and a link that has died
-   * meanwhile would lose the first heartbeat.
+   * Whether this lane carries heartbeats while the process is idle. If so, a message that follows
+   * `IDLE_MS` of silence takes the fallback bus. A link would cost two more wake-ups per heartbeat,
+   * and would lose the heartbeat if it had died during the silence.
    */
   readonly hasBeats?: boolean;
   /** How long a message may stay unacknowledged before the link is suspect. */
@@ -166,11 +166,12 @@ export class LinkedBus implements Bus {
     const isIdle = this.#options.hasBeats === true && nowMs - peer.usedAtMs > IDLE_MS;
     peer.usedAtMs = nowMs;
     const link = peer.open;
-    // A full link returns false, because on the fallback bus the message would overtake those still
-    // queued.
+    // If the link is full, the send fails. The fallback bus is not tried, because the message would
+    // overtake those still queued on the link.
     if (link?.isTrusted === true && !isIdle) return this.#count(link.send(message));
     if (link === undefined && !isIdle) peer.dial(nowMs);
     if (this.#sendViaFallback(message)) return true;
+    // The fallback bus has refused the message, so try even an idle or suspect link.
     return link !== undefined && this.#count(link.send(message));
   }
 
@@ -190,6 +191,7 @@ export class LinkedBus implements Bus {
     for (const message of messages) this.#sendViaFallback(message);
   }
 
+  /** Returns false if this process does not accept the subject over links. */
   #deliver({ subject, payload }: LinkMessage): boolean {
     if (!this.#options.isOwn(subject)) return false;
     if (this.#isClosed) return true;

@@ -25,7 +25,7 @@ export type LinkEvent =
       readonly why: LinkFault;
     };
 
-/** `none` if the peer accepts no links, or undefined if it is not responding. */
+/** A peer's link address, `none` if the peer accepts no links, or undefined if it is not responding. */
 export type Located = LinkEndpoint | 'none' | undefined;
 
 export interface PeerLinkOptions extends Pick<SendingOptions, 'ackTimeoutMs' | 'onDoubt'> {
@@ -42,7 +42,10 @@ const RETRY = { pauseMsMin: 100, pauseMsMax: 5_000 };
 const NO_LINKS_PAUSE_MS = 30_000;
 /** A link that stayed open this long counts as stable. */
 const STABLE_MS = 10_000;
-/** Interval for reporting a secret mismatch. Short enough to keep the alarm about a foreign store raised. */
+/**
+ * A secret mismatch raises an alarm that the peer belongs to another store. The report is repeated
+ * at this interval, so that the alarm does not lapse.
+ */
 const SECRET_REPORT_MS = 30_000;
 
 export class PeerLink {

@@ -78,8 +78,8 @@ export class ReceivingLink {
   }
 
   /**
-   * Decodes separately from calling the handlers, because a handler's exception is a bug and must
-   * end the process.
+   * Decodes the messages of a chunk. Handlers are called outside this `try`, because their
+   * exceptions are bugs and must end the process.
    */
   #messagesOf(chunk: Uint8Array): readonly LinkMessage[] {
     try {

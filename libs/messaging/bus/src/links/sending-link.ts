@@ -100,7 +100,7 @@ export class SendingLink {
     this.#socket.destroy();
   }
 
-  /** Flushes and closes the connection, without handing messages back. */
+  /** Flushes and closes the connection, without passing unacknowledged messages to `onDoubt`. */
   finish(): void {
     this.#isFinished = true;
     this.#flush();
@@ -113,7 +113,7 @@ export class SendingLink {
     const parts = this.#unwritten;
     this.#unwritten = [];
     if (!this.#socket.writable) return;
-    // A single buffer bypasses the queue of the stream.
+    // Cork only for several buffers, so that a single one bypasses the stream's queue.
     if (parts.length > 1) this.#socket.cork();
     for (const part of parts) this.#socket.write(part);
     if (parts.length > 1) this.#socket.uncork();

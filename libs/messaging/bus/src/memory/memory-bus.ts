@@ -91,7 +91,10 @@ export class MemoryBus implements Bus {
     this.#unsubscribers.clear();
   }
 
-  /** `answered` is undefined when no answer is awaited. */
+  /**
+   * `onAnswer` is undefined when no answer is awaited. Returns false if the bus is closed or its
+   * queue is full.
+   */
   #post(
     subject: string,
     payload: Payload,

@@ -58,8 +58,9 @@ const ACK_TIMEOUT_MS = 1_000;
 const RECEIPT_MS = 250;
 const REDIAL_MS = 250;
 /**
- * Maximum redial interval for a member that is down. If the member has lost its disk, these dials
- * tell the process at its address that a cluster exists, before it serves an empty store.
+ * Maximum redial interval for a member that is down. A member that has lost its disk learns from
+ * these dials that a cluster exists. The interval is short, so that it learns this before it starts
+ * serving an empty store.
  */
 const REDIAL_MS_MAX = { sameMachine: 100, otherMachine: 1_000 };
 
@@ -68,7 +69,7 @@ export class MeshBus implements Bus {
   readonly #links = new Map<string, PeerLink>();
   /** The subscriptions that each process last announced. */
   readonly #interests = new Map<string, ReadonlySet<string>>();
-  /** The process that holds each name. */
+  /** For each peer name, the random id of the process that currently uses it. */
   readonly #processes = new Map<string, string>();
   readonly #handlers = new Map<string, Set<{ readonly handler: Handler }>>();
   readonly #requests = new PendingRequests();
@@ -117,6 +118,7 @@ export class MeshBus implements Bus {
       if (this.#send(peer, name, payload)) isSent = true;
       else isLost = true;
     }
+    // Fail only if there are subscribers and none of them could be reached.
     return isSent || !isLost;
   }
 
@@ -154,7 +156,7 @@ export class MeshBus implements Bus {
     for (const link of this.#links.values()) link.reset();
   }
 
-  /** A dead link does not acknowledge the probe, and is closed. */
+  /** Sends the subscriptions again as a probe. A dead link does not acknowledge them, and is closed. */
   probe(): void {
     this.#announceInterest();
   }
@@ -298,6 +300,7 @@ export class MeshBus implements Bus {
     }
     this.#processes.set(from, process);
     this.#interests.set(from, new Set(subjects));
+    // Record the sender's own address, then the addresses that it reports for other peers.
     peers.visit(from, { ...endpoint, host: endpoint.host || address });
     for (const [name, where] of announced) peers.hear(name, where);
     // The peer is up: skip the backoff.

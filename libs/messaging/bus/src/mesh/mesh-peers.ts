@@ -8,7 +8,7 @@
 import { randomBytes } from 'node:crypto';
 import type { LinkEndpoint } from '../links/dial-link.ts';
 
-/** How long a departed process is dialled back after it has connected. */
+/** The length of a visit: the time after a departed process has connected during which it is dialled back. */
 export const VISIT_MS = 10_000;
 
 export class MeshPeers {
@@ -17,8 +17,8 @@ export class MeshPeers {
   readonly process = randomBytes(8).toString('hex');
   readonly #endpoints = new Map<string, LinkEndpoint>();
   /**
-   * Addresses reported by others that differ from the known ones. Not forwarded: two nodes would
-   * swap them forever.
+   * Addresses reported by others that differ from the known ones. They are not announced to peers,
+   * because two nodes would pass conflicting addresses back and forth forever.
    */
   readonly #reportedEndpoints = new Map<string, LinkEndpoint>();
   readonly #departed = new Set<string>();

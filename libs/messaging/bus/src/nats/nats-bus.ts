@@ -75,8 +75,9 @@ export type BusEvent =
 
 export interface NatsBusOptions extends NatsConnectOptions {
   /**
-   * Whether this connection sends regular messages even when the process is idle. If so, sending
-   * does not make liveness checks more frequent.
+   * Whether this connection carries heartbeats while the process is idle. Sending normally counts
+   * as activity, and makes the liveness checks more frequent. On a connection with heartbeats it
+   * does not.
    */
   readonly hasBeats?: boolean;
   readonly onEvent?: (event: BusEvent) => void;

@@ -108,7 +108,7 @@ export async function connectNats(options: NatsConnectOptions): Promise<Connecte
     performance.now() + (options.connectTimeoutMs ?? CONNECT_TIMEOUT_MS_DEFAULT),
   );
   const { connection } = connected;
-  // Why: the library forgets servers that did not answer at first.
+  // Restore the full list, because the library forgets servers that did not answer at first.
   connection.setServers([...options.servers]);
   const incompatibility = incompatibilityOf(serverInfoOf(connection));
   if (incompatibility === undefined) return connected;
@@ -162,8 +162,9 @@ export async function tlsFaultOf({
 }
 
 /**
- * A refusal counts only if the next dial is refused, too. When membership changes, the server
- * reloads its users, and refuses connections that are authenticating at that moment.
+ * Dials until a server accepts, the deadline passes, or two dials in a row are refused. One refusal
+ * is not final: when membership changes, the server reloads its users, and refuses connections that
+ * are authenticating at that moment.
  */
 async function dialUntil(options: NatsConnectOptions, deadline: number): Promise<Connected> {
   let cause: unknown;
@@ -260,8 +261,9 @@ function reconnectWait(): number {
 }
 
 /**
- * Whether the credentials are wrong. A server that is too busy to check them in time reports the
- * same kind of error. So does a server that is reloading its users.
+ * Whether the server has refused the credentials. Authorization timeouts are excluded, because they
+ * only mean that the server is busy. A server that is reloading its users can also cause a refusal
+ * (see `dialUntil`).
  */
 function isRefusal(error: unknown): error is AuthorizationError {
   return error instanceof AuthorizationError && !/timeout/i.test(error.message);

@@ -51,6 +51,7 @@ export class Liveness {
   watch(socket: Socket): void {
     this.stop();
     this.#socket = socket;
+    // -1 keeps the first check from counting as silent.
     this.#bytesSeen = -1;
     this.#silentTicks = 0;
     this.#ticksSincePing = 0;
@@ -65,7 +66,10 @@ export class Liveness {
     this.#socket = undefined;
   }
 
-  /** The connection is being used. Called for every message, so it must be cheap. */
+  /**
+   * Records that the connection is in use, and resumes the frequent checks. Called for every
+   * message, so it must be cheap.
+   */
   wake(): void {
     this.#isUsed = true;
     if (!this.#isIdle || this.#socket === undefined) return;

@@ -39,8 +39,8 @@ export class NatsProbe {
   }
 
   /**
-   * Resolves to a description of the fault, to follow the server's name in a warning, or to
-   * undefined if the server works. Must not be called concurrently.
+   * Resolves to undefined if the server works. Otherwise resolves to a phrase that completes a
+   * warning after the server's name, such as "cannot be used". Must not be called concurrently.
    */
   async fault(): Promise<string | undefined> {
     let connection: NatsConnection | undefined;

@@ -25,7 +25,10 @@ export class NatsPublisher {
     this.#connection = connection;
   }
 
-  /** Call after giving the library a SUB or UNSUB, which it would send in a microtask. */
+  /**
+   * Call after each subscribe or unsubscribe. The library buffers these until a microtask, so the
+   * next `publish` must flush them first.
+   */
   subscriptionsChanged(): void {
     this.#mayHaveBuffered = true;
   }

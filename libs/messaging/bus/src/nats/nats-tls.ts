@@ -96,6 +96,7 @@ export async function tlsFault(
   }
 }
 
+/** Returns a fault if this process's own certificate or CA has expired or is not valid yet. */
 function ownExpiry(at: string, tls: NatsTls): TlsFault | undefined {
   const nowMs = Date.now();
   for (const validity of validitiesOf(filesOf(tls), nowMs)) {
@@ -114,6 +115,7 @@ export function isExpiry(code: unknown): boolean {
   return code === 'CERT_HAS_EXPIRED' || code === 'CERT_NOT_YET_VALID';
 }
 
+/** `at` describes the server in error messages. */
 interface Handshake {
   readonly at: string;
   readonly server: string;

@@ -105,6 +105,10 @@ export class PortBus implements Bus {
     return !this.#isClosed && this.#channel.send(kind, id, detail, subject, payload);
   }
 
+  /**
+   * `detail` depends on `kind`: the index of the error code for a failure, and the request token
+   * for a message.
+   */
   #onOperation({ kind, id, detail, payload }: Operation): void {
     if (this.#isClosed) return;
     if (kind === PortOperation.answer) this.#requests.answered(id, payload);

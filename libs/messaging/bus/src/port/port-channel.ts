@@ -22,6 +22,7 @@ export interface PortEnd {
   readonly side: number;
 }
 
+/** The channel does not interpret `kind`, `id` and `detail`. `PortOperation` defines their meaning. */
 export interface Operation {
   readonly kind: number;
   readonly id: number;

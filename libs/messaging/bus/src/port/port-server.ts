@@ -25,8 +25,8 @@ export class PortServer {
   #lastToken = 0;
 
   /**
-   * The other side receives its own messages if `bus` echoes them. For use in a `JoinedBus`, `bus`
-   * must not echo.
+   * If `bus` echoes (delivers messages back to their publisher), the other thread receives its own
+   * messages. If that thread uses its `PortBus` in a `JoinedBus`, `bus` must not echo.
    */
   constructor(end: PortEnd, bus: Bus) {
     this.#bus = bus;
@@ -96,6 +96,7 @@ export class PortServer {
 
   /** A message that the other thread has no room for is dropped, as on any bus. */
   #forward(subscription: number, message: BusMessage): void {
+    // The other thread quotes the token in its response. 0 means that no response is expected.
     const token = message.isRequest ? this.#trackRequest(message) : 0;
     this.#channel.send(
       PortOperation.message,
