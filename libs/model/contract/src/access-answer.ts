@@ -31,7 +31,10 @@ const READ_REPLY_UNDER_RULES: BodyFormat<OpenedAnswer<ReadReply>> = {
   },
 };
 
-/** The records of the reply must be copies: see `payload.ts`. */
+/**
+ * The reply may be passed on without encoding, so its records must be copies, not views into reused
+ * buffers (see `payload.ts`).
+ */
 export function wrapReadReply(frames: FrameCodec, access: number, body: ReadReply): Payload {
   return frames.wrap(access === 0 ? READ_REPLY : READ_REPLY_UNDER_RULES, term(0), { access, body });
 }

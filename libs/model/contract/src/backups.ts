@@ -1,7 +1,7 @@
 /**
- * Requests to the backup service, which a gateway sends over the control plane, and its answer. A
- * request only starts a long job. Every answer reports the running job and the result of the last
- * one.
+ * Requests to the backup service, which a gateway sends over the control plane, and its answer. The
+ * target is the folder or bucket that holds the backups. A request starts a long job without
+ * waiting for it. Every answer reports the running job and the result of the last one.
  */
 export type BackupRequest =
   | { readonly kind: 'list' }
@@ -81,7 +81,7 @@ export interface RestoreState {
   /** When the restore was requested, in ISO 8601. Unique to each restore. */
   readonly since: string;
   readonly phase: RestorePhase;
-  /** Progress of the current phase, in bytes, log entries or keys. */
+  /** The current phase has completed `done` out of `of` units: bytes, log entries or keys. */
   readonly done: number;
   readonly of: number | undefined;
   readonly source: RestoreSource | undefined;
@@ -100,8 +100,8 @@ export interface RestoreState {
   /** Warnings for the operator, as full sentences. */
   readonly warnings?: readonly string[] | undefined;
   /**
-   * The first key that differs (CHANGED) or was refused (REFUSED). Kept out of the message, because
-   * not every user may see the key.
+   * The first key that differs or was refused, if `trouble.code` is CHANGED or REFUSED. Kept out of
+   * `trouble.message`, because not every user may see the key.
    */
   readonly changedKey?: { readonly namespace: string; readonly key: string } | undefined;
   /** The request's `ticketHash`, while the ticket is valid. */
@@ -121,9 +121,9 @@ export type SettingOutcome =
 
 export type RestoredSettings = Readonly<
   Record<'users' | 'roles' | 'limits' | 'retention', SettingOutcome> & {
-    /** Absent if the backup service is older than quotas. */
+    /** Absent if the backup service's version predates quotas. */
     quotas?: SettingOutcome;
-    /** This field and the next are absent if the backup service is older than indexes. */
+    /** `indexes` and `schemas` are absent if the backup service's version predates indexes. */
     indexes?: SettingOutcome;
     schemas?: SettingOutcome;
   }

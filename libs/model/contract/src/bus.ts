@@ -67,6 +67,7 @@ export interface Lanes {
 
 /** The routes from a consensus service to storages, when one of the storages is in the same process. */
 export interface StorageLanes {
+  /** The route to the storage of this process. */
   readonly near: Pick<Bus, 'publish'>;
   /** The route to the storages of other processes. */
   readonly far: Pick<Bus, 'publish'>;

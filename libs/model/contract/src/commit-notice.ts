@@ -21,8 +21,8 @@ export interface CommitNotice {
   readonly lastIndex: LogIndex;
   readonly lastTerm: Term;
   /**
-   * Where to send the outcomes of the last entry's batches. An entry with a route to the receiver
-   * is always the last entry of a notice.
+   * Where to send the outcomes of the last entry's batches. Earlier entries need no routes: the
+   * leader ends a notice at each entry that has a route to the receiving node.
    */
   readonly routes: readonly OutcomeRoute[];
 }

@@ -1,7 +1,8 @@
 /**
- * The messages with which storages compare their data. A storage asks the others for the checksum
- * of the same slice of the state at the same point, and tells them to check their own data where
- * sums differ. Sent only when the feature level of the state is 5 or higher.
+ * The messages with which storages compare their data. A slice is a run of key-value pairs that
+ * starts at the key `from`. A storage asks the others for the checksum (sum) of one slice at one
+ * revision. If the sums differ, it tells them to check their own data. Sent only when the feature
+ * level of the state is 5 or higher.
  *
  *   request: u8 1 · u64 cluster tag · u64 index · u64 revision · u64 oldest revision · u32 pairs · u32 bytes · u16+from     sum
  *            u8 2 · u64 cluster tag · u64 revision · u16+from                        look (check your data): no reply
@@ -29,8 +30,8 @@ export interface SumRequest extends SumPoint, SumLimits {
   readonly kind: 'sum';
   readonly clusterTag: number;
   /**
-   * Entries up to here must be applied. For state that has no revisions, the sum is taken exactly
-   * after this entry.
+   * The storage must have applied the log up to this index. State without revisions cannot be read
+   * in the past, so its sum must be taken at exactly this index.
    */
   readonly index: LogIndex;
   readonly from: Uint8Array;

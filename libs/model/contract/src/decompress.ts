@@ -2,7 +2,7 @@
 import { zstdFrames } from '@kvstore/std';
 
 interface DecompressOptions {
-  /** Size of the parts. */
+  /** The size of each decompressed part, in bytes. */
   readonly chunkSize?: number;
   /** Called after each frame with the trailing bytes that `node:zlib` has not consumed. May throw. */
   readonly afterFrame: (rest: Uint8Array) => void;

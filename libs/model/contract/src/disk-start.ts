@@ -15,7 +15,7 @@ export interface StartMark {
 /** The starts that a disk has recorded about itself. */
 export interface OwnStart {
   readonly mark: StartMark;
-  /** The last start in which this disk took part, if it knows of one. */
+  /** The last start after which the member took part in Raft with this disk, if the disk records one. */
   readonly after: StartMark | undefined;
 }
 
@@ -23,7 +23,10 @@ export interface DiskStart extends OwnStart {
   readonly node: NodeId;
   /** Needed because another cluster may have a member of this name. */
   readonly clusterId: string;
-  /** True if the disk knows that it is an older copy, and no longer relies on the state that it has lost. */
+  /**
+   * True once the member has recognised its disk as an older copy, and no longer relies on the
+   * state that was lost.
+   */
   readonly isRepaired: boolean;
 }
 

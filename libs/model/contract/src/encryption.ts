@@ -4,9 +4,10 @@
  */
 
 /**
- * `reseal` starts re-encrypting the stored data, and returns at once. `check` returns the status to
- * a caller that may reseal, and precedes each reseal. `discard-unarchived`, sent between the two,
- * lets the reseal remove log entries that no backup has; 0.3.0 treats it as `status`.
+ * A reseal re-encrypts the stored data, and takes up to three requests. First, `check` returns the
+ * status to a caller that may reseal. Then the optional `discard-unarchived` allows the removal of
+ * log entries that no backup has (0.3.0 treats it as `status`). Finally, `reseal` starts the work,
+ * and returns at once.
  */
 export type EncryptionRequest = 'status' | 'check' | 'discard-unarchived' | 'reseal';
 

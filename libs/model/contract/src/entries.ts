@@ -8,7 +8,7 @@
  *
  * A pull is answered with entries at or below the answering replica's own commit index only. A
  * first index above the requested index means that the log was compacted there. A pull from index 0
- * gets no answer: a storage sends it to tell the leader that it has readers.
+ * is only a signal, and gets no answer: it tells the leader that the storage is serving reads.
  */
 import {
   ByteReader,

@@ -265,7 +265,7 @@ export type JsonValue =
 export interface Failure {
   readonly kind: 'failure';
   readonly code: ErrorCode;
-  /** What exactly was wrong with this request, in one sentence. */
+  /** One sentence that says exactly what was wrong with this request. */
   readonly detail: string;
   readonly retryAfterMs?: number;
   /** Further members of the problem document, e.g. the actual revision. */

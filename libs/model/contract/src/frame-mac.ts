@@ -14,6 +14,7 @@ export const MAC_BYTES = 16;
 const NATIVE_BYTES_MIN = 2_048;
 const BLOCK_BYTES = 64;
 
+/** The constants of SHA-256 are the fractional bits of the roots of the first 64 primes. */
 const PRIMES: number[] = [];
 for (let n = 2; PRIMES.length < 64; n++) if (PRIMES.every((prime) => n % prime > 0)) PRIMES.push(n);
 const fractionBits = (root: number): number => (root % 1) * 2 ** 32;
@@ -21,12 +22,13 @@ const INITIAL = Int32Array.from(PRIMES.slice(0, 8), (prime) => fractionBits(Math
 const ROUND_CONSTANTS = Int32Array.from(PRIMES, (prime) => fractionBits(Math.cbrt(prime)));
 
 const state = new Int32Array(8);
-/** The block, then the rest of its message schedule. */
+/** The SHA-256 message schedule. The first 16 words hold the current block. */
 const words = new Int32Array(64);
 const result = new Uint8Array(MAC_BYTES);
 
 export class FrameMac {
   readonly #key: KeyObject;
+  /** The hash state after the key's inner pad block. `#outer` is the same for the outer pad. */
   readonly #inner: Int32Array;
   readonly #outer: Int32Array;
 
@@ -68,6 +70,7 @@ export class FrameMac {
       words[i + 8] = 0;
       state[i] = this.#outer[i] as number;
     }
+    // The outer hash, over the 32-byte inner digest that is now in `words`.
     finish(32, BLOCK_BYTES + 32);
     for (let i = 0; i < MAC_BYTES; i++) result[i] = (state[i >> 2] as number) >>> shiftOf(i);
     return result;

@@ -107,8 +107,8 @@ const sendersOf: Readonly<Record<FrameKind, readonly SenderRole[]>> = {
 };
 
 /**
- * Frame kinds that are never sent with a local tag: they are rare or stored, and some of their
- * receivers have none.
+ * Frame kinds that always get a MAC instead of the local tag. They are rare or are stored, and some
+ * of their receivers have no local tag.
  */
 const ALWAYS_SIGNED: ReadonlySet<FrameKind> = new Set([
   FrameKind.mark,
@@ -138,7 +138,10 @@ export interface Frame<Body = Uint8Array> {
   readonly body: Body;
 }
 
-/** The body of one kind of frame. Its receiver must treat a value and its decoded encoding alike. */
+/**
+ * The encoding of one kind of frame body. Within a thread the body is passed without encoding, so a
+ * receiver must behave the same for the original value and for a decoded copy.
+ */
 export interface BodyFormat<Body> {
   readonly kind: FrameKind;
   readonly encode: (body: Body) => Uint8Array;
@@ -329,6 +332,7 @@ export class FrameCodec {
       const incarnation = reader.u64();
       const atTerm = term(reader.u64());
       const { localTag } = this.#identity;
+      // `skip` consumes the names only if the next bytes equal them.
       const known = this.#senders.find(({ bytes: names }) => reader.skip(names));
       const from = known ?? this.#readNames(reader);
       if (from === undefined) return FrameRefusal.cluster;

@@ -69,7 +69,7 @@ export interface MemberHello {
   readonly isStarting?: true;
 }
 
-/** Undefined when no valid answer comes in time. `process` is the name of the asking process. */
+/** Returns undefined if no valid answer comes in time. `process` identifies the asking process. */
 export async function requestHello(
   bus: Bus,
   frames: FrameCodec,

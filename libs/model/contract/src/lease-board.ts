@@ -92,7 +92,11 @@ export class LeaseBoard {
     return undefined;
   }
 
-  /** There is only one writer. A previous writer may have died in the middle of a write. */
+  /**
+   * Runs `words` under the sequence lock. There is only one writer at a time. `| 1n` is used
+   * instead of an increment, because a writer that died in the middle of a write has left the
+   * version odd.
+   */
   #write(words: () => void): void {
     const odd = Atomics.load(this.#words, VERSION) | 1n;
     Atomics.store(this.#words, VERSION, odd);

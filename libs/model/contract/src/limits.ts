@@ -26,7 +26,10 @@ export const Limits = {
   answerBytesMax: 3.5 * 1024 * KiB,
   /** Maximum number of items in a batch request of the API. */
   batchItemsMax: 1_000,
-  /** Maximum samples in an append to a series. Its blocks, one for each hour, must fit one transaction. */
+  /**
+   * Maximum samples, and hours, in one append to a time series. An append writes one block for each
+   * hour, and all its blocks must fit one transaction.
+   */
   seriesSamplesMax: 10_000,
   seriesHoursMax: 500,
   /**

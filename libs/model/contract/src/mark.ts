@@ -22,9 +22,9 @@ import {
 } from '@kvstore/std';
 
 /**
- * A process without a disk ignores marks of another cluster with the same name until its own
- * cluster has been silent for this long. Such marks come from a node that was started by mistake
- * with another cluster's directory or founders.
+ * A node that is started by mistake with another cluster's directory or founders may send marks
+ * under this cluster's name. A process without a disk ignores such marks until its own cluster has
+ * been silent for this long.
  */
 export const CLUSTER_FORGOTTEN_MS = 30_000;
 
@@ -42,9 +42,9 @@ export interface Mark {
   /** The storages of a majority of the voters hold everything up to here durably, so logs may be compacted up to it. */
   readonly cutPoint: LogIndex;
   /**
-   * Asks storages to flush now if they have applied up to this index but not made it durable. A
-   * membership change or a re-encryption is waiting for the flush. The index may be above
-   * `cutPoint`. 0 means that no flush is needed.
+   * A storage that has applied this index, but not made it durable, must flush now. A membership
+   * change or a re-encryption is waiting for that. The index may be above `cutPoint`. 0 means that
+   * no flush is needed.
    */
   readonly flushTo: LogIndex;
   /** Number of the stream to which the committed log is archived. 0: none yet. */

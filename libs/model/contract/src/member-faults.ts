@@ -59,6 +59,7 @@ export function faultsOf(member: MemberHealth): readonly string[] {
  */
 export function faultLineOf(member: MemberHealth): string | undefined {
   const faults = faultsOf(member);
+  // Compare the descriptions without their first word, the service's name.
   const [first, second] = faults.map((fault) => fault.slice(fault.indexOf(' ') + 1));
   return first === second ? first : faults.join('; ');
 }

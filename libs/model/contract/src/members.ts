@@ -87,7 +87,7 @@ export function isStoragesBehind({ code, extra }: Failure): boolean {
 /** A priority is stored as four bytes in a configuration. */
 const PRIORITY_MAX = 0xffff_ffff;
 
-/** Called where a request is decoded, and where it is answered. */
+/** Validates a request. The gateway and the leader both call this. */
 export function checkMemberRequest(request: MemberRequest): Failure | undefined {
   if ('node' in request && !isNodeId(request.node)) {
     return failure('INVALID_ARGUMENT', 'A node name must match [a-z0-9][a-z0-9-]{0,31}.');

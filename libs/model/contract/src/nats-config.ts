@@ -24,7 +24,9 @@ export interface NatsServerTls {
 export interface NatsServer {
   readonly name: string;
   readonly host: string;
+  /** The port for clients. */
   readonly client: number;
+  /** The port for the other nats-servers. Undefined if this is the only server. */
   readonly route: number | undefined;
   readonly storeDir: string;
   /** Undefined disables TLS. Either all servers of a cluster use TLS, or none does. */

@@ -1,6 +1,7 @@
 /**
- * What a bus carries: bytes, or a value that can be encoded. A bus within one thread delivers a value as it is. Every other
- * bus calls `payloadBytes` where the message leaves the thread.
+ * The content of a bus message: bytes, or a value that can be encoded. A bus within one thread
+ * delivers a value as it is. Every other bus calls `payloadBytes` where the message leaves the
+ * thread.
  *
  * Invariant: nothing that a payload refers to changes after it was handed to a bus. The sender copies views of memory that
  * is reused, such as the records of a store, and receivers only read.

@@ -69,7 +69,10 @@ export const RefusalReason = {
   diskFull: 2,
   /** The batch is malformed or exceeds the size limits. */
   malformed: 3,
-  /** Too many data directories are gone. Gateways before 0.4.0 drop this answer, and their writes time out. */
+  /**
+   * Too many members have lost their data directories. Gateways before 0.4.0 drop this answer, and
+   * their writes time out.
+   */
   directoryLost: 4,
 } as const;
 export type RefusalReason = (typeof RefusalReason)[keyof typeof RefusalReason];

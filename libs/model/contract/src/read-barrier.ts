@@ -26,7 +26,7 @@ const AWAITED_SHARE = 0.75;
 /** With only two gateways, the barrier would just make the faster wait for the slower. */
 const BUSY_GATEWAYS_MIN = 3;
 export const READ_BARRIER_MS = 8;
-/** A gateway counts as busy for this long after it has last said so. */
+/** A gateway counts as busy for this long after its last request with `isBusy`. */
 export const BUSY_MS = 50;
 export const HELD_MAX = 1024;
 

@@ -11,7 +11,10 @@ import {
 import { optionalNode } from './propose.ts';
 
 export interface ReadIndexRequest {
-  /** The gateway serves many concurrent reads, so it will ask again soon. This only decides when a round starts. */
+  /**
+   * True if the gateway serves many concurrent reads, and so will ask again soon. The leader uses
+   * this only to decide when to start a ReadIndex round.
+   */
   readonly isBusy: boolean;
 }
 

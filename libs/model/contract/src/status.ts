@@ -18,7 +18,10 @@ import type {
 /** The highest feature level that this build supports. */
 export { FEATURE_LEVEL } from '@kvstore/state-machine';
 
-/** A session in which a gateway writes, and the highest feature level that its build knows. */
+/**
+ * A gateway's report of the session in which it writes. `knows` is the highest feature level that
+ * its build supports.
+ */
 export interface GatewayClaim {
   readonly name: string;
   readonly session: number;
@@ -46,7 +49,7 @@ export interface ProcessClock {
 
 export interface ClusterTime {
   readonly logTimeMs: number;
-  /** How far log time is ahead of the clocks of a majority, as after they were set back. */
+  /** How far log time is ahead of the clocks of a majority, for example after those clocks were set back. */
   readonly aheadMs: number;
 }
 
@@ -105,8 +108,9 @@ export interface ConsensusStatus {
   /** The id of the `kvstore init` for which this process has founded the cluster. */
   readonly foundedBy?: string | undefined;
   /**
-   * If all these nodes, including this one, had empty disks, the process would found a new cluster
-   * without `kvstore init`. Absent if it never would, or is too old to report this.
+   * The nodes, including this one, with which the process would found a new cluster without
+   * `kvstore init` if all their disks were empty. Absent if the process never founds a cluster by
+   * itself, or is too old to report this.
    */
   readonly foundsWith?: readonly string[] | undefined;
   /** Describes another store with the same name, while its messages are being received. */

@@ -85,7 +85,7 @@ export async function checkStop(
   return decideVerdict(node, list, seen, index);
 }
 
-/** Returns the warning that `node` itself is unfit, if the verdict on it has one. */
+/** Returns the verdict's warning that `node` itself is unfit, if there is one. */
 export function ownFaultIn({ warnings }: StopVerdict, node: string): string | undefined {
   return warnings.find((warning) => warning.startsWith(`${node}: `));
 }
@@ -127,7 +127,10 @@ function unfitReason(report: Report, index: number): string | undefined {
   return faultLineOf(report) ?? (reached < index ? lag : undefined);
 }
 
-/** A member stays healthy on a full disk until its log needs a new file. */
+/**
+ * Checks for a full disk separately, because a member reports itself healthy until its log needs a
+ * new file.
+ */
 function fullDiskOf(node: string | undefined, { capacity = [] }: Status): string | undefined {
   const disk = capacity.find((each) => each.node === node && each.resource === 'storage');
   return (disk?.used_percent ?? 0) >= 100 ? 'has no free disk space' : undefined;

@@ -41,7 +41,7 @@ export const StorageOperation = {
 } as const;
 export type StorageOperation = (typeof StorageOperation)[keyof typeof StorageOperation];
 
-/** What the control plane can ask of a process. */
+/** The requests that a process answers on the control plane. */
 export const ControlOperation = {
   hello: 'hello',
   status: 'status',
@@ -196,6 +196,7 @@ function permissionsOf({
     roles.map((to) => `kv.${cluster}.inbox.${to}.>`);
   const own = `${prefix}.${role}.${name}`;
   const ownSubjects = [`${own}.*`, `${inbox(cluster, role, name)}.>`];
+  // A process sends `hello` to its own name, to detect another process that uses the name.
   const hello = `${own}.hello`;
   switch (role) {
     case SenderRole.consensus:

@@ -60,7 +60,10 @@ export interface StorageMemory {
   readonly neededBytes: number;
   /** The memory that memtables and the cache share under `tuning: auto`. 0: their sizes are fixed. */
   readonly poolBytes: number;
-  /** `default`: a higher limit would not enlarge the cache. */
+  /**
+   * The source of the cache's size: an option, the memory limit, or the default. With `default`, a
+   * higher memory limit would not enlarge the cache.
+   */
   readonly cacheSizedBy: 'option' | 'limit' | 'default';
   readonly cacheLimitBytes: number;
   readonly cacheBytes: number;

@@ -1,7 +1,7 @@
 /**
- * What a feature adds to the state machine (`libs/features/DESIGN.md`). The invariants of
- * `StateMachine` apply to a feature too: it must be deterministic, and keep no state that it cannot
- * read back from the store.
+ * The interface through which a feature extends the state machine (`libs/features/DESIGN.md`). The
+ * invariants of `StateMachine` apply to a feature too: it must be deterministic, and keep no state
+ * that it cannot read back from the store.
  */
 import type { WriteCommand } from './commands/command.ts';
 import type { DefinitionKind } from './definition-kind.ts';
@@ -38,7 +38,10 @@ export interface ApplyHooks extends KeyspaceHooks {
   readonly endEntry: (hasCommands: boolean) => void;
   /** Writes what has changed in memory to the store. */
   readonly flush: () => void;
-  /** While true, the leader adds entries without commands. */
+  /**
+   * Whether the feature has pending work. While it does, the leader appends entries without
+   * commands, so that the work proceeds.
+   */
   readonly hasWork: () => boolean;
 
   /**

@@ -61,7 +61,7 @@ export function invalidTtl(ttlMs: number | 'keep' | undefined): string | undefin
 
 /**
  * A TTL ranges from a second to a day, so that the keys of a dead client do not stay longer. A wide
- * (etcd-style) lease has etcd's maximum.
+ * (etcd-style) lease may last longer, up to etcd's maximum.
  */
 export function invalidLeaseTtl(ttlMs: number, isWide: boolean): string | undefined {
   const max = isWide ? WIDE_LEASE_TTL_MS_MAX : LEASE_TTL_MS_MAX;

@@ -25,8 +25,8 @@ export class CompactionMarks {
   }
 
   /**
-   * The first revision whose changes can be watched. The changes at the watermark itself have been
-   * dropped.
+   * The first revision whose changes can be watched. Retention has dropped the changes up to and
+   * including the revision `watermark`.
    */
   oldest(namespace: string): Revision {
     return Math.max(this.#markOf(namespace) ?? 0, this.#state.watermark + 1) as Revision;
@@ -67,6 +67,7 @@ export class CompactionMarks {
   #compacted(namespace: string): Rejected {
     const oldest = this.oldest(namespace);
     const detail = `the namespace ${namespace} is compacted up to revision ${oldest}`;
+    // The rejection carries the oldest revision in its `modRevision` field.
     const actual = { modRevision: oldest, version: 0 };
     return rejected(RejectCode.revisionCompacted, this.#state.revision, detail, actual);
   }

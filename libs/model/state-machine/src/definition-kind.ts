@@ -26,7 +26,10 @@ export interface DefinitionKind {
   readonly effects: DefinitionEffects | undefined;
   readonly restore: RestorePolicy;
   readonly mirror: MirrorPolicy;
-  /** The verbs of the service `cluster` that a caller needs. */
+  /**
+   * The `cluster:` permission that a caller needs to read these definitions, and the one needed to
+   * change them.
+   */
   readonly permissions: Readonly<Record<'read' | 'change', 'read' | 'write' | 'access'>>;
   /** The text fields of administrative requests that the audit log records. List none that can hold a secret or a value. */
   readonly audit: { readonly textFields: readonly string[] };
@@ -93,13 +96,13 @@ interface MirrorPolicy {
   isCopied(id: DefinitionId): boolean;
   readonly isWritableWhenDemoted: boolean;
   /**
-   * Reads the result of `status`. A standby copies a definition once it is ready. Undefined if this
-   * kind is always ready.
+   * Derives a definition's phase from the result of `status`. A standby copies a definition once it
+   * is ready. Undefined if this kind is always ready.
    */
   readonly phase: ((state: Uint8Array) => 'building' | 'ready' | 'failed') | undefined;
   /**
-   * Names what an active-active namespace cannot support in this body. Undefined if every body is
-   * supported.
+   * Returns the part of this definition that an active-active namespace cannot support, if any. The
+   * field is undefined if all definitions of this kind are supported.
    */
   readonly unsupportedIfActive: ((body: Uint8Array) => string | undefined) | undefined;
 }

@@ -4,7 +4,10 @@ import type { DefinitionKind } from './definition-kind.ts';
 import { type DefinitionId, DEFINITIONS_LEVEL } from './definition-table.ts';
 
 export const AUDIT_ANCHORS_KIND = 'audit-anchors';
-/** Definitions of an undeclared kind with this prefix stay in their region. */
+/**
+ * If no feature declares a kind and its name has this prefix, its definitions are not copied to
+ * mirrors in other regions.
+ */
 const REGIONAL_PREFIX = 'region-';
 
 export class DefinitionKinds {

@@ -120,6 +120,7 @@ export class DefinitionTable {
   }
 
   #write(definition: Omit<Definition, 'version'>, added: number): number {
+    // A restore raises `idBase`, so that versions from before the restore are not reused.
     const version = Math.max(this.#lastVersion, this.#state.idBase) + 1;
     this.#lastVersion = version;
     const writer = new ByteWriter(definition.body.length + 128);

@@ -51,17 +51,18 @@ export class Expirer {
 
   /**
    * Leases come first, so that a lock is free in time even if many keys expire. A lease is always
-   * removed with all its keys, so the last one may exceed the limit. Returns the remaining work
-   * budget.
+   * removed with all its keys, so the last one may exceed the limit. Returns how many more items
+   * this entry may remove.
    */
   #expireLeases(workMax: number, hasCommands: boolean): number {
     const { keyspace } = this.#parts;
     let work = workMax;
     while (work > 0) {
+      // 'extended' means that the lease was kept alive, and has only been rescheduled.
       const lease = keyspace.leases.firstDue();
       if (lease === undefined) return work;
-      // A large lease waits for an entry without commands, because a command may need the whole
-      // work limit too.
+      // Removing a large lease may take the entry's whole work limit, and so may a command. So such
+      // a lease waits for an entry without commands.
       if (hasCommands && lease !== 'extended' && (lease.work ?? 0) > STEP_WORK) return 0;
       work -= lease === 'extended' ? 1 : 1 + endLease(keyspace, lease, 'expire');
       if (keyspace.work.isStepOver) return 0;
@@ -69,7 +70,7 @@ export class Expirer {
     return work;
   }
 
-  /** Returns the amount of work done, at most `workMax`. */
+  /** Returns the number of items removed, at most `workMax`. */
   #expire({ kind, id, dueAt }: ExpiryItem, workMax: number): number {
     const due = dueAt as LogTimeMs;
     switch (kind) {

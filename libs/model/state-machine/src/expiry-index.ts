@@ -6,9 +6,9 @@
  * session's entry may be too early, because extending a session does not change the index. When
  * such an entry is due, it is moved to the session's real expiry (`session-table.ts`).
  *
- * The key of the first entry is cached as a lower bound. This saves a lookup per entry of the log.
- * A scan also starts after the tombstones of items that have already expired, which matters when
- * thousands expire together.
+ * The key of the first entry is cached as a lower bound. This saves a lookup each time a log entry
+ * is applied. It also lets a scan skip the tombstones of items that have already expired, which
+ * matters when thousands expire together.
  */
 import { assert, compareBytes, equalBytes } from '@kvstore/std';
 import {

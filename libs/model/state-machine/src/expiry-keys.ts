@@ -1,6 +1,8 @@
 /**
  * Keys of the two expiry indexes, ordered by the due time. Leases have their own index, so they
  * never wait for other items that expire at the same time.
+ *
+ *   key: u8 system space (0) · u8 table · u64 due at · u8 kind · id
  */
 import { DecodeError } from '@kvstore/std';
 import { readU64, writeU64 } from './fixed-fields.ts';
@@ -8,7 +10,7 @@ import { Space, System } from './ordered-keys.ts';
 
 /** Kinds of items, with the format of their ids. */
 export const ExpiryKind = {
-  /** Identity of a user key. */
+  /** The encoded namespace and key of a user key (its identity). */
   key: 1,
   /** u64 session. */
   session: 2,

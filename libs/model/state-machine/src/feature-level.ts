@@ -31,6 +31,7 @@ export const WIDE_LEASES_LEVEL = 17;
 export const LEASE_LIST_LEVEL = 17;
 export const COMPACTION_MARKS_LEVEL = 17;
 export const RANGE_OPTIONS_LEVEL = 17;
+/** From this level on, age-based retention keeps one more revision. */
 export const SPARED_REVISION_LEVEL = 17;
 export const PATCH_LEVEL = 20;
 export const REGION_CHECKS_LEVEL = 21;

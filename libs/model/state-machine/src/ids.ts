@@ -6,9 +6,9 @@
  * entries. So both move the base far ahead. Otherwise the holder of a lost lease could renew and
  * revoke the lease of another client.
  *
- * A store does not always know that it has a predecessor: its directory may be an older copy, or it
- * is new and not restored yet. In those cases only the clock has advanced. So the ids of sessions,
- * leases and uploads also follow log time (ADR 31).
+ * A store does not always know that ids were issued before: its directory may be an older copy, or
+ * it may be a new store that is not restored yet. The base has not moved in those cases, but the
+ * clock has. So the ids of sessions, leases and uploads also follow log time (ADR 31).
  */
 import type { LogTimeMs } from '@kvstore/std';
 
@@ -27,7 +27,7 @@ const RANDOM_SKIP_MAX = 2 ** 42;
 
 /** 2020-01-01T00:00:00Z. A clock that shows an earlier time has not been set. */
 const EPOCH_MS = 1_577_836_800_000;
-/** A store that issues ids faster than this runs ahead of its clock until the burst ends. */
+/** The ids allotted to each millisecond. In a faster burst, ids temporarily run ahead of the clock. */
 const IDS_PER_MS = 128;
 /** Reached after 557 years. It keeps ids safe integers under any clock. */
 const ELAPSED_IDS_MAX = 2 ** 51;
@@ -38,8 +38,8 @@ export function elapsedIds(time: LogTimeMs): number {
 }
 
 /**
- * A base for the successor of a state with this `lastId`. It is random, because two restores of one
- * backup know nothing of each other.
+ * Returns the id base for a store that is restored or recovered from a state with this `lastId`.
+ * The base is random, so that two restores of one backup are unlikely to issue the same ids.
  */
 export function idBaseAfter(lastId: number, randomBelow: (bound: number) => number): number {
   // Use only a fraction of the remaining range, to leave room for later restores.

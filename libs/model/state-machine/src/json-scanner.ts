@@ -44,8 +44,8 @@ export class JsonScanner {
   }
 
   /**
-   * Returns what is wrong with the text, worded to follow "the value". Returns undefined if the
-   * text is valid.
+   * Returns undefined if the text is valid. Otherwise returns a phrase such as "is not JSON", which
+   * completes a sentence that begins with "the value".
    */
   scan(bytes: Uint8Array): string | undefined {
     this.#bytes = bytes;
@@ -73,8 +73,9 @@ export class JsonScanner {
   }
 
   /**
-   * Here and below, the result is the offset after what was scanned. `onPath` has a bit for each pointer
-   * whose first `depth` segments lead here.
+   * Scans one value. Like `#container`, `#string` and `#scalar`, it returns the offset after the
+   * value, or `FAILED`. Bit n of `onPath` is set if the first `depth` segments of pointer n lead to
+   * this value.
    */
   #value(at: number, depth: number, onPath: number): number {
     const first = this.#bytes[at];
@@ -212,6 +213,7 @@ export function unescaped(bytes: Uint8Array, from: number, to: number): Uint8Arr
     } else {
       const unit = hexAt(bytes, at + 2);
       const low = bytes[at + 6] === BACKSLASH && bytes[at + 7] === LETTER_U && hexAt(bytes, at + 8);
+      // 0x36 and 0x37 are the top six bits of a high and a low surrogate.
       const isPair = unit >> 10 === 0x36 && low !== false && low >> 10 === 0x37;
       pushUtf8(text, isPair ? 0x1_0000 + ((unit & 0x3ff) << 10) + (low & 0x3ff) : unit);
       at += isPair ? 12 : 6;

@@ -8,11 +8,18 @@ import type { Outcome, Rejected } from './outcome.ts';
 import type { RetentionHooks } from './retention.ts';
 
 export interface KeyspaceHooks extends RetentionHooks {
-  /** A step of `write-checks.ts`, called when a key with derived data gets a value. */
+  /**
+   * Checks new values before they are written (`write-checks.ts`). Called when a key with derived
+   * data, such as index rows, gets a value. With `namesOperations`, a refusal names the position of
+   * the change.
+   */
   readonly refuseValues: (changes: KeyChanges, namesOperations: boolean) => Rejected | undefined;
   /** Whether the growth of this namespace has to be computed and checked. */
   readonly isMetered: (namespace: string) => boolean;
-  /** A step of `write-checks.ts`. `chargedBytes` of the growth were reported by `uploadCharged` already. */
+  /**
+   * Checks whether the namespace may grow by this much (`write-checks.ts`). `chargedBytes` is the
+   * part of the growth that `uploadCharged` has already reported.
+   */
   readonly refuseGrowth: (
     namespace: string,
     growth: Growth,
@@ -38,7 +45,7 @@ export interface KeyspaceHooks extends RetentionHooks {
    * `content` is undefined.
    */
   readonly derivedRemovalWork: (at: LoadedKey, content: NewValue | undefined) => number | undefined;
-  /** How many pairs `keyWritten` writes for a key of this namespace. */
+  /** The number of key-value pairs that `keyWritten` stores for one key of this namespace. */
   readonly pairsPerWrite: (namespace: string) => number | undefined;
   /** Called when a command has written or deleted the key. Expiry does not call this. */
   readonly keyWritten: (namespace: string, key: Uint8Array) => void;
@@ -49,7 +56,10 @@ export interface KeyspaceHooks extends RetentionHooks {
     keys: number,
     bytes: number,
   ) => void;
-  /** Called when the sum of `chargeOf` over the uploads of a namespace has changed by this amount. */
+  /**
+   * Called when the bytes that unfinished uploads add to a namespace's usage (`chargeOf`) have
+   * changed by this amount.
+   */
   readonly uploadCharged: (namespace: string, bytes: number) => void;
 
   /** Whether keys and definitions are copied from another store, which has checked them. */

@@ -1,7 +1,8 @@
 /**
  * User keys and their versions. Every write adds a version and an entry in the change list, which
  * is ordered by revision. A removal is also a version (a tombstone). Nothing is overwritten, so
- * every revision from the watermark on can be read.
+ * every revision from the watermark (the oldest one kept) on can be read. A key's identity is its
+ * encoded namespace and key, without a revision.
  *
  * Invariants
  *   1. The newest version of a key has the highest revision of all its versions, at most
@@ -81,8 +82,8 @@ const FUTURE: ReadResult = { kind: 'future' };
 /** The maximum number of changes that `mayHaveChanged` reads. */
 const CHANGES_READ_MAX = 50_000;
 /**
- * Only records up to this size are held, because a view keeps its block in memory, and a
- * transaction holds thousands of keys.
+ * A `LoadedKey` keeps its record only up to this size. A record is a view that keeps its whole
+ * block in memory, and a transaction may load thousands of keys.
  */
 const HELD_RECORD_BYTES_MAX = 1_024;
 /** A reserved key that is written to give a timestamp to revisions that change no user key. */
@@ -107,7 +108,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
   readonly #record = new Scratch();
   readonly #changeKey = new Scratch();
   readonly #identity = new Scratch();
-  /** Number of changes in the newest revision while further ones may join it (`atOnce`). */
+  /** Within `atOnce`, the number of changes made so far in the shared revision. Undefined outside of it. */
   #changesInRevision: number | undefined;
 
   constructor(
@@ -250,7 +251,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     return value;
   }
 
-  /** `at` cannot be used afterwards. */
+  /** Writes a new version of the key. `at` cannot be used afterwards. */
   put(at: LoadedKey, content: NewValue): PutOutcome {
     const { live } = at;
     const { chunks, checksum, restored } = content;
@@ -298,7 +299,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     return { kind: 'put', revision, version, createRevision, createdAt, updatedAt, expiresAt };
   }
 
-  /** `at` cannot be used afterwards. */
+  /** Writes a tombstone if the key exists. `at` cannot be used afterwards. */
   delete(at: LoadedKey, cause: TombstoneCause = 'delete'): DeletedOutcome {
     const existed = at.live !== undefined;
     if (at.live !== undefined) this.#remove(at, at.live, cause);
@@ -319,8 +320,8 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     const end = to === undefined ? namespaceEnd(namespace) : newestVersionKey(namespace, to);
     const bounds = { from: newestVersionKey(namespace, from), to: end, reverse: false };
     const keyAt = namespacePrefix(namespace).length;
-    // The slice has no work limit: how much history is still stored differs between replicas, and
-    // this result must not.
+    // Walk without a limit. Replicas store different amounts of old history, so a limit would stop
+    // them at different keys.
     const slice = new Slice(() => false, Infinity);
     const walk = new KeyWalk(this.#store, bounds, this.#state, slice);
     try {
@@ -340,7 +341,10 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     }
   }
 
-  /** False if no key of the namespace has changed after this revision, which has to be recent. */
+  /**
+   * Returns false only if no key of the namespace has changed after `since`. Returns true if that
+   * revision is too old to check.
+   */
   mayHaveChanged(namespace: string, since: Revision): boolean {
     if (since < this.#state.watermark || since > this.#state.revision) return true;
     const prefix = namespacePrefix(namespace).subarray(1);

@@ -47,8 +47,8 @@ import { type LeaseId, readWideId, nonZeroId, writeWideId } from './wide-ids.ts'
 
 const KeysMax = { plain: 1_000, wide: 100_000 } as const;
 /**
- * A new leader's first (opening) entry extends each lease by its time to live. The extension is
- * capped at this limit, except for wide leases.
+ * After an election, each lease lasts at least its time to live from the new leader's first
+ * (opening) entry. That time is capped at this limit, except for wide leases.
  */
 const OPENING_EXTENSION_MS_MAX = 5_000;
 /** The first feature level at which a lease records its owner. */
@@ -79,8 +79,8 @@ export interface Lease {
   /** When `lease-import` set the lease's times. Only a later opening entry extends the lease. */
   readonly importedAt?: LogTimeMs;
   /**
-   * The work of deleting the lease's keys. Keys from before `WORK_LIMIT_LEVEL` count once they are
-   * written again.
+   * The work of deleting the lease's keys. A key written before `WORK_LIMIT_LEVEL` is not included
+   * until it is written again.
    */
   readonly work?: number;
 }
@@ -89,6 +89,7 @@ export function keysMaxOf({ wideId }: Lease): number {
   return wideId === undefined ? KeysMax.plain : KeysMax.wide;
 }
 
+/** An alias is an id that the client chose for a wide lease, and that differs from the assigned id. */
 function aliasOf({ id, wideId }: Lease): bigint | undefined {
   return wideId === undefined || wideId === BigInt(id) ? undefined : wideId;
 }
@@ -175,6 +176,7 @@ export class LeaseTable {
   /** Later leases get ids above this one. */
   skipIdsTo(id: number): void {
     this.#last = Math.max(this.#last, id);
+    // Persists the last id, which is stored with the count.
     this.#changeCount(0);
   }
 

@@ -90,7 +90,12 @@ const ASCII_MAX = 0x7f;
  * Bloom filters cover the part of a key that a point lookup knows: a version key without its
  * revision, or a whole system key. Keys that are found only by scans have no filter.
  *
- * Offsets are those of `system-state.ts`.
+ * In a filter rule, `begins` is the key prefix to match, and `leavesOut` is the number of trailing
+ * bytes that the filter ignores (`all`: no filter).
+ *
+ * `watermarkAt` and `levelAt` are the offsets of the oldest readable revision and of the feature
+ * level in the meta record (`system-state.ts`). `levelOfFormat2` and `levelOfEncryption` are the
+ * feature levels from which every process can read files of format 2 and encrypted files.
  */
 export const KEY_RULES = {
   filters: [
@@ -116,7 +121,8 @@ export const KEY_RULES = {
 } as const;
 
 /**
- * The key that sorts before all versions of a user key. `first` finds the newest version from here.
+ * The key that sorts before all versions of a user key. `OrderedStore.first` finds the newest
+ * version from here.
  */
 export function newestVersionKey(
   namespace: string,
@@ -263,7 +269,7 @@ export function changeKey(at: Revision, n: number, scratch?: Scratch): Uint8Arra
 /** The first key after all changes. */
 export const CHANGES_END: Uint8Array = Uint8Array.of(Space.changes + 1);
 
-/** Inverse of `changeKey`. */
+/** Inverse of `changeKey`. `taken` is its `n`: the number of earlier changes in the same revision. */
 export function changeOf(key: Uint8Array): { readonly revision: Revision; readonly taken: number } {
   return { revision: readU64(key, 1) as Revision, taken: readU32(key, 9) };
 }
@@ -381,7 +387,7 @@ export function endedChunksKey(at: Revision, upload: number): Uint8Array {
   return bytes;
 }
 
-/** The first key after those of all ended chunks. */
+/** The first key after all records of released ("ended") chunks. */
 export const ENDED_CHUNKS_END: Uint8Array = Uint8Array.of(Space.system, System.endedChunks + 1);
 
 /** 00 · u8 kind · u64 number, and room for `more` bytes. */

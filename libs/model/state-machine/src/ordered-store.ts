@@ -22,8 +22,8 @@ export interface KeyBounds {
   /** The pairs are read once. The store need not cache them. */
   readonly isOnePass?: boolean;
   /**
-   * Called for each returned pair of an ascending scan. It returns a length: later pairs that share
-   * a prefix of that length with the pair's key are not needed. The store may skip them.
+   * Lets an ascending scan skip pairs. The store calls this function with each key that it returns.
+   * A result n > 0 means that the caller needs no further keys with the same first n bytes.
    */
   readonly unwantedAfter?: ((key: Uint8Array) => number) | undefined;
 }
@@ -61,9 +61,9 @@ export interface OrderedStore {
    */
   first(from: Uint8Array, prefixLength: number): KeyValue | undefined;
   /**
-   * The value of `first(from, prefixLength)`, for prefixes in which each new key sorts before the
-   * older ones, and none is written twice or deleted. So a layered store such as an LSM tree can
-   * stop at the newest layer that has such a key.
+   * Returns the value of `first(from, prefixLength)`, but lets an LSM tree stop at the newest layer
+   * that has a match. That is correct only for keys like the versions of a user key: within the
+   * prefix, each new key sorts before the older ones, and no key is overwritten or deleted.
    */
   newest(from: Uint8Array, prefixLength: number): Uint8Array | undefined;
   /** In byte order, descending with `reverse`. A write ends the scan. */

@@ -26,7 +26,7 @@
  *     upload              u64 upload · u32 chunks · u64 bytes
  *     access-set          u64 revision of the access rules
  *     definition-changed  u64 version · u8 existed
- *     mirrored            u64 turn
+ *     mirrored            u64 turn (a count of role changes)
  *     marked              u64 revision
  *     work limit          u64 bytes · u8 is automatic
  */
@@ -173,6 +173,7 @@ function writeNested(writer: ByteWriter, outcome: NestedOutcome): void {
   for (const keys of deleted) writer.u32(keys);
 }
 
+/** `wide` is set if the command named the lease by a wide id, the 64-bit lease id of etcd's API. */
 function writeLeased(writer: ByteWriter, { lease, ttlMs, expiresAt, wide }: LeasedOutcome): void {
   writer.u8(wide === undefined ? OutcomeKind.leased : OutcomeKind.leasedWide);
   writer.u64(lease).u64(ttlMs).u64(expiresAt);

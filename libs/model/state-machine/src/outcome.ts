@@ -52,7 +52,7 @@ export const RejectCode = {
   activeActive: 24,
   /** A live lease of the namespace has the chosen id. */
   leaseExists: 25,
-  /** The revision is below `actualModRevision`, the oldest one of the namespace. */
+  /** The requested revision is compacted. `actualModRevision` is the namespace's oldest readable revision. */
   revisionCompacted: 26,
   futureRevision: 27,
   /** A nested transaction would change a key twice. */
@@ -61,7 +61,7 @@ export const RejectCode = {
   tooManyKeys: 29,
   /** The target of a patch cannot be read as JSON. */
   notJson: 30,
-  /** The target of a patch, or its result, needs chunks. */
+  /** The target of a patch, or its result, is too large for a single record. */
   tooLargeToPatch: 31,
   /**
    * The value changed after the patch was validated. The command had no effect. Not stored under an
@@ -83,8 +83,9 @@ export const RejectCode = {
 export type RejectCode = (typeof RejectCode)[keyof typeof RejectCode];
 
 /**
- * These refusals are not stored under an idempotency key. The same request has to succeed once
- * their cause is gone, and the refusals of a full namespace must not take space themselves.
+ * The refusals that are not stored under an idempotency key. A retry of the request must be able to
+ * succeed once the cause is gone. Also, a namespace that is over its quota must not use up more
+ * space through stored refusals.
  */
 export const TRANSIENT_REFUSALS: ReadonlySet<RejectCode> = new Set([
   RejectCode.quotaExceeded,
@@ -177,7 +178,10 @@ export interface LeasedOutcome {
   readonly lease: number;
   readonly ttlMs: number;
   readonly expiresAt: LogTimeMs;
-  /** The lease's wide id and the current revision. Set if the command used a wide id. */
+  /**
+   * Set if the command named the lease by a wide id, the 64-bit lease id of etcd's API. `revision`
+   * is the store's current revision.
+   */
   readonly wide?: { readonly id: bigint; readonly revision: Revision };
 }
 
@@ -224,7 +228,7 @@ export interface MarkedOutcome {
   readonly revision: Revision;
 }
 
-/** The access rules were replaced, and have this revision now. */
+/** The access rules were replaced. `access` is their new revision. */
 export interface AccessSetOutcome {
   readonly kind: 'access-set';
   readonly access: number;
@@ -254,6 +258,7 @@ export type Outcome =
   | LeaseRevokedOutcome
   | UploadOutcome
   | AccessSetOutcome
+  // `turn` counts role changes, such as the promotion of a standby.
   | { readonly kind: 'mirrored'; readonly turn: number }
   | DefinitionChangedOutcome
   | Rejected;
@@ -296,7 +301,10 @@ export type BatchOutcome =
   | { readonly kind: 'applied'; readonly outcomes: readonly Outcome[] }
   /** The session is unknown or has expired. This attempt applied nothing of the batch. */
   | { readonly kind: 'session-expired' }
-  /** The batch number is below the session's `doneBelow`. Refused without effect. */
+  /**
+   * The gateway has already reported this batch as finished (`doneBelow`), so its outcomes may be
+   * gone. Refused without effect.
+   */
   | { readonly kind: 'stale' }
   /** More than 4,096 batches are outstanding: refused without effect. */
   | { readonly kind: 'window-exceeded' };

@@ -1,6 +1,6 @@
 /**
- * Decides how much history can be read: everything from the watermark on. Below it, no replica
- * reads anything, even if its files still hold older versions.
+ * Decides how much history can be read. The watermark is the oldest readable revision. Below it, no
+ * replica reads anything, even if its files still hold older versions.
  *
  * The changes above the watermark show when each revision was written, so no further index of time
  * is needed.
@@ -41,8 +41,8 @@ export const DEFAULT_RETENTION: RetentionRule = { ageMs: 86_400_000, revisions: 
 /** The rule below feature level 3. Stores that have some history when they reach level 3 keep this rule. */
 const KEEP_ALL: RetentionRule = { ageMs: 0, revisions: 0 };
 /**
- * A store whose history is shorter when it reaches level 3 counts as new, and gets the default
- * rule.
+ * A store with at most this much history when it reaches level 3 counts as new, and gets the
+ * default rule.
  */
 const NEW_STORE_MS_MAX = 3_600_000;
 const HISTORY_LEVEL = 3;
@@ -70,13 +70,16 @@ export interface Retained extends RetentionRule {
 }
 
 export interface RetentionHooks {
-  /** Compaction of history does not pass these revisions. */
+  /** The revisions that features still need. The watermark does not pass them. */
   readonly heldRevisions: () => readonly Revision[];
   /** Called when the revision has jumped ahead, and all history is gone. */
   readonly historyDropped: () => void;
 }
 
-/** A function, because the features are opened after this table. */
+/**
+ * The hooks are fetched lazily, because the features that provide them are opened after `Retention`
+ * is created.
+ */
 type Hooks = () => RetentionHooks;
 
 export class Retention {
@@ -169,6 +172,7 @@ export class Retention {
     this.#hooks().historyDropped();
   }
 
+  /** The number of revisions kept beyond the age limit (invariant 6). */
   get #extraRevisions(): number {
     return this.#state.featureLevel < SPARED_REVISION_LEVEL ? 0 : 1;
   }

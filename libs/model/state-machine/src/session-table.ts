@@ -1,9 +1,10 @@
 /**
  * Sessions: a batch that is proposed twice is applied once (Raft thesis, 6.3).
  *
- * A session belongs to one start of a gateway. It keeps the outcomes of its applied batches from
- * `doneBelow` up. A batch with a stored outcome is not applied again, in whatever order batches
- * arrive. Below `doneBelow` outcomes may be gone, so such a batch is refused.
+ * A session belongs to one start of a gateway. The gateway numbers its batches, and reports with
+ * each one `doneBelow`: the number below which it needs no more outcomes. The session keeps the
+ * outcomes from there up. A batch with a stored outcome is not applied again, in whatever order
+ * batches arrive. Below `doneBelow` outcomes may be gone, so such a batch is refused.
  *
  * Invariants
  *   1. Outcomes are stored exactly for the applied batches from doneBelow to highest.
@@ -37,6 +38,7 @@ import type { SystemState } from './system-state.ts';
 const OUTSTANDING_MAX = 4096;
 /** A new leader's first (opening) entry extends sessions by their time to live, but by no more than this. */
 const OPENING_EXTENSION_MS_MAX = 5_000;
+/** A session's header is its stored record, without the outcomes of its batches. */
 const HEADER_BYTES = 32;
 
 /**
@@ -156,9 +158,10 @@ export class SessionTable {
   }
 
   /**
-   * Called when a session is due in the expiry index. Either the session has expired and is removed,
-   * or its index entry is moved to its real expiry. Returns the amount of work, at most `workMax` >=
-   * 1. While outcomes are left, the index entry stays, but the session is already unknown.
+   * Called when a session is due in the expiry index. If the session was extended meanwhile, its
+   * index entry moves to the new expiry. Otherwise the session is removed, with up to `workMax` (at
+   * least 1) of its outcomes. If outcomes remain, the index entry stays, so that a later call
+   * removes them. Returns the number of removed outcomes, but at least 1.
    */
   expire(indexId: Uint8Array, dueAt: LogTimeMs, workMax: number): number {
     assert(this.#changed.length === 0, 'sessions expire before any batch of the entry');
@@ -245,7 +248,10 @@ export class SessionTable {
   }
 }
 
-/** A batch cannot discard its own outcome or later ones. */
+/**
+ * Returns the session's `doneBelow` after the batch. The batch's value is capped at its own number,
+ * so that it cannot discard its own outcome or later ones.
+ */
 function doneBelowAfter(session: Session, batch: BatchNumbers): number {
   return Math.max(session.doneBelow, Math.min(batch.doneBelow, batch.batchNo));
 }

@@ -231,7 +231,10 @@ export class StateMachine {
     return earliest === Infinity ? undefined : (earliest as LogTimeMs);
   }
 
-  /** When history will no longer need the oldest of the replaced chunks. */
+  /**
+   * The log time at which the next chunks of a replaced value can be removed, because history no
+   * longer needs them.
+   */
   get #chunksDue(): LogTimeMs | undefined {
     const { uploads, retention } = this.#keyspace;
     const { first, isDue } = uploads.ended;
@@ -240,8 +243,8 @@ export class StateMachine {
   }
 
   /**
-   * Whether the last entry has left something that is expired, or not counted or indexed yet. Then another entry should
-   * follow soon.
+   * Whether background work remains after the last entry: removing expired items, counting or
+   * indexing. If so, another entry should follow soon.
    */
   get isBehind(): boolean {
     return this.#isBehind;
@@ -323,6 +326,7 @@ export class StateMachine {
     estimate.addExpiries(this.#leaseExpiry, logTime);
     estimate.addExpiries(this.#expiry, logTime);
     for (const command of batches.flatMap(({ commands }) => commands)) {
+      // Only write commands have a principal.
       const isValid = 'principal' in command && invalidReason(command, this.#kinds) === undefined;
       if (isValid) estimate.addCommand(command);
     }
@@ -399,8 +403,11 @@ export class StateMachine {
   }
 
   /**
-   * A keep-alive is never deferred: it causes no further work, and its lease must not expire
-   * because of other clients' load.
+   * Whether the command must be deferred, so that its gateway sends it again. That happens when the
+   * entry's work budget is used up, or the session is still paused after such an entry.
+   *
+   * A lease's keep-alive is never deferred: it causes no further work, and its lease must not
+   * expire because of other clients' load.
    */
   #mustWait({ kind }: WriteCommand): boolean {
     return (this.#isPaused || this.#keyspace.work.isStepOver) && kind !== 'lease-keep-alive';
@@ -424,6 +431,8 @@ export class StateMachine {
       return;
     }
     const { revision: access } = this.#keyspace.access;
+    // `allowedBy` is the revision of the access rules under which the gateway authorized the
+    // command.
     if ((command.allowedBy ?? 0) < access) {
       encodeOutcome(writer, accessChanged(this.#state.revision, access));
       return;
@@ -464,6 +473,7 @@ export class StateMachine {
 
   #registerSession(command: RegisterSessionCommand, position: number): Outcome {
     const { featureLevel } = this.#state;
+    // `knows` is the highest feature level that the gateway supports.
     if ((command.knows ?? 1) < featureLevel) {
       const detail = `the cluster has feature level ${featureLevel}: upgrade this gateway`;
       return this.#rejected(RejectCode.featureLevel, detail);
@@ -478,8 +488,8 @@ export class StateMachine {
   }
 
   /**
-   * Once the level has risen, gateways may get results that older ones cannot read. So every live
-   * gateway must know the level.
+   * After a raise, gateways may get results that older builds cannot read. So the command lists the
+   * `sessions` whose gateways know the level, and is rejected if any other session is live.
    */
   #raiseLevel({ level, sessions }: RaiseLevelCommand): Outcome {
     if (level > FEATURE_LEVEL) return this.#invalid('an unknown feature level');

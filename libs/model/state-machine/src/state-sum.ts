@@ -32,7 +32,10 @@ const STATE_END = Uint8Array.of(Space.changes + 1);
 
 export interface SumPoint {
   readonly revision: Revision;
-  /** At most `revision`, and at least the watermark. */
+  /**
+   * The oldest revision that the sum covers. At most `revision`, and at least the watermark, the
+   * replica's oldest readable revision.
+   */
   readonly oldest: Revision;
 }
 
@@ -117,8 +120,9 @@ export class StateSum {
       const first = changeKey((oldest + 1) as Revision, 0);
       return compareBytes(from, first) < 0 ? first : from;
     }
-    // The previous slice ended inside this key's history. If only versions older than `oldest`
-    // remain, that slice already covered the one that reads can find.
+    // The previous slice may have ended among the versions of one key. Of the versions up to
+    // `oldest`, only the newest is summed. If `from` is below `oldest`, the previous slice has
+    // passed that version, so skip the rest of the key.
     const isInside = this.#space === Space.versions && from.length > VERSIONS_START.length;
     return isInside && revisionOf(from) < oldest ? withRevision(from, BELOW_ALL) : from;
   }

@@ -1,6 +1,7 @@
 /**
  * The stored record of one version of a key. Replicas send these bytes unchanged and gateways
- * decode them, so this is also a wire format.
+ * decode them, so this is also a wire format. Below, a leading number is a byte offset, and `[n:
+ * field]` is present only if flag n is set.
  *
  *   0 u8 kind   1 u64 mod revision
  *   tombstone:  9 u64 log time
@@ -450,7 +451,10 @@ export class RecordView {
     };
   }
 
-  /** `whole` is the length of the whole value. Returns how much of it the record has. */
+  /**
+   * Reads the optional attributes of a record of kind `more`. `whole` is the length of the whole
+   * value. Returns the number of value bytes in the record itself, which is 0 for a chunked value.
+   */
   #readMore(whole: number): number {
     const bytes = this.#bytes;
     const flags = this.#u8();
@@ -492,6 +496,8 @@ export class RecordView {
     const at = this.#at;
     const length = this.#u8();
     this.#take(length);
+    // Compare the length byte and the text four bytes at a time. The last word may overlap the one
+    // before it.
     let isSame = before >= 0 && length >= 3 && view.getUint8(before) === length;
     for (let n = 0; isSame && n <= length; n += 4) {
       const word = Math.min(n, length - 3);

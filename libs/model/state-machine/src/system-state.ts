@@ -48,7 +48,10 @@ export class SystemState {
   keys = 0;
   /** Size of live keys and their values. */
   bytes = 0;
-  /** See `ids.ts`. It is stored only if it or `#lastTimedId` is above 0. */
+  /**
+   * The offset from which ids of sessions, leases and uploads are counted (`ids.ts`). Stored only
+   * if it or `#lastTimedId` is above 0.
+   */
   idBase = 0;
   /** The last id that was derived from log time. It is stored only if there is one. */
   #lastTimedId = 0;
@@ -106,9 +109,12 @@ export class SystemState {
   }
 
   /**
-   * Issues the id of a session, lease or upload. Unless ids are derived from log time, the ids
-   * within one entry differ only by `position`. A caller that passes no position must therefore
-   * make sure that the id exceeds its previous one.
+   * Issues the id of a session, lease or upload.
+   *
+   * From `TIMED_IDS_LEVEL` on, ids are normally derived from log time, and each call returns a
+   * higher one. Otherwise the id is derived from the entry's index and the command's `position` in
+   * the entry. Two calls without a position can then return the same id, so such a caller must
+   * itself make sure that its ids increase.
    */
   nextId(position = 0): number {
     const elapsed = this.featureLevel < TIMED_IDS_LEVEL ? 0 : elapsedIds(this.logTime);

@@ -55,8 +55,8 @@ export interface Upload {
   readonly bytes: number;
   readonly dueAt: LogTimeMs;
   /**
-   * The size of the key's value when the upload began. Absent if that is 0, or the namespace was
-   * not metered.
+   * The size of the key's value when the upload began. Absent if that is 0, or the namespace's
+   * usage was not being counted for a quota.
    */
   readonly replaces?: number;
 }
@@ -79,10 +79,11 @@ export interface StagedTotals {
   readonly chunks: number;
 }
 
-/** A function, because the features are opened after this table. */
+/** The hooks are fetched lazily, because the features that provide them are opened after this table. */
 type Hooks = () => Pick<KeyspaceHooks, 'isMetered' | 'uploadCharged'>;
 
 export class UploadTable {
+  /** The chunks of replaced values and discarded uploads, which await removal. */
   readonly ended: EndedChunks;
   readonly #store: OrderedStore;
   readonly #state: SystemState;

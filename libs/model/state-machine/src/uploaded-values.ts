@@ -63,6 +63,7 @@ export class UploadReader {
   }
 }
 
+/** Returns the rule that the uploads violate, or undefined if they are valid. */
 export function invalidUploads(all: readonly Uploaded[]): string | undefined {
   if (new Set(all.map(({ chunks }) => chunks.upload)).size < all.length) {
     return 'an upload is the value of one operation';
@@ -79,8 +80,9 @@ function isJoined({ chunks }: Uploaded): boolean {
 /** The uploads of one command while it is applied. */
 export class UploadedValues {
   readonly #keyspace: Keyspace;
-  /** The command's uploads that are staged, by id. */
+  /** The command's uploads that are staged (stored, but not yet the value of a key), by id. */
   readonly #staged = new Map<number, Upload>();
+  /** The ids of the uploads whose chunks stay as a key's value, because they are too large to join. */
   readonly #kept = new Set<number>();
 
   /** `all` includes the uploads of operations that do not run. */

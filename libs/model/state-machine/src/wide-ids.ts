@@ -35,11 +35,15 @@ function fromHalves(high: number, low: number): bigint {
   return high === 0 ? BigInt(low) : (BigInt(high | 0) << 32n) | BigInt(low);
 }
 
+/** Returns the feature level that the id needs. Ordinary lease ids need level 3. */
 export function levelOfLeaseId(id: LeaseId): number {
   return typeof id === 'bigint' ? WIDE_LEASES_LEVEL : 3;
 }
 
-/** u64, and from level 17 on: u8 is wide · u64 or i64. */
+/**
+ * Below feature level 17, writes a u64. From level 17 on, writes a flag byte, followed by an i64
+ * for a wide id or a u64 otherwise.
+ */
 export function writeLeaseId(writer: ByteWriter, id: LeaseId, level: number): void {
   if (typeof id === 'bigint') writeWideId(writer.u8(1), id);
   else if (level < WIDE_LEASES_LEVEL) writer.u64(id);

@@ -18,7 +18,10 @@ import { refusedByLease } from './leased-keys.ts';
 import type { Rejected } from './outcome.ts';
 import { refusedByWork } from './work/work-refusals.ts';
 
-/** How a command differs from a plain put. The chain calls each method only if it needs the answer. */
+/**
+ * Describes how a command differs from a plain put. Each method is called only when a check needs
+ * its result.
+ */
 export interface WritePlan {
   /** Fills in the values that the command does not carry, such as sums. */
   resolveValues?(): Rejected | undefined;
@@ -26,10 +29,10 @@ export interface WritePlan {
   readonly otherWork?: number;
   /** The keys whose values change. Default: all of the writes. */
   changes?(): KeyChanges;
-  /** Whether a refusal names the position of the change. */
+  /** Whether a refusal says which operation of the transaction caused it. */
   readonly namesOperations?: boolean;
   checkUpload?(): Rejected | undefined;
-  /** Default: the net growth of the changes. */
+  /** How much the command adds to the namespace's quota usage. Default: the net growth of the changes. */
   readonly growth?: Growth;
   /** The bytes that the command's uploads have added to the usage already. */
   readonly uploads?: { readonly chargedBytes: number } | undefined;
@@ -64,6 +67,7 @@ function refusedByValues(
   return features.refuseValues(plan?.changes?.() ?? writes, plan?.namesOperations ?? false);
 }
 
+/** Whether the change stores a value from which a feature derives data, such as index rows. */
 export function changesDerivedData({ at, content }: KeyChange): boolean {
   return at.derived !== undefined && content !== undefined;
 }

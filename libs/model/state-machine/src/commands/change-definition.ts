@@ -35,8 +35,8 @@ export type DefinitionChange =
   /** If there is no such definition, nothing changes. */
   | { readonly kind: 'delete' }
   /**
-   * Refused until the claim of another holder has expired. A claim by the current holder extends
-   * its claim.
+   * Takes a time-limited lock on the definition. Refused until the claim of another holder has
+   * expired. A claim by the current holder extends its claim.
    */
   | { readonly kind: 'claim'; readonly holder: string; readonly ttlMs: number };
 
@@ -49,7 +49,10 @@ export interface ChangeDefinitionCommand extends Write {
    */
   readonly ifVersion: number | undefined;
   readonly change: DefinitionChange;
-  /** The result of `levelOfChange`, for the header of the command. Apply computes it again. */
+  /**
+   * The feature level to encode the command with, from `levelOfChange`. The state machine computes
+   * it again when it applies the command.
+   */
   readonly level: number;
 }
 

@@ -29,7 +29,10 @@ const SET_RETENTION = 13;
 const UPLOAD_DISCARD = 17;
 const ADVANCE_REVISION = 18;
 const SET_ACCESS = 19;
-/** The highest kind that a build of each feature level knows. Later levels have no bound here. */
+/**
+ * The highest command kind that each feature level knows, indexed by level. Levels beyond this list
+ * have no such bound.
+ */
 const KINDS_OF_LEVEL: readonly (number | undefined)[] = [
   0,
   KEEP_ALIVE,

@@ -55,6 +55,7 @@ export const deleteRange: WriteType<DeleteRangeCommand> = {
     const idempotencyKey = readIdempotencyKey(reader);
     const start = reader.offset;
     const notAfter = reader.u64();
+    // For the request's digest, the two bounds joined by a zero byte stand in for a key.
     const key = new Uint8Array(from.length + 1 + to.length);
     key.set(from);
     key.set(to, from.length + 1);
@@ -91,9 +92,10 @@ interface Step {
 }
 
 /**
- * The first command deletes the whole range if that fits the work limit, because programs rely on
- * one revision for up to 1,000 keys. A range that takes several revisions anyway is deleted in
- * small steps.
+ * Chooses the keys to delete, and the key at which the next command continues. Clients rely on up
+ * to 1,000 keys being deleted in one revision, so the first command (without `notAfter`) may use
+ * the whole work limit. If the range needs several commands anyway, only `smallStep` is deleted:
+ * the keys that fit the smaller budget `STEP_WORK`.
  */
 function planStep(keyspace: Keyspace, { namespace, from, to, notAfter }: DeleteRangeCommand): Step {
   const workMax = notAfter === undefined ? keyspace.work.limit.bytes : STEP_WORK;

@@ -49,6 +49,7 @@ export const leaseImport: WriteType<LeaseImportCommand> = {
   apply(keyspace, { namespace, lease: id, ttlMs, remainingMs }) {
     const { leases, revision } = keyspace;
     const lease = leases.findIn(namespace, id) ?? leases.grant(namespace, ttlMs, undefined, id);
+    // The id is taken by a lease that was not created through etcd's API.
     if (lease.wideId === undefined) {
       return rejected(RejectCode.leaseExists, revision, `the lease ${id} belongs to another API`);
     }

@@ -53,8 +53,8 @@ export const put: WriteType<PutCommand> = {
     let digest = digestOf(reader, start, NUMBER, digested);
     if (level > 1) {
       content = readExtras(reader, content, level);
-      // The digest covers the extras only if the content needs them: a retry may be encoded at
-      // another level, and must get the same digest.
+      // Recompute the digest to include the extras, but only if the content uses them. A retry of a
+      // plain put may be encoded at level 1, without extras, and must get the same digest.
       if (contentLevel(content) > 1) digest = digestOf(reader, start, NUMBER, digested);
     }
     return {

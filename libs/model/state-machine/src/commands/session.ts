@@ -20,7 +20,10 @@ export interface RegisterSessionCommand {
   readonly knows?: number;
 }
 
-/** Extends the batch's session and moves its `doneBelow`. */
+/**
+ * Extends the batch's session. Its batch also tells storages which outcomes the gateway has
+ * received (`Batch.doneBelow`).
+ */
 export interface KeepAliveCommand {
   readonly kind: 'keep-alive';
 }

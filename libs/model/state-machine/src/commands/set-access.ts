@@ -44,6 +44,7 @@ export const setAccess: WriteType<SetAccessCommand> = {
     const { revision: current } = access;
     if (replaces !== current) {
       const detail = `the access rules have revision ${current}, not ${replaces}`;
+      // The rejection reports the current revision of the rules in its `version` field.
       const actual = { modRevision: 0 as Revision, version: current };
       return rejected(RejectCode.conditionFailed, revision, detail, actual);
     }

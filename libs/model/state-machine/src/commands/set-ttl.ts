@@ -1,6 +1,6 @@
 /**
- * Changes only the expiry of a key, so a value that another client writes at the same time is not
- * lost.
+ * Changes only the expiry of a key. Unlike a put, it cannot overwrite a value that another client
+ * writes at the same time.
  *
  *   u16+key · idempotency key · conditions · u64 ttl ms (0: it does not expire)
  */

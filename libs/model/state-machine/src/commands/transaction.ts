@@ -63,6 +63,8 @@ export const transaction: WriteType<TransactionCommand> = {
     for (const each of compares) level = Math.max(level, compareLevel(each));
     return level;
   },
+  // The bound must cover both the command and its outcome, so each part counts with the larger of
+  // its two sizes.
   bytesMax({ compares, success, failure }) {
     let bytes = keyWriteBytesMax(NO_KEY, []);
     for (const { key, operand } of compares) {
@@ -113,11 +115,14 @@ export const transaction: WriteType<TransactionCommand> = {
       (uploads && invalidUploads(uploads))
     );
   },
+  // `interruptible` defers the transaction if its lookups spend too much work on removing expired
+  // keys.
   apply: (keyspace, command) =>
     keyspace.work.interruptible(() => runFlatTransaction(keyspace, command.namespace, command)),
 };
 
 function invalidOperations(operations: readonly Operation[]): string | undefined {
+  // For each operation, the index of an earlier one that writes the same key, or -1.
   const earlier = earlierWrites(operations);
   for (let index = 0; index < operations.length; index++) {
     const operation = operations[index] as Operation;

@@ -46,6 +46,8 @@ export const uploadBegin: WriteType<UploadBeginCommand> = {
       keyspace.features.refuseGrowth(namespace, growthOf(at, bytes), 0);
     if (refusal !== undefined) return refusal;
     if (!keyspace.uploads.hasRoom(1, bytes)) return uploadsFull(keyspace);
+    // The upload records the size of the value that it replaces, which is deducted from its quota
+    // usage.
     return uploadOutcome(keyspace.uploads.begin(namespace, at.live?.valueLength ?? 0));
   },
 };

@@ -43,6 +43,7 @@ export const uploadChunk: WriteType<UploadChunkCommand> = {
     const upload = uploads.find(namespace, id);
     if (upload === undefined) return uploadNotFound(keyspace);
     if (n !== upload.chunks) return uploadOutcome(upload);
+    // The bytes that this chunk adds to the namespace's quota usage.
     const added = chargeOf({ ...upload, bytes: upload.bytes + bytes.length }) - chargeOf(upload);
     const refusal = keyspace.features.refuseGrowth(namespace, { keys: 0, bytes: added }, 0);
     if (refusal !== undefined) return refusal;

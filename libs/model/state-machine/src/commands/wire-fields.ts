@@ -211,6 +211,7 @@ export function readExtras(reader: ByteReader, content: Content, level: number):
     : { ...withExtras, restored: readRestored(reader) };
 }
 
+/** The mask of all `ExtraFlag` bits that exist at this feature level. */
 function extraFlagsMax(level: number): number {
   if (level >= RESTORED_METADATA_LEVEL) return 15;
   return level < 3 ? 3 : 7;
@@ -244,8 +245,9 @@ interface Digested {
 }
 
 /**
- * A 53-bit digest of the request, which `reader` has read from `start` on. Two requests with the
- * same digest count as the same request. 0 if there is no idempotency key.
+ * Computes a 53-bit digest of the request: its kind, namespace and key, and the bytes that `reader`
+ * has read since `start`. Two requests with the same digest count as the same request. Returns 0 if
+ * there is no idempotency key.
  */
 export function digestOf(
   reader: ByteReader,

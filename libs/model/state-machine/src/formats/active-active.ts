@@ -44,6 +44,7 @@ export type ActiveAction =
     })
   | (Step & { readonly kind: 'report'; readonly problem: string });
 
+/** `step` counts the commands for this namespace, and `holder` is the gateway that sends this one. */
 type Step = Pick<ActiveState, 'step' | 'holder'>;
 
 export interface AddActiveAction extends Pick<
@@ -65,6 +66,7 @@ export interface ActiveActiveCommand extends Write {
 
 const ACTIONS = ['add', 'remove', 'merge', 'report', 'offer'] as const;
 const PROBLEM_BYTES_MAX = 4_096;
+/** A dummy key whose length reserves room for the action's other fields in `bytesMax`. */
 const FIELDS_MAX = new Uint8Array(320);
 
 export const activeActive: WriteType<ActiveActiveCommand> = {

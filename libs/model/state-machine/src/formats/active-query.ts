@@ -1,8 +1,8 @@
 /**
  * The `active` query: returns the states of all active-active namespaces, or the state of one
- * namespace and the next writes to send to its peer region. The state and the writes are read from
- * the same snapshot of the store, which is what makes an acknowledgement safe. The result ends at
- * the first large value.
+ * namespace and the next writes to send to its peer region. The state says which of the peer's
+ * writes have been received. It is safe to send as an acknowledgement only because it is read from
+ * the same snapshot as the writes. The result ends at the first large value.
  *
  *   query:  u8+namespace (empty: all) · u8 has a position · [position]
  *   result: u8 states × state · u16 writes × (u64 stamp · u16+key · u32+stored record, empty: none) · position · u8 more

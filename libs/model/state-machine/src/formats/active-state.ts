@@ -26,6 +26,7 @@ export const ACTIVE_LEVEL = 15;
  * is deleted once its backlog is freed.
  */
 const PHASES = ['running', 'restored', 'overflowed', 'removed', 'rolled-back'] as const;
+/** Added to the encoded phase if the field `offered` is present. */
 const HAS_OFFERED = 128;
 
 /** A position in the stream that a region sends: first a copy of its existing keys, then its backlog. */
@@ -56,9 +57,14 @@ export interface ActiveState {
   readonly lineage: number;
   /** The highest stamp so far. */
   readonly clock: number;
-  /** The clock when writes were last sent. Undefined if none have been sent since feature level 21. */
+  /**
+   * The value of `clock` when writes were last sent to the peer. Undefined if none have been sent
+   * since feature level 21.
+   */
   readonly offered: number | undefined;
+  /** The peer has acknowledged the local writes up to this stamp. */
   readonly acknowledged: number;
+  /** The backlog entries up to this stamp have been deleted. */
   readonly freed: number;
   readonly backlog: number;
   readonly backlogMax: number;

@@ -61,9 +61,15 @@ export interface IndexResult {
   readonly detail: string;
   /** Set only if the status is `found`. */
   readonly page: RangeResult | undefined;
-  /** The current number of keys without a term. Undefined if they are not counted, or if the query is for a part of the index's keys. */
+  /**
+   * The current number of keys that the index leaves out because they have no term. Undefined if
+   * they are not counted, or if the query covers only a part of the index's keys.
+   */
   readonly leftOut: number | undefined;
-  /** The page may resume at the row of a key outside the prefix of the query. Such a position is confidential. */
+  /**
+   * True if the page's resume position may name a key outside the query's prefix. That key must not
+   * be revealed to the caller.
+   */
   readonly resumesOutside: boolean;
 }
 

@@ -1,6 +1,7 @@
 /**
- * The two reads behind live queries (ADR 39). Each names one build of an index, and has no data if
- * that build is gone. A term is the encoded value of a key's indexed fields.
+ * The two reads behind live queries, which are watches of an index (ADR 39). An index can be
+ * deleted and built again, so each read names one build, and returns no data if that build is gone.
+ * A term is the encoded value of a key's indexed fields.
  *
  *   build:          u8+namespace · u8+name · u16+definition · u64 ready at
  *   index-changes:  build · u16+first term · u16+end of terms · the query `changes`
@@ -64,7 +65,7 @@ export interface KeyVersion {
 export interface IndexTermsQuery {
   readonly kind: 'index-terms';
   readonly build: IndexBuild;
-  /** The oldest of the revisions, which history must still have. */
+  /** The oldest revision among `versions`. History must still include it. */
   readonly at: ReadPoint | undefined;
   readonly versions: readonly KeyVersion[];
 }

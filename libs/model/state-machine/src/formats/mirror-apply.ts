@@ -1,6 +1,7 @@
 /**
  * The command that carries the next items of a mirror (`mirror-items.ts`). Its namespace is used
- * only for routing. A new turn begins whenever a gateway claims the mirror.
+ * only for routing. `turn` is a counter that rises whenever a gateway claims the mirror, and so
+ * identifies the sender's claim.
  *
  *   u64 turn · u64 step · u32+items
  */
@@ -17,7 +18,10 @@ export interface MirrorApplyCommand extends Write {
   readonly items: Uint8Array;
 }
 
-/** Reserves room for the resume key in the outcome of a `sweep` item. */
+/**
+ * A dummy key that reserves room in the outcome. A `sweep` item deletes stale keys, and returns the
+ * key at which to continue.
+ */
 const LONGEST_KEY = new Uint8Array(1_024);
 
 export const mirrorApply: WriteType<MirrorApplyCommand> = {

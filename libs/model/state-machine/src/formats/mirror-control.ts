@@ -29,8 +29,8 @@ import { MIRRORS_LEVEL, type MirrorState } from './mirror-state.ts';
 export type MirrorAction =
   | FollowAction
   /**
-   * Begins a new turn, during which `holder` runs the mirror. Refused until the claim of another
-   * holder has expired.
+   * Lets the gateway `holder` run the mirror, and increments `turn`, the store's counter of claims
+   * and role changes. Refused until the claim of another holder has expired.
    */
   | { readonly kind: 'claim'; readonly holder: string }
   | { readonly kind: 'promote'; readonly how: Promotion }
@@ -56,14 +56,17 @@ export interface FollowAction extends Pick<
    */
   readonly base: Revision;
   /**
-   * Whether the store's existing keys are replaced by those of the source. If false, or if the
-   * store is a primary, it must be empty.
+   * Whether the store may discard its existing keys in favor of the source's. If not, the store
+   * must be empty. A primary must be empty in either case.
    */
   readonly discards: boolean;
 }
 
 export type Promotion =
-  /** Requires that the standby has copied every write up to the demotion of its source in this turn. */
+  /**
+   * A promotion without loss: the standby must have copied every write up to its source's demotion.
+   * `turn` is the source's turn at that demotion.
+   */
   | { readonly kind: 'drained'; readonly turn: number }
   /** Promotes a lagging standby or a demoted store, but not a standby during a full copy. */
   | { readonly kind: 'forced' }
@@ -79,6 +82,7 @@ const ACTIONS = ['follow', 'claim', 'promote', 'demote', 'restore', 'advance'] a
 const PROMOTIONS = ['drained', 'forced', 'incomplete'] as const;
 const BASE_MAX = 2 ** 52;
 const PREFIX_BYTES_MAX = 1_024;
+/** A dummy key whose length reserves room for the action's fields in `bytesMax`. */
 const FIELDS_MAX = new Uint8Array(PREFIX_BYTES_MAX + 600);
 
 export const mirrorControl: WriteType<MirrorControlCommand> = {

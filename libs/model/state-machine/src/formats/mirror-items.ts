@@ -1,6 +1,6 @@
 /**
- * What a mirror applies: a stream of items. The source encodes most of them, and the mirror's gateway
- * passes them on unread. So this is also the format between two clusters.
+ * The stream of items that a mirror applies. The source encodes most of them, and the mirror's
+ * gateway passes them on unread. So this is also the format between two clusters.
  *
  *   item: u8 kind
  *     put         u8+namespace · u16+key · content · extras; the ttl field holds the expiry log time
@@ -56,7 +56,10 @@ export type MirroredChange = UserKey &
         readonly bytes: number;
         readonly checksum: number;
       }
-    /** A `put-chunks` whose chunks are set aside, so that those of another value can follow. */
+    /**
+     * The staged form of a `put-chunks`. Its chunks stay in `upload`, so that the chunks of another
+     * value can follow.
+     */
     | {
         readonly kind: 'put-upload';
         readonly content: MirroredContent;
@@ -78,6 +81,7 @@ export type MirrorItem =
   | { readonly kind: 'commit'; readonly revision: Revision }
   /** A full copy of the keys as of this revision begins. */
   | { readonly kind: 'copy'; readonly revision: Revision }
+  // Ends one page of a full copy. `place` is the position at which the source continues.
   | { readonly kind: 'copied'; readonly place: string }
   /** Deletes up to 1,000 keys that the copy has not written. The outcome says where to continue. */
   | { readonly kind: 'sweep'; readonly namespace: string; readonly from: Uint8Array }

@@ -1,7 +1,7 @@
 /**
  * A store's role and mirroring progress, as stored and as returned by the `mirror` query. A standby
- * mirrors a whole store, and an edge mirrors one key range. A new turn begins whenever a gateway
- * claims the mirror.
+ * mirrors a whole store, and an edge mirrors one key range. `turn` is a counter that rises whenever
+ * a gateway claims the mirror or the store's role changes.
  *
  *   state   u8 role · u64 lineage · u64 changed at · u64 revision then · u64 turn · u64 step · u8+holder
  *           · u64 claim expiry · u8+source · u64 its lineage · u8+namespace · u16+prefix · u64 cursor
@@ -52,7 +52,10 @@ export interface MirrorState {
   readonly sourceRevision: Revision;
   /** The last time at which the source had nothing newer, in Unix ms by the holder's clock. 0 means never. */
   readonly syncedAt: number;
-  /** The turn of the source's demotion, once all earlier writes are copied. Otherwise 0. */
+  /**
+   * Set once the source has been demoted and all its writes are copied: the source's `turn` at that
+   * demotion. Otherwise 0.
+   */
   readonly drained: number;
   /** The store was promoted before it had copied all writes of its source. */
   readonly isForced: boolean;
@@ -60,13 +63,17 @@ export interface MirrorState {
   readonly problem: string;
   /** Set while a full copy of the keys as of `cursor` is in progress. */
   readonly copy: Copy | undefined;
+  /** The number of stored groups of changes that have been received, but have not taken effect yet. */
   readonly stagedParts: number;
   /** The upload that collects the chunks of the next large value. */
   readonly upload: { readonly namespace: string; readonly id: number } | undefined;
 }
 
 interface Copy {
-  /** A revision of this store. Keys that were not written after it no longer exist at the source. */
+  /**
+   * This store's revision when the copy began. A key that the copy has not rewritten since then no
+   * longer exists at the source.
+   */
   readonly notAfter: Revision;
   /** Where the copy continues. Only the source interprets this value. */
   readonly place: string;

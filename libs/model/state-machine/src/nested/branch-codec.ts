@@ -1,4 +1,6 @@
 /**
+ * The wire format of a nested transaction. `[8: x]` is present if flag 8 is set.
+ *
  *   branch:    u16 compares × compare · u16 operations × operation, twice: then, else
  *   span:      u16+key · u8 is a range · [u16+end]
  *   compare:   span · u8 target · u8 relation · value: u32+bytes, lease: i64, others: integer

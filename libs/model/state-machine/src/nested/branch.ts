@@ -51,8 +51,8 @@ export interface NestedPut {
   /** The key must exist, and keeps its lease or time to live. */
   readonly keepsLease: boolean;
   /**
-   * Whether the gateway will read the previous value. This flag, like the similar ones below,
-   * affects only permissions.
+   * Whether the gateway will read the previous value. `withPrevious` and `withValues`, here and
+   * below, affect only the permissions that the request needs.
    */
   readonly withPrevious: boolean;
   readonly uploaded?: Uploaded;

@@ -36,7 +36,10 @@ import {
 import { SpanReader } from './span-reader.ts';
 
 const CONTENT_TYPE = 'application/octet-stream';
-/** The checks need only the name of a deleted key. The records of 100,000 keys would not fit in memory. */
+/**
+ * Placeholder fields for a key that is to be deleted. The checks need only its name, and the
+ * records of up to 100,000 keys would not fit in memory.
+ */
 const NOT_LOOKED_UP = { live: undefined, stored: undefined, recordBytes: 0, derived: undefined };
 
 interface PutStep {
@@ -56,6 +59,7 @@ export class NestedRun {
   readonly #namespace: string;
   readonly #spans: SpanReader;
   readonly #uploads: UploadedValues | undefined;
+  /** Whether the comparisons held, for each branch that was evaluated. */
   readonly #branches: boolean[] = [];
   readonly #path: Leaf[] = [];
   readonly #puts: PutStep[] = [];

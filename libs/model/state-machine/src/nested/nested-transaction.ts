@@ -2,8 +2,9 @@
  * The transaction of etcd's API: comparisons and deletes cover ranges, and an operation may be another
  * transaction. All comparisons see the state before it, and all its changes share one revision.
  *
- * Every replica stores outcomes, so outcomes contain no range results. Instead the outcome has the
- * read point just before the writes, and the gateway reads the ranges at that point.
+ * Outcomes must stay small, because every replica stores them. So they contain no range results.
+ * Instead the outcome has the read point just before the writes, and the gateway reads the ranges
+ * at that point.
  *
  *   idempotency key · uploads (`uploaded-values.ts`) · branch (`branch-codec.ts`)
  */

@@ -7,9 +7,14 @@ import { wideLeaseId } from '../wide-ids.ts';
 import type { SpanCompare } from './branch.ts';
 
 interface AliasedKey extends ComparedKey {
+  /** The id that an etcd client has chosen for the key's lease. */
   readonly leaseAlias?: bigint | undefined;
 }
 
+/**
+ * `subject` is undefined if the key does not exist. `valueOf` loads the key's value, of which only
+ * the first `length` bytes are needed.
+ */
 export function spanCompareHolds(
   compare: SpanCompare,
   subject: AliasedKey | undefined,

@@ -37,6 +37,10 @@ export class SpanReader {
     return this.#scanBudget < 0;
   }
 
+  /**
+   * Whether the comparison holds for every key of its span. A range without keys is compared like a
+   * missing key.
+   */
   holds(compare: SpanCompare): boolean {
     if (compare.end === undefined) {
       const at = this.#keyspace.touch(this.#namespace, compare.key);
@@ -68,6 +72,7 @@ export class SpanReader {
     assert(record?.kind === 'value', 'a live key without a value');
     return spanCompareHolds(compare, record, (length) => {
       if (record.chunks === undefined) return record.value;
+      // The value is stored in chunks. Read only those that hold its first `length` bytes.
       const value = this.#keyspace.uploads.begins(record.chunks, length);
       this.#spend(value.length);
       this.#keyspace.work.spend(readWork(value.length));

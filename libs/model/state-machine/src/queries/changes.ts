@@ -130,7 +130,11 @@ export function unreadableChanges(
   return at.revision - 1 > now ? { kind: 'future' } : undefined;
 }
 
-/** Appends the result. `selects` narrows the changes of the range further. */
+/**
+ * Runs the query, and appends the encoded result to `writer`. `present` is the store's current
+ * revision, and `slice` is the page's work budget. `selects` is an additional filter on the
+ * changes.
+ */
 export function runChanges(
   store: OrderedStore,
   query: ChangesQuery,
@@ -173,9 +177,13 @@ export function runChanges(
   writePosition(writer, next);
 }
 
-/** Identities are in the same order as version keys. */
+/**
+ * Returns a test for whether a key is in the query's range. The test takes the key's identity (its
+ * encoded namespace and key), which sorts like the key itself.
+ */
 function filterOf({ namespace, from, to }: ChangesQuery): (identity: Uint8Array) => boolean {
-  // Skip reserved keys. Index steps write them only to give their revisions a timestamp.
+  // Skip the reserved namespaces, which belong to indexes. Their changes exist only to record the
+  // time of revisions in which an index was worked on.
   if (namespace === '') return (identity) => identity[0] !== RESERVED_START[1];
   const first = identityOf(newestVersionKey(namespace, from));
   const isWhole = to === undefined || to.length === 0;

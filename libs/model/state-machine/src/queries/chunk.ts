@@ -11,6 +11,7 @@ import type { UploadTable } from '../upload-table.ts';
 export interface ChunkQuery {
   readonly kind: 'chunk';
   readonly upload: number;
+  /** The chunk's index within the upload, from 0. */
   readonly n: number;
 }
 
@@ -31,7 +32,7 @@ export function readChunkResult(reader: ByteReader): ChunkResult {
   return { chunk: reader.flag() ? reader.bytes32() : undefined };
 }
 
-/** Appends the result. */
+/** Runs the query, and appends the encoded result to `writer`. */
 export function runChunk(
   uploads: UploadTable,
   { upload, n }: ChunkQuery,

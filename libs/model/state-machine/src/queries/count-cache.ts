@@ -1,8 +1,8 @@
 /**
  * Counts the keys of a range without rescanning them, because etcd's API returns that count with
- * every page. Counting cuts the version keys into blocks, and remembers the count of each until one
- * of its keys is created or removed. The cache is empty unless a query asks for it, and apply never
- * reads it.
+ * every page. The store holds each version of a key under a "version key". The cache divides the
+ * version keys into blocks, and remembers each block's count until one of its keys is created or
+ * removed. The cache is empty unless a query asks for it, and apply never reads it.
  *
  * Invariant: a block has had `count` live keys at every revision from `since` to the present.
  */
@@ -63,6 +63,7 @@ export class CountCache {
         const { length } = blocks;
         const end = index < last ? (blocks[index + 1] as Block).from : to;
         const part = this.#walk(block, { from: start, to: end, reverse: false }, revision, slice);
+        // The walk may have split the block, which shifts the index of the last one.
         last += blocks.length - length;
         count += part.count;
         if (part.ahead !== undefined) return { count, ahead: part.ahead };
@@ -82,10 +83,13 @@ export class CountCache {
       }
       const { ahead } = walk;
       if (ahead !== undefined) {
+        // If keys remain although the block is not full, the work budget has run out.
         if (keys < BLOCK_KEYS) return { count, ahead };
         setRevision(ahead, ABOVE_ALL);
         this.#splitAt(ahead);
       }
+      // Cache the count only if the walk began at the block's start, and saw no write after
+      // `revision`.
       if (bounds.from === block.from && newest <= revision) {
         // Split here, because the same upper bound is likely to be queried again. Skip empty
         // blocks, so that they do not pile up.

@@ -86,7 +86,7 @@ function optional(revision: number): Revision | undefined {
   return revision === 0 ? undefined : (revision as Revision);
 }
 
-/** Appends the result. */
+/** Runs the query, and appends the encoded result to `writer`. `slice` is the page's work budget. */
 export function runHistory(
   store: OrderedStore,
   query: HistoryQuery,
@@ -116,7 +116,10 @@ export function runHistory(
   writer.u64(resumeBelow);
 }
 
-/** Gives the same versions on every replica, even if some still store more of the old history. */
+/**
+ * Yields the key's retained versions, newest first. Replicas drop older history at different times,
+ * so it is skipped even if it is still stored.
+ */
 function* keptVersions(
   store: OrderedStore,
   { namespace, key, below }: HistoryQuery,
@@ -130,8 +133,8 @@ function* keptVersions(
   // every replica.
   if (below !== undefined) setRevision(from, Math.max(below - 1, oldest) as Revision);
   for (const { value: record } of store.scan({ from, to })) {
-    // Use the record's revision instead of the version key's, because a restored record has a later
-    // one.
+    // Read the revision from the record. After a restore, the record has the revision of the
+    // restore, while its store key still has the old one.
     const revision = readModRevision(record);
     const isOlder = below === undefined || revision < below;
     if (isOlder && (revision > oldest || isValueRecord(record))) yield { revision, record };

@@ -9,6 +9,7 @@ import { ItemKind } from './range-result.ts';
 
 /** Longer records are copied faster by `set`. */
 const LOOP_BYTES_MAX = 512;
+/** Offsets of two fields in a stored record. */
 const MOD_REVISION_AT = 1;
 const VERSION_AT = 17;
 const NOTHING: Uint8Array = new Uint8Array(0);
@@ -25,17 +26,22 @@ export class ItemWriter {
     this.#writer = writer;
   }
 
+  /** Writes a common prefix, which stands for a group of keys in a listing with a delimiter. */
   prefix(key: Uint8Array, keyLength: number): void {
     this.#begin(ItemKind.prefix, key, keyLength, 0);
   }
 
-  /** The record at `from` must be a value. */
+  /**
+   * Writes a key with only its mod revision and version. Both are copied from the record at offset
+   * `from` of `bytes`, which must not be a tombstone.
+   */
   key(key: Uint8Array, keyLength: number, bytes: Uint8Array, from: number): void {
     const at = this.#begin(ItemKind.key, key, keyLength, 16);
     this.#copy(bytes, from + MOD_REVISION_AT, at, 8);
     this.#copy(bytes, from + VERSION_AT, at + 8, 8);
   }
 
+  /** Writes a key with its whole record: `length` bytes at offset `from` of `bytes`. */
   entry(key: Uint8Array, keyLength: number, bytes: Uint8Array, from: number, length: number): void {
     const at = this.#begin(ItemKind.entry, key, keyLength, 4 + length);
     this.#targetView.setUint32(at, length);

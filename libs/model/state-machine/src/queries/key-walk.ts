@@ -1,10 +1,11 @@
 /**
- * Visits the keys of a range as they were at a read point, ascending or descending. The walk
- * allocates no object per key: its own fields describe the current key.
+ * Visits the keys of a range as they were at a read point (a revision and a log time), ascending or
+ * descending. The walk allocates no object per key: its own fields describe the current key.
  *
- * The versions of a key are next to each other, newest first. When ascending, the store skips all
- * versions that are older than the wanted one. A few other unwanted ones are stepped over. If there
- * are many, a seek skips the rest, so a key that was written often costs little more.
+ * The store holds each version of a key as a separate pair under a "version key". The versions of
+ * one key are adjacent, newest first. The walk steps over unwanted versions one by one, and after
+ * `STEPS_MAX` steps seeks past the rest. When ascending, the store itself skips the versions older
+ * than the wanted one. So a key with many versions costs little extra.
  */
 import { compareBytes, type LogTimeMs, type Revision } from '@kvstore/std';
 import { isSameKey, revisionOf, setRevision, versionPrefixLength } from '../ordered-keys.ts';
@@ -152,6 +153,8 @@ export class KeyWalk {
       // Of the versions at or below the point, the newest comes first when ascending, and last
       // when descending.
       if (revisionOf(pair.key, pair.keyLength) <= this.#revision) {
+        // A separated value is in another file, and must be loaded. When descending, a newer
+        // version may still follow, so loading is left to one lookup at the end.
         needsLookup = pair.isSeparated;
         if (needsLookup && !reverse) pair.load();
         this.#takeRecord(pair.bytes, pair.valueAt, pair.valueLength);

@@ -1,7 +1,7 @@
 /**
- * Counts the current keys of whole namespaces without visiting all of them. The state knows the
- * total. So if all namespaces but one are small, they are counted, and the rest of the total
- * belongs to the large one. Most stores are like that.
+ * Counts the current keys of whole namespaces without visiting all of them. `SystemState` keeps the
+ * total over all namespaces. So if all namespaces but one are small, they are counted, and the rest
+ * of the total belongs to the large one. Most stores are like that.
  */
 import {
   decodeIdentity,
@@ -38,7 +38,8 @@ export function knownCounts(
   source: Source,
   isTimeUp: () => boolean,
 ): readonly NamespaceCount[] | undefined {
-  // Keys that are expired and not removed yet are still included in the total.
+  // The total includes expired keys until they are removed, so it cannot be used while there may be
+  // any.
   if (mayHaveExpired(source)) return undefined;
   const { store, state } = source;
   const counts: NamespaceCount[] = [];

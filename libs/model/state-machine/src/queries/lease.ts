@@ -82,7 +82,7 @@ export function readLeaseResult(reader: ByteReader): LeaseResult {
   return { lease: { ttlMs, endsAt, count, keys, next, owner } };
 }
 
-/** Appends the result. */
+/** Runs the query, and appends the encoded result to `writer`. */
 export function runLease(leases: LeaseTable, query: LeaseQuery, writer: ByteWriter): void {
   const lease = isNamespace(query.namespace)
     ? leases.findIn(query.namespace, query.lease)

@@ -35,7 +35,7 @@ export function readLeasesResult(reader: ByteReader): LeasesResult {
   return { ids: reader.list(reader.u32(), readWideId), next: reader.u64() || undefined };
 }
 
-/** Appends the result. */
+/** Runs the query, and appends the encoded result to `writer`. `slice` is the page's work budget. */
 export function runLeases(
   leases: LeaseTable,
   query: LeasesQuery,

@@ -1,7 +1,7 @@
 /**
- * The namespaces that have live keys, with the number and the size of their keys. Namespaces are
- * found by seeks, and counted in slices, one per query. All slices use the same read point, so
- * their sum is consistent.
+ * The namespaces that have live keys, with the number and the size of their keys. Each query does a
+ * bounded part of the counting, called a slice. All slices use the same read point (revision and
+ * log time), so their sum is consistent.
  *
  *   query:  point · u8+namespace · u16+key  (both empty: from the first one on)
  *   result: point · u16 namespaces × (u8+name · u64 keys · u64 bytes) · u8+namespace · u16+key (empty: last slice)
@@ -75,7 +75,10 @@ function readPosition(reader: ByteReader): NamespacesPosition | undefined {
 
 const NONE = new Uint8Array(0);
 
-/** Appends the result. */
+/**
+ * Runs the query, and appends the encoded result to `writer`. The first query for the current state
+ * tries a shortcut, `knownCounts`, which derives the counts from the store's totals.
+ */
 export function runNamespaces(
   source: Source,
   { at: asked, resumeAt: from }: NamespacesQuery,

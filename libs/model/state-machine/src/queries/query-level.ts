@@ -31,6 +31,8 @@ const LEVELS: { readonly [Kind in Exclude<Query['kind'], 'lease' | 'index'>]: nu
 
 /** The lowest feature level at which every storage can answer the query. */
 export function levelOfQuery(query: Query): number {
+  // Two range options came later: returning attributes without values, and counting the keys beyond
+  // the page.
   if (query.kind === 'range' && (query.give === 'attributes' || query.countsRest === true))
     return RANGE_OPTIONS_LEVEL;
   if (query.kind === 'index') return levelOfIndexQuery(query);

@@ -128,7 +128,7 @@ export interface RetentionQuery {
   readonly kind: 'retention';
 }
 
-/** Asks for the oldest revision of a namespace according to its compaction mark (`compaction-marks.ts`). */
+/** Asks for the revision up to which an etcd client has compacted a namespace (`compaction-marks.ts`). */
 interface CompactionQuery {
   readonly kind: 'compaction';
   readonly namespace: string;
@@ -139,7 +139,7 @@ export interface AccessQuery {
   readonly kind: 'access';
 }
 
-/** Asks for the role of the store. */
+/** Asks for the store's role in mirroring, such as primary or standby. */
 interface MirrorQuery {
   readonly kind: 'mirror';
 }
@@ -206,9 +206,11 @@ const QueryKind = {
   'index-changes': 22,
   'index-terms': 23,
 } as const;
+/** The kind of a lease query by wide id, the 64-bit lease id of etcd's API. */
 const WIDE_LEASE = 21;
+/** Result kinds for a revision that cannot be read, because it is compacted or does not exist yet. */
 const UnreadableKind = { compacted: 4, future: 5 } as const;
-/** Enough for most queries. */
+/** The initial size of the encoding buffer, enough for most queries. */
 const QUERY_BYTES = 192;
 
 /** The revision that the store must have reached before it can answer. Undefined if any revision will do. */
@@ -370,6 +372,7 @@ export function runQuery(
     query.kind === 'usage'
   ) {
     const at = readPointOf(state, query.at);
+    // Only an `Unreadable` has a `kind`.
     if ('kind' in at) return writeUnreadable(writer, at);
     writer.u8(QueryKind[query.kind]);
     if (query.kind === 'range') return runRange(source, query, at, isTimeUp, writer);

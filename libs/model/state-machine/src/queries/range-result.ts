@@ -25,7 +25,10 @@ export class RangeResult {
   readonly at: ReadPoint;
   /** Number of keys and common prefixes in this page. See also `countsRest` of the query. */
   readonly count: number;
-  /** In the order of the range, like the entries. */
+  /**
+   * The common prefixes, in the order of the range. Each stands for all keys that are equal up to
+   * the query's delimiter.
+   */
   readonly prefixes: readonly Uint8Array[];
   /** Where the next page begins. Undefined on the last page. */
   readonly resumeAt: Uint8Array | undefined;
@@ -58,9 +61,11 @@ export class RangeResult {
   }
 
   /**
-   * Releases the storage's frame after its last use. A long-waiting request gets promoted to V8's
-   * old generation. It would then keep its frame alive until the next full garbage collection, and
-   * so trigger one.
+   * Drops the references to the storage's frame. Call it after the last use of the items.
+   *
+   * The objects of a request that waits long move to V8's old generation. From there they would
+   * keep the frame alive until a full garbage collection, and the retained memory would trigger
+   * one.
    */
   release(): void {
     this.#items = this.#entries = undefined;
@@ -108,7 +113,10 @@ export class RangeItems {
     return false;
   }
 
-  /** False at the end. Throws `DecodeError`, but not for the items of a `RangeResult`. */
+  /**
+   * Moves to the next item, and returns false at the end. Throws `DecodeError` for a malformed
+   * item. The items of a `RangeResult` are already validated.
+   */
   next(): boolean {
     const { bytes, end: at } = this;
     if (at === bytes.length) return false;

@@ -57,8 +57,9 @@ export interface RangeQuery {
    */
   readonly give: RangeProjection;
   /**
-   * Keys that have the same bytes between `prefix` and the end of the next delimiter are returned
-   * as one common prefix. If undefined or empty, every key is returned.
+   * Groups keys like folders, as in an S3 listing. A key with the delimiter after `prefix` is cut
+   * off after the first such delimiter, and this "common prefix" is returned once for all keys that
+   * share it. If undefined or empty, every key is returned.
    */
   readonly delimiter: Uint8Array | undefined;
   /**
@@ -76,8 +77,8 @@ export interface RangeQuery {
   /** Where the previous page ended. Undefined for the first page. */
   readonly resumeAt: Uint8Array | undefined;
   /**
-   * If true, the count of a page that has reached its limit also includes all later keys, provided
-   * there was time to count them (`count-cache.ts`). Not supported with a delimiter.
+   * Asks that the `count` of a full page also include the keys after the page (`count-cache.ts`).
+   * They are left out if time runs out while counting. Not supported with a delimiter.
    */
   readonly countsRest?: boolean;
 }
@@ -139,7 +140,7 @@ function optional(bytes: Uint8Array): Uint8Array | undefined {
   return bytes.length === 0 ? undefined : bytes;
 }
 
-/** Appends the result. */
+/** Runs the query, and appends the encoded result to `writer`. */
 export function runRange(
   source: RangeSource,
   query: RangeQuery,
@@ -173,6 +174,7 @@ class RangePage {
   readonly #writer: ByteWriter;
   readonly #itemWriter: ItemWriter;
   readonly #at: ReadPoint;
+  /** The offset of the user's key within a version key, the store's key for one version of it. */
   readonly #keyAt: number;
   /** A buffer that starts with the current key. */
   #key = new Uint8Array(64);
@@ -202,6 +204,7 @@ class RangePage {
   #read({ store, counts }: RangeSource, slice: Slice): Uint8Array | undefined {
     const query = this.#query;
     const { revision, logTime } = this.#at;
+    // The count cache ignores expiry, so it cannot serve a read point with a log time.
     if (query.countsRest !== true || logTime !== undefined) return this.#walk(store, slice);
     if (query.give === 'count' && !query.reverse) {
       const { from, to } = boundsOf(query);
@@ -245,7 +248,10 @@ class RangePage {
     return ahead && this.#resumeAt(userKeyOf(ahead, this.#keyAt));
   }
 
-  /** The position from which the next page begins with `key`. */
+  /**
+   * Returns the `resumeAt` that makes the next page begin with `key`. When descending, `resumeAt`
+   * is an exclusive bound, so a zero byte is appended.
+   */
   #resumeAt(key: Uint8Array): Uint8Array {
     if (!this.#query.reverse) return key;
     const successor = new Uint8Array(key.length + 1);

@@ -15,7 +15,7 @@ import type { Retention } from '../retention.ts';
 import type { SystemState } from '../system-state.ts';
 import type { UploadTable } from '../upload-table.ts';
 
-/** What queries can read between the application of two log entries. */
+/** The parts of the state that queries can read. */
 export interface Source {
   readonly store: OrderedStore;
   readonly state: SystemState;

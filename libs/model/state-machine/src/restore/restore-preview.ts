@@ -7,13 +7,13 @@ import type { NewValue } from '../key-change.ts';
 export interface RestorePreview {
   /** The restore replaces the keys with this prefix. */
   readonly prefix: Uint8Array;
-  /** The keys with a prefix that the restore will write. */
+  /** Yields the keys under `prefix` that the restore will write. */
   writtenKeys(prefix: Uint8Array): AsyncIterable<PreviewedKey>;
   /** An upper bound on the number of keys that `writtenKeys` yields. */
   writtenKeysMax(prefix: Uint8Array): number;
   /**
-   * The keys with a prefix that the cluster has now. `stays` is true if the key has a lease or is
-   * outside the restored range.
+   * Yields the keys under `prefix` that the cluster has now. `stays` is true if the restore leaves
+   * the key in place, because it has a lease or is outside the restored range.
    */
   presentKeys(prefix: Uint8Array): AsyncIterable<PreviewedKey & { readonly stays: boolean }>;
 }

@@ -7,8 +7,8 @@
  * A restore below feature level 26 also reset versions and times. Its records are still read that way,
  * also after later restores.
  *
- * The version keys of these records keep their old revisions, which are below the watermark, where
- * only their order matters.
+ * The store keys of these records still contain the old revisions. That is harmless: they are below
+ * the oldest readable revision, where only their order matters.
  *
  *   restored: u64 revision
  *   reset:    u64 revision · u64 log time
@@ -61,7 +61,10 @@ function decoded<Value>(
   return value;
 }
 
-/** Every method that returns a version of a key has to pass it through `value`. */
+/**
+ * A store that adjusts restored records as they are read. Every method that returns a record must
+ * pass it through the method `value`.
+ */
 class RestoredRecords implements OrderedStore {
   readonly #store: OrderedStore;
   readonly #restore: Restore;
@@ -108,7 +111,10 @@ class RestoredRecords implements OrderedStore {
     return key[0] === Space.versions && revisionOf(key, length) < this.#restore.revision;
   }
 
-  /** Only the first byte of `key` is read. */
+  /**
+   * Returns `stored` as readers must see it: a value from before the restore gets the restore's
+   * revision. Only the first byte of `key` is read, so a search key will do.
+   */
   value(key: Uint8Array, stored: Uint8Array): Uint8Array {
     const { revision: first, reset } = this.#restore;
     const isOld = key[0] === Space.versions && readModRevision(stored) < first;
@@ -123,7 +129,10 @@ class RestoredRecords implements OrderedStore {
   }
 }
 
-/** For a version from before the restore, the cursor returns itself as the pair. */
+/**
+ * A cursor that adjusts restored records. For such a record, `next` returns the cursor itself,
+ * whose fields then hold the adjusted pair.
+ */
 class RestoredCursor implements PairCursor, PairView {
   key: Uint8Array = NOTHING;
   keyLength = 0;

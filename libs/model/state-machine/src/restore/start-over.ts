@@ -28,7 +28,7 @@ import { markRestored } from './restored-records.ts';
 export interface NewStart {
   /** The revision that all keys have afterwards. It is far above the current one. */
   readonly revision: Revision;
-  /** See `ids.ts`. */
+  /** New ids of sessions, leases and uploads are above this number (`ids.ts`). */
   readonly idBase: number;
   readonly logTime: LogTimeMs;
 }
@@ -41,12 +41,15 @@ export interface StartedOver {
   readonly leasedKeys: number;
 }
 
-/** Pairs in one step. Most leases have up to 1,000 keys, and a definition up to 64 KiB. */
+/**
+ * The most key-value pairs that one step visits. The number is small because one pair can mean much
+ * work: most leases have up to 1,000 keys, and a definition has up to 64 KiB.
+ */
 const PAGE_PAIRS = 128;
 
 /**
- * Each step counts as one log entry. The caller must finish that entry in the store whenever this
- * generator yields.
+ * Converts the store in steps of bounded work, and yields after each. A step counts as one log
+ * entry, which the caller must finish in the store before it resumes the generator.
  */
 export function* startOver(
   store: OrderedStore,

@@ -27,6 +27,9 @@ export function commitTransaction(
 ): Outcome {
   const refusal = refusedByChecks(keyspace, namespace, writes, plan);
   if (refusal !== undefined) return refusal;
+  // Consume or discard the uploads, the values that were sent ahead of the transaction (invariant
+  // 2).
   plan.uploads?.end();
+  // `atOnce` gives all writes the same revision (invariant 3).
   return keyspace.atOnce(plan.write);
 }

@@ -22,7 +22,10 @@ import { commitTransaction } from './commit.ts';
 import { earlierWrites } from './earlier-writes.ts';
 import { type FlatTransaction, isUploaded, type Operation, uploadsOf } from './operation.ts';
 
-/** A larger record is not stored with the outcome on every replica. The gateway reads it instead. */
+/**
+ * The largest record that a get returns in the outcome, which every replica stores. The gateway
+ * fetches a larger record with a separate read.
+ */
 export const RECORD_BYTES_MAX = 1024;
 /** The limit for all records in one outcome. */
 export const RECORDS_BYTES_MAX = 16 * 1024;
@@ -45,6 +48,7 @@ export function runFlatTransaction(
     resolveValues: () =>
       resolveSums(keyspace, steps) ?? (uploads && resolveUploads(uploads, steps)),
     changes: () => steps.map(writeOf),
+    // With several operations, a refusal says which one caused it.
     namesOperations: steps.length > 1,
     write: () => {
       const results = runSteps(keyspace, steps, earlierWrites(operations));
@@ -127,7 +131,10 @@ function resolveUploads(uploads: UploadedValues, steps: readonly Step[]): Reject
   return undefined;
 }
 
-/** A result leaves out its record if the earlier ones have left no room for it. */
+/**
+ * Carries out the steps. `earlier` has, for each step, the index of an earlier step that writes the
+ * same key, or -1. A get omits its record if the outcome would exceed `RECORDS_BYTES_MAX`.
+ */
 function runSteps(
   keyspace: Keyspace,
   steps: readonly Step[],
@@ -159,6 +166,7 @@ function integerOf({ value, contentEncoding }: ValueRecord): number {
   // Do not decode as UTF-8, which would throw on invalid bytes.
   const text = String.fromCharCode(...value);
   const number = INTEGER.test(text) ? Number(text) : NaN;
-  // Why: above 2^53-1 the number was rounded, and a small sum would hide that.
+  // A value above 2^53-1 was rounded by parsing. Refuse it here, because the addition could bring
+  // it back into range and hide the error.
   return Number.isSafeInteger(number) ? number : NaN;
 }

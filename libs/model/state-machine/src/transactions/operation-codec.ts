@@ -21,6 +21,10 @@ import { STAMPS_LEVEL } from '../stamps.ts';
 import { type UploadReader, writeUploaded } from '../uploaded-values.ts';
 import { isExpiringAdd, type Operation, putOperation } from './operation.ts';
 
+/**
+ * A stamped put records when it was applied (`stamps.ts`). An uploaded put refers to a value that
+ * was sent ahead in chunks. An expiring add sets a TTL if it creates the key.
+ */
 const OperationKind = {
   put: 1,
   delete: 2,
@@ -31,6 +35,7 @@ const OperationKind = {
   expiringAdd: 7,
 } as const;
 
+/** Returns the lowest feature level that supports all the operations. Any transaction needs level 2. */
 export function levelOfOperations(operations: readonly Operation[]): number {
   let level = 2;
   for (const each of operations) {

@@ -15,7 +15,11 @@ export interface FlatTransaction {
 }
 
 export type Operation =
-  /** If `isStamped` is set, apply sets the put's tags (`stamps.ts`). Such a put is not `uploaded`. */
+  /**
+   * With `isStamped`, the state machine replaces the tags with one that records when the put was
+   * applied (`stamps.ts`). `uploaded` refers to a value that was sent ahead in chunks. A put never
+   * has both.
+   */
   | ({
       readonly kind: 'put';
       readonly key: Uint8Array;

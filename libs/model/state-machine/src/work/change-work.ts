@@ -10,7 +10,10 @@ interface WithFeatures {
 /** A change writes two key-value pairs: the key's new version, and its entry in the change list. */
 const PAIRS_PER_CHANGE = 2;
 
-/** The work of storing `content`, or of deleting the key if that is undefined. */
+/**
+ * The work of storing `content`, or of deleting the key if that is undefined. Includes updating
+ * derived data, such as index rows.
+ */
 export function changeWork(
   keyspace: WithFeatures,
   at: LoadedKey,
@@ -27,10 +30,14 @@ export function copyWork(keyspace: WithFeatures, at: LoadedKey): number {
   return pairsWork(keyspace, at, true) + at.recordBytes;
 }
 
-/** The work that a key adds to removing its lease. Without `content`, the key keeps its value. */
+/**
+ * The work of deleting this key later, when its lease ends. `content` is the key's new value, or
+ * undefined if it keeps the current one.
+ */
 export function leasedWork(keyspace: WithFeatures, at: LoadedKey, content?: NewValue): number {
   const derived = at.derived && keyspace.features.derivedRemovalWork(at, content);
   const read = readWork(content ? valueWork(content) : at.recordBytes);
+  // The extra pair is the one that links the key to its lease.
   return (PAIRS_PER_CHANGE + 1) * pairWork(at) + read + (derived ?? 0);
 }
 

@@ -26,8 +26,9 @@ export class EntryEstimate {
   work = 0;
   readonly #keyspace: Keyspace;
   readonly #workMax: number;
-  /** Ranges may overlap, so they share one bound, and each key counts once. */
+  /** The number of keys that may still be scanned, for all ranges and leases together. */
   #scanBudget: number = NestedLimits.looksMax;
+  /** Hashes of the keys that range deletes have counted, so that overlapping ranges count a key once. */
   readonly #deletedHashes = new Set<number>();
 
   constructor(keyspace: Keyspace) {
@@ -100,7 +101,10 @@ export class EntryEstimate {
     }
   }
 
-  /** A lease from before the work limit may exceed that limit. */
+  /**
+   * Adds the work of deleting a lease's keys. The loop does not stop at `#workMax`, because a lease
+   * that was filled before the work limit was enforced may exceed it.
+   */
   #addLease(lease: Lease | undefined): void {
     const keyspace = this.#keyspace;
     if (lease === undefined || this.work > this.#workMax) return;

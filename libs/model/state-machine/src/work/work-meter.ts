@@ -12,7 +12,10 @@ import { deferred, type Rejected } from '../outcome.ts';
 import type { SystemState } from '../system-state.ts';
 import { loadWorkLimit, saveWorkLimit, type WorkLimit } from './work-limit.ts';
 
-/** Work that can be divided is done in steps of this size. */
+/**
+ * The work budget of one step. Divisible work, such as a series of expiries or commands, stops at
+ * this amount and continues in a later entry.
+ */
 export const STEP_WORK = 4 * 1024 ** 2;
 
 /** An observer is notified of heavy entries while they are applied. It must not change the state. */
@@ -72,7 +75,10 @@ export class WorkMeter {
     this.#reportAt = observer?.threshold ?? Infinity;
   }
 
-  /** Commands get a step of their own, so that expiries cannot starve them. */
+  /**
+   * Starts a new step with a full budget. Called before an entry's commands, so that expiries
+   * cannot starve them.
+   */
   beginStep(): void {
     this.#stepBeganAt = this.#spent;
   }

@@ -31,7 +31,10 @@ export function limitText({ work }: Keyspace): string {
   return `the work limit of ${work.limit.bytes} bytes`;
 }
 
-/** Stops at the limit, because predicting the work of a key holds its index terms in memory. */
+/**
+ * Whether the writes exceed the work limit. Returns as soon as they do, because each prediction
+ * keeps the key's index terms in memory.
+ */
 function exceedsLimit(keyspace: Keyspace, writes: readonly KeyWrite[], otherWork: number): boolean {
   let left = keyspace.work.limit.bytes - otherWork;
   for (const { at, content, isRead, keepsValue } of writes) {
@@ -42,6 +45,10 @@ function exceedsLimit(keyspace: Keyspace, writes: readonly KeyWrite[], otherWork
   return false;
 }
 
+/**
+ * A lease's keys are deleted atomically when it ends. Returns true if the writes would push that
+ * deletion over the work limit.
+ */
 function overloadsLease(keyspace: Keyspace, writes: readonly KeyWrite[]): boolean {
   const { leases, work } = keyspace;
   let growths: Map<number, number> | undefined;
