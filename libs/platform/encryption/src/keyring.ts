@@ -16,8 +16,8 @@ export interface Keyring {
   /** Unwraps a data key, and caches the result. Rejects with `KeyUnavailableError`. */
   open(key: WrappedKey): Promise<DataKey>;
   /**
-   * Whether `key` is wrapped by the current master key. False if the name matches but that master
-   * key has failed to unwrap it.
+   * Whether `key` is wrapped by the current master key. A key service can reuse a name for a new
+   * master key, so a matching name does not count once unwrapping `key` has failed.
    */
   isCurrentMaster(key: WrappedKey): boolean;
   /**
@@ -27,6 +27,7 @@ export interface Keyring {
   rewrap(key: WrappedKey, from?: Keyring): Promise<WrappedKey>;
 }
 
+/** How many stored bytes are plain text, and how many are encrypted ("sealed") under each master key. */
 export interface SealedUsage {
   readonly plaintextBytes: number;
   readonly bytesByMasterKey: Readonly<Record<string, number>>;

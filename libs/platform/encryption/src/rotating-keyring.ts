@@ -46,6 +46,7 @@ const RESEAL_ROUNDS_MAX = 3;
 
 export class RotatingKeyring implements Keyring {
   readonly #options: KeyringOptions;
+  /** The cache of unwrapped data keys, by `wrappingText`. */
   readonly #secrets = new Map<string, Promise<Uint8Array>>();
   readonly #stored = new StoredKeys(() => this.#current.wrapped);
   #current: DataKey;
@@ -98,7 +99,8 @@ export class RotatingKeyring implements Keyring {
     const { secret } = await from.open(key);
     const wrapped = { ...key, ...(await master.wrap(secret)) };
     this.#remember(await verified(master, { wrapped, secret }));
-    // The key service has a new version of the master key.
+    // If the master key's name has changed, the key service has a new version of it. Generate a
+    // data key under that version.
     if (!this.isCurrentMaster(wrapped)) await this.#rotate();
     return wrapped;
   }
@@ -227,10 +229,13 @@ export class RotatingKeyring implements Keyring {
    * unwraps no key at all, which is an outage.
    */
   async #refusalOf(key: WrappedKey): Promise<KeyUnavailableError | undefined> {
-    // The archive can have a master key that only another member has. The status reports that by its name.
+    // Skip a key whose master key this process does not have: another member may have used it in
+    // the shared archive. The status reports such a master key by name.
     if (!this.prefixes.some((prefix) => key.masterKey.startsWith(prefix))) return undefined;
     const master = this.#masterOf(key);
     if ((await failureOf(master.unwrap(key))) === undefined) return undefined;
+    // To tell a refusal from an outage, test the service with a fresh key, which throws in an
+    // outage. Then try `key` once more.
     await verified(this.#options.master, await newKey(this.#options));
     const refusal = await failureOf(master.unwrap(key));
     return refusal && onlyInMemory(refusal);

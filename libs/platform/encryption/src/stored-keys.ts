@@ -14,8 +14,8 @@ export class StoredKeys {
   readonly #current: () => WrappedKey;
 
   /**
-   * In a process that stores data, the current key also counts as stored, because the next file
-   * will contain it.
+   * `current` returns the data key for new files. Once a source was added, that key also counts as
+   * stored, because the next file will contain it.
    */
   constructor(current: () => WrappedKey) {
     this.#current = current;

@@ -29,8 +29,9 @@ export function collectNow(): void {
 }
 
 /**
- * Returns the memory used during startup to the system, as soon as this thread is quiet. That takes
- * several times as long as `collectNow`, so a thread that is busy from its start keeps the memory.
+ * Returns the memory used during startup to the system, as soon as this thread is quiet. The
+ * collection pauses the thread several times as long as `collectNow`. So it is skipped if the
+ * thread is busy at each of `tries` checks.
  */
 export function shrinkAfterStart(tries = QUIET_TRIES): void {
   const before = performance.eventLoopUtilization();

@@ -49,6 +49,7 @@ type Envelope =
 interface Peer {
   readonly port: MessagePort;
   readonly outbox: Envelope[];
+  /** The calls to this peer that await a reply, by id. */
   readonly asked: Map<number, PromiseWithResolvers<unknown>>;
 }
 
@@ -80,7 +81,7 @@ export class GatewayThread {
   readonly #memory: ThreadLinks['memory'];
   readonly #peers = new Map<number, Peer>();
   readonly #handlers = new Map<string, Handler<unknown, unknown>>();
-  /** Calls that have arrived before `start`. */
+  /** Calls that have arrived before `start`. Undefined after `start`. */
   #early: (readonly [from: number, call: Call])[] | undefined = [];
   #lastId = 0;
 
@@ -164,6 +165,7 @@ export class GatewayThread {
 
   #send(to: number, envelope: Envelope): void {
     const peer = this.#peers.get(to);
+    // The first message in the outbox schedules the flush.
     if (peer?.outbox.push(envelope) === 1) process.nextTick(flush, peer);
   }
 

@@ -78,8 +78,9 @@ export class Shutdown {
   }
 
   /**
-   * Closes everything and calls `reExec`, unless a stop signal comes meanwhile. If `reExec` returns,
-   * the process exits with 1, so that its service manager starts it again.
+   * Closes everything and calls `reExec` to replace this process, unless a stop signal comes
+   * meanwhile. If `reExec` returns, the process exits with 1, so that its service manager starts it
+   * again.
    */
   restart(reason: string, reExec: () => void): Promise<void> {
     this.#running ??= this.#close('restarting', reason).then((hasFailed) => {

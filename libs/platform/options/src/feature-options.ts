@@ -1,7 +1,10 @@
-/** What the features add to the configuration. Each app passes it to `config`. */
+/**
+ * The types with which features declare their configuration options. Each app passes these
+ * declarations to the `config` library.
+ */
 import type { OptionRow } from './option-row.ts';
 
-/** Options by the name of their field in the configuration. */
+/** Option declarations ("rows"), by the name of their field in the configuration. */
 export type OptionRows = Readonly<Record<string, OptionRow<unknown>>>;
 
 type ValueOf<Row> = Row extends OptionRow<infer T> ? T : never;
@@ -31,7 +34,7 @@ export interface FeatureOptions<Values = unknown> {
   sendsHttp(config: Values): boolean;
 }
 
-/** A section of the configuration whose flags are refused without the flag `needs`. */
+/** States that the flags of `section` are valid only together with another flag, which `needs` names. */
 interface SectionDependency<Values> {
   readonly section: string;
   readonly needs: string;

@@ -47,7 +47,7 @@ export function secretRow(key: string, doc: string): OptionRow<string> {
   return { key, section: undefined, type: secret, default: undefined, secret: true, doc };
 }
 
-/** An option of the storage engine, in the section `badger_config`. */
+/** An option of the storage engine. Its section, `badger_config`, is named after BadgerDB. */
 export function badgerRow<T>(
   key: string,
   type: OptionType<T>,

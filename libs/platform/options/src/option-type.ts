@@ -22,6 +22,10 @@ export class Invalid {
   }
 }
 
+/**
+ * Defines a type for a single value. `parse` returns undefined for invalid text, and `expected`
+ * completes the error message "expected …".
+ */
 export function optionType<T>(
   label: string,
   expected: string,
@@ -242,7 +246,8 @@ function originOf(value: string): string | undefined {
   if (!/^[a-z][a-z0-9+.-]*:\/\/[^/?#@\\]+\/?$/i.test(value) || !URL.canParse(value))
     return undefined;
   const { protocol, host } = new URL(value);
-  // A wildcard is the whole first label, and never stands for all of a top-level domain.
+  // Strip a permitted wildcard, as in `*.example.com` or `*.localhost`. Any `*` that remains, as in
+  // `*.com`, makes the origin invalid.
   const domain = host.replace(/^\*\.(?=[^.]+\.[^.:]|localhost(:|$))/, '');
   return /[*\s]/.test(domain) ? undefined : `${protocol}//${host}`;
 }
@@ -298,7 +303,7 @@ export const auditEvents = listType(
   (list) => (list.every((each) => AUDIT_EVENTS.some((known) => known === each)) ? list : undefined),
 ) as OptionType<readonly (typeof AUDIT_EVENTS)[number][]>;
 
-/** A duration from one second to one day, parsed to milliseconds. */
+/** A duration from one second to one day, parsed to milliseconds. Unlike `period`, it has an upper bound. */
 export const interval = optionType('duration', 'a duration from 1s to 1d', (value) => {
   const ms = parseDuration(value) ?? 0;
   return ms >= 1_000 && ms <= 86_400_000 ? ms : undefined;

@@ -25,6 +25,8 @@ const TIME = /^(\d{4}-\d\d-(\d\d))[Tt ](\d\d:\d\d(?::\d\d(?:[.]\d+)?)?(?:[Zz]|[+
 export function parseTime(text: string): number | undefined {
   const [, date, day, clock] = TIME.exec(text.trim()) ?? [];
   const time = Date.parse(`${date}T${clock}`);
+  // `Date` rolls a day such as February 30 over into the next month, so check that the day is
+  // unchanged.
   const isValidDay = new Date(`${date}T00:00:00Z`).getUTCDate() === Number(day);
   return isValidDay && Number.isFinite(time) ? time : undefined;
 }

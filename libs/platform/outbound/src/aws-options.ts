@@ -1,6 +1,6 @@
 /**
- * The options that make an AWS SDK client use our connections. The SDK still fetches the machine's
- * own credentials directly.
+ * Options that make an AWS SDK client connect like this library's `HttpClient`, including its
+ * proxy. The SDK's requests for the machine's own credentials bypass these options.
  */
 import { HttpClient } from './http-client.ts';
 import { currentProxy } from './proxy/proxy-settings.ts';
@@ -12,8 +12,8 @@ const CONNECTIONS_MAX = 50;
 
 export function awsOptions() {
   const client = new HttpClient({ allow: 'any', keepAlive: true, connectionsMax: CONNECTIONS_MAX });
-  // Without a proxy, pass options instead of an agent: the SDK awaits `100 Continue` before an
-  // upload only with its own agents.
+  // The SDK waits for `100 Continue` before an upload only if it has created the agent itself. So
+  // pass just the agent's options, unless a proxy requires our agent.
   const agentOf = (protocol: string) => (currentProxy() ? client.agentOf(protocol) : dialOptions());
   return {
     customUserAgent: USER_AGENT,

@@ -14,8 +14,8 @@ interface CertifiedOrigin {
 }
 
 /**
- * `origin` is the server's URL as seen from its own machine. It is returned unchanged unless the
- * certificate names only other hosts.
+ * `origin` is the server's URL as seen from its own machine. If the certificate does not cover that
+ * host, the host is replaced by one that it does cover.
  */
 export function certifiedOrigin(origin: string, certFile: string | undefined): CertifiedOrigin {
   const address = parseHttpOrigin(origin);

@@ -52,13 +52,14 @@ export async function exchange<Answer>(
     headers: {
       'user-agent': USER_AGENT,
       ...headers,
-      // Why: Node.js would send the body of a DELETE without a length.
+      // Set the length explicitly, because Node.js would send the body of a DELETE without one.
       ...(body !== undefined && { 'content-length': Buffer.byteLength(body) }),
     },
     signal,
     timeout: silenceMs,
   });
-  // Why: a destroyed request reports its error only once it has a socket, which a proxy may delay.
+  // A destroyed request emits its error only once it has a socket, which a proxy may delay. So
+  // while there is no socket, emit the error directly.
   const stop = (error: unknown): void => void (request.socket ?? request.emit('error', error));
   const aborting = signal && addAbortListener(signal, () => stop(signal.reason));
   let expired: LimitError | undefined;
@@ -69,6 +70,8 @@ export async function exchange<Answer>(
   };
   const timer = timeoutMs === undefined ? undefined : setTimeout(expire, timeoutMs, timeoutMs);
   if (silenceMs !== undefined) {
+    // The socket's idle timeout starts only with the socket, so a separate timer covers the wait
+    // for it.
     const waiting = setTimeout(expire, silenceMs, silenceMs).unref();
     request.on('socket', () => clearTimeout(waiting)).on('timeout', () => expire(silenceMs));
   }

@@ -20,9 +20,11 @@ import { type ReadTls, tlsOptions } from './tls-files.ts';
 export interface HttpClientOptions {
   readonly tls?: ReadTls | undefined;
   /**
-   * By default `refusedAddress` applies, and plain HTTP stays on this machine. `plain` allows plain
-   * HTTP to other machines. `any` checks only addresses passed to a proxy, and is meant for
-   * programs that have no more network access than their user.
+   * Relaxes the address checks. By default, dangerous addresses such as cloud metadata servers are
+   * refused (`refusedAddress`), and so is plain HTTP to other machines.
+   *
+   * `plain` allows plain HTTP to other machines. `any` turns the checks off, except for connections
+   * through a proxy. Use `any` only in programs that have no more network access than their user.
    */
   readonly allow?: 'plain' | 'any';
   /** Keeps idle connections until `close`. */
@@ -53,6 +55,8 @@ export class HttpClient {
     try {
       return await exchange(target, request, read);
     } catch (cause) {
+      // If the request failed while it was waiting for the proxy, blame the proxy instead of the
+      // server.
       throw tunnel.unanswered === undefined ? cause : new ProxyError(tunnel.unanswered, { cause });
     }
   }

@@ -45,9 +45,9 @@ export async function checkedAddresses(
 }
 
 /**
- * Checks a host for a library that does not accept a `lookup` function, and so resolves the name
- * once more by itself. Rejects only with `AddressRefused`: the library reports a name that cannot
- * be resolved.
+ * Checks a host in advance, for a library that does not accept a `lookup` function and resolves
+ * names by itself. Rejects only with `AddressRefused`. Resolver errors are ignored here, because
+ * the library will report them.
  */
 export async function checkHostAllowed(
   host: string,

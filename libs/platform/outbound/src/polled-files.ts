@@ -38,7 +38,7 @@ export class PolledFiles<Content> {
   /** The reason why the files on disk could not be loaded, if any. */
   fault: string | undefined;
   readonly #options: PolledOptions<Content>;
-  /** Pipes are left out, because they can be read only once. */
+  /** The files to poll. Pipes are left out, because they can be read only once. */
   readonly #paths: readonly string[];
   /** The bytes that `current` was parsed from. */
   #snapshot: Snapshot;
@@ -64,7 +64,8 @@ export class PolledFiles<Content> {
   poll(): void {
     if (this.#paths.length === 0) return;
     const nowMs = performance.now();
-    // A poll this late means that the process was paused, which says nothing about the files.
+    // A late poll means that the process was paused. A read in progress must not be reported as
+    // slow then.
     const wasPaused = nowMs - this.#lastPollMs > 2 * (this.#options.pollMs ?? POLL_MS);
     this.#lastPollMs = nowMs;
     if (this.#pollBeganMs === undefined) return void this.#reload().catch(crash);

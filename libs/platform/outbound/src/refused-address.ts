@@ -22,8 +22,8 @@ export interface Target {
 export function targetOf(text: string): Target | undefined {
   const url = URL.parse(text);
   if (url === null) return undefined;
-  // `URL` normalizes forms like 0x7f.1 to 127.0.0.1 only for web schemes, but the system does so
-  // for every connection.
+  // Parse the host again as HTTP, to normalize forms like 0x7f.1 to 127.0.0.1. `URL` does that only
+  // for web schemes, but the system accepts such forms for every connection.
   const web = URL.parse(`http://${url.hostname}`);
   if (web === null || url.hostname === '') return undefined;
   return {
@@ -55,9 +55,9 @@ export function refusedAddress(
 }
 
 /**
- * Like `refusedAddress`, for the host of a server that is not named by an HTTP URL. A name is
- * checked when it is resolved. `0.0.0.0` and `::` are allowed: servers print them as their address,
- * and they lead to this machine.
+ * Like `refusedAddress`, for the host of a server that is not named by an HTTP URL. Only IP
+ * addresses are checked here; a name is checked later, when it is resolved. `0.0.0.0` and `::` are
+ * allowed: servers print them as their address, and they lead to this machine.
  */
 export function refusedHost(host: string): string | undefined {
   const normalized = targetOf(`tcp://${isIPv6(host) ? `[${host}]` : host}`)?.host ?? host;

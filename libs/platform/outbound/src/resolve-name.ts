@@ -24,12 +24,12 @@ const ATTEMPT_MS = 1_000;
 
 const lookups = {
   usable: new SharedLookups((name) => systemLookup(name, ADDRCONFIG), publishNameEvent),
-  // These look-ups report no events: the names go to a proxy, and behind a proxy DNS timeouts are
-  // normal.
+  // Look-ups of all address families check names that are about to go to a proxy. They report no
+  // events, because DNS timeouts are normal behind a proxy.
   all: new SharedLookups((name) => systemLookup(name, 0)),
 };
 
-/** Returns the addresses of the families that this machine has, unless `families` asks for all. */
+/** Resolves a name. `usable` returns only the address families (IPv4, IPv6) that this machine has. */
 export function resolveName(
   name: string,
   families: 'usable' | 'all' = 'usable',
@@ -57,9 +57,9 @@ export function dialOptions(
 }
 
 /**
- * Applies `dialOptions` to the sockets that libraries open in this thread. Why `dns.lookup` is
- * replaced: it is the default of `node:net`, and neither Kafka's client without TLS nor the
- * credential providers of AWS accept a custom lookup.
+ * Applies `dialOptions` to the sockets that libraries open in this thread. Kafka's client without
+ * TLS and the credential providers of AWS accept no custom lookup. So this replaces `dns.lookup`,
+ * the default of `node:net`.
  */
 export function setDialDefaults(): void {
   setDefaultAutoSelectFamilyAttemptTimeout(ATTEMPT_MS);

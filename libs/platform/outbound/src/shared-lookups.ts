@@ -38,6 +38,7 @@ export class SharedLookups {
   readonly #onEvent: ((event: NameEvent) => void) | undefined;
   /** The least recently used name is first. */
   readonly #names = new Map<string, NameState>();
+  /** The tail of the queue in which names that have timed out are retried (invariant 2). */
   #lastRetry: Promise<unknown> = Promise.resolve();
 
   constructor(lookUp: (name: string) => Promise<Addresses>, onEvent?: (event: NameEvent) => void) {
@@ -74,8 +75,10 @@ export class SharedLookups {
       this.#record(name, state, false);
     } catch (error) {
       const isUnknown = systemCodeOf(error) === 'ENOTFOUND';
-      // Why: the address of a name that was deleted may belong to another server by now.
+      // Drop the cached addresses of a deleted name, because they may belong to another server by
+      // now.
       if (isUnknown) state.addresses = undefined;
+      // "No such name" counts as an answer. Any other failure counts as a timeout if it was slow.
       if (isUnknown || performance.now() - beganMs > CACHE_FALLBACK_MS) {
         this.#record(name, state, !isUnknown);
       }

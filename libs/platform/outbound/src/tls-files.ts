@@ -46,8 +46,8 @@ export interface ReloadLog {
 /**
  * Calls `parse` immediately, so that invalid files abort startup, and again whenever they change.
  * If they become invalid later, the last valid content stays in use, because a certificate and its
- * key are not replaced atomically. Each cause is logged once, under the name `owner`. The returned
- * function yields the same object until the files change.
+ * key are not replaced atomically. Each reason for a failed reload is logged once, under the name
+ * `owner`. The returned function yields the same object until the files change.
  */
 export function reloading<Files extends TlsFiles>(
   parse: (read: ReadFile) => Files,
@@ -73,7 +73,8 @@ export function reloading<Files extends TlsFiles>(
     });
   }
   return () => {
-    // If this connection fails with outdated files, its retry finds the new ones.
+    // Start a background reload. If this connection fails because the files are outdated, its retry
+    // gets the new ones.
     files.poll();
     return files.current;
   };

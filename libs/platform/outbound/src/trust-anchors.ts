@@ -1,8 +1,8 @@
 /**
  * Converts the certificates in a `ca_file` to OpenSSL trust anchors. OpenSSL ends a chain only at a
- * self-signed root or at a certificate that is marked as trusted, so an intermediate authority
- * without its root gets that mark (`openssl x509 -addtrust`). Its root and its siblings stay
- * untrusted.
+ * self-signed root or at a certificate that is marked as trusted, so this module marks each
+ * intermediate authority whose root is not in the file (`openssl x509 -addtrust`). Its root and its
+ * siblings stay untrusted.
  *
  * Why not `allowPartialTrustChain`: servers of `node:tls` do not pass that option on, and it also
  * trusts a certificate that is not a CA.
@@ -42,8 +42,8 @@ export function trustAnchorsIn(pem: string): string {
 }
 
 function trusted(certificate: X509Certificate): string {
-  // Why: the trust mark overrides the certificate's extended key usage, so it must not grant any
-  // extra purposes.
+  // The trust mark overrides the certificate's extended key usage, so list only the purposes that
+  // the certificate already has.
   const usage = certificate.keyUsage as readonly string[] | undefined;
   const purposes = PURPOSES.filter(([oid]) => usage?.includes(oid) ?? true);
   if (purposes.length === 0) return String(certificate);

@@ -49,7 +49,8 @@ export class ByteSemaphore {
     if (claim.isGranted) this.#grantedBytes -= claim.bytes;
     claim.isGranted = false;
     this.#waiting.delete(claim);
-    // A waiter may release at once, which must not recurse through the whole queue.
+    // `onGranted` may call `release` at once. The loop in `#grantWaiting` is then already running,
+    // so do not recurse.
     if (!this.#isGranting) this.#grantWaiting();
   }
 

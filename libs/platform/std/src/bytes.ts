@@ -101,7 +101,10 @@ export class ByteWriter {
     return this;
   }
 
-  /** Appends `count` bytes, all of which the caller must set in the returned buffer before its next call. */
+  /**
+   * Appends `count` uninitialized bytes, and returns the writer's whole buffer. The caller must
+   * fill those bytes before it uses the writer again.
+   */
   extend(count: number): Uint8Array {
     this.#reserve(count);
     this.#length += count;

@@ -11,6 +11,10 @@ import { xxh32 } from './xxh32.ts';
 
 const SEED_LOW = 0x6b76_7331;
 const SEED_HIGH = 0x6c6f_6731;
+/**
+ * A reused buffer for the hash input: previous chain, index, term, kind, body length and two hashes
+ * of the body.
+ */
 const header = new Uint8Array(37);
 const view = new DataView(header.buffer);
 

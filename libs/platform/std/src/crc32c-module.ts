@@ -26,6 +26,7 @@ const PAGES = 2;
 export const DATA_AT = SLICES * SLICE_BYTES;
 export const DATA_BYTES = PAGES * WASM_PAGE_BYTES - DATA_AT;
 
+/** The WebAssembly function's locals: its three parameters, then the four 32-bit words of a step. */
 const AT = local(0);
 const END = local(1);
 const CRC = local(2);
@@ -46,6 +47,7 @@ export function crc32cModule(first: Int32Array): WasmFunction {
   return module;
 }
 
+/** The function's body: one loop over 16 bytes at a time, then one over the remaining single bytes. */
 const LOOPS = [
   ...whileTrue(
     binary(Op.isAtMost, binary(Op.add, AT.get, constant(SLICES)), END.get),

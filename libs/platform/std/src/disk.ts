@@ -33,9 +33,11 @@ export interface DiskFile {
   writeDurably(offset: number, bytes: Uint8Array): Promise<void>;
   truncate(length: number): Promise<void>;
   /**
-   * Makes contents and size durable (fdatasync). After a failure the process must stop, unless the
-   * error is `retryable`. In that case everything that was written since the last sync counts as
-   * lost, even if it can be read. It must be written again before the next sync.
+   * Makes contents and size durable (fdatasync).
+   *
+   * After a `retryable` error, everything written since the last sync counts as lost, even if it
+   * can be read, and must be written again before the next sync. After any other error the process
+   * must stop.
    */
   sync(): Promise<void>;
   close(): Promise<void>;

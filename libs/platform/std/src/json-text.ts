@@ -16,6 +16,7 @@ export function skipJsonString(text: string, start: number): number {
   for (let end = text.indexOf('"', start + 1); ; end = text.indexOf('"', end + 1)) {
     let before = end - 1;
     while (text.charCodeAt(before) === BACKSLASH) before--;
+    // The quote ends the string if an even number of backslashes precedes it.
     if ((end - before) % 2 === 1) return end + 1;
   }
 }
@@ -34,8 +35,9 @@ export function skipJsonValue(text: string, start: number): number {
 }
 
 /**
- * Visits the members of the object at `start`, or the items of the array, whose names are their positions.
- * `visit` returns the offset after the value. `memberAt` is the offset after the preceding comma or bracket.
+ * Visits the members of the object or array at `start`. An array item is named by its index.
+ * `visit` must return the offset after the value. `memberAt` is the offset after the preceding
+ * comma or bracket.
  */
 export function visitJsonMembers(
   text: string,

@@ -5,7 +5,8 @@ export function prefixEnd(key: Uint8Array, prefixLength: number): Uint8Array | u
   let length = prefixLength;
   while (length > 0 && key[length - 1] === 0xff) length--;
   if (length === 0) return undefined;
-  // Copy in a loop: `slice` of a Buffer is a view, and `subarray` moves a short key off the heap.
+  // Copy in a loop. `slice` would not copy a Buffer, and `subarray` makes V8 move a short array off
+  // its heap, which is slow.
   const end = new Uint8Array(length);
   for (let i = 0; i < length; i++) end[i] = key[i] as number;
   end[length - 1] = (end[length - 1] as number) + 1;

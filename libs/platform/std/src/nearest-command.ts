@@ -22,7 +22,10 @@ const SYNONYMS: readonly (readonly string[])[] = [
   ['backup', 'snapshot', 'save'],
 ];
 
-/** Undefined if the word has a meaning that no known command has: `stop` must not suggest `start`. */
+/**
+ * Returns the known command to suggest for `word`. A word listed in `SYNONYMS` gets a synonym or
+ * undefined, never a similar spelling: `stop` must not suggest `start`.
+ */
 export function nearestCommand(word: string, known: readonly string[]): string | undefined {
   const lowered = word.toLowerCase();
   if (known.includes(lowered)) return lowered;

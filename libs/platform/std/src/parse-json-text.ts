@@ -24,9 +24,15 @@ export const isExactNumber = isRawJSON;
 
 /** Matches a member name that contains an escape, with rare false positives. */
 const ESCAPED_NAME = /\\.[^"\\]*"\s*:/;
-/** Matches all numbers but short integers, also within strings. */
+/**
+ * Matches the numbers that parsing may change, which is all except short integers. May also match
+ * inside strings.
+ */
 const LONG_NUMBER = /(?:^|[:,[])\s*((?:-0|-?\d+[.eE]|-?\d{16})[\d.eE+-]*)/g;
-/** Matches all names that JavaScript would sort before the others, and some strings. */
+/**
+ * Matches integer member names, which JavaScript would move before the other members. May have
+ * false positives.
+ */
 const INTEGER_NAME = /(?:"\d+|\\u003\d+)"\s*:/;
 
 export function parseJsonText(text: string): unknown {
@@ -35,9 +41,10 @@ export function parseJsonText(text: string): unknown {
 }
 
 /**
- * A number that would be written differently after parsing, such as `1.10` or `9007199254740993`, becomes
- * an `ExactNumber`, and members keep their order even if their names are integers. With `within`, that holds
- * only inside of members with this name.
+ * Parses JSON so that numbers and member order survive a round trip. A number that JavaScript would
+ * rewrite, such as `1.10` or `9007199254740993`, becomes an `ExactNumber`. Members keep their order
+ * even if their names are integers. If `within` is a member name, only the values of such members
+ * are parsed this way.
  */
 export function parseExactJson(text: string, within = WHOLE_TEXT): unknown {
   const mayHaveMember =

@@ -34,8 +34,8 @@ export function programLine(
 }
 
 /**
- * An environment variable inherited by the program that replaces `start` when its node is a member
- * of a cluster.
+ * If its node is a member of a cluster, `start` replaces itself with another program. This
+ * environment variable tells that program that the user ran `start`.
  */
 const STARTED = 'KV_STARTED';
 

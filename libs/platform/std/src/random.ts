@@ -17,6 +17,7 @@ export class SeededRandom implements Random {
     this.#a = 0;
     this.#b = seed | 0;
     this.#c = Math.floor(seed / 0x1_0000_0000) | 0;
+    // Discard the first outputs, to mix the seed into the whole state.
     for (let i = 0; i < 12; i++) this.#next();
   }
 

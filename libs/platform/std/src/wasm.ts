@@ -37,9 +37,15 @@ export interface WasmFunction {
   readonly run: (from: number, to: number, seed: number) => number;
 }
 
-/** `code` leaves the result on the stack. Its locals 0 to 2 are the parameters, and `locals` more follow. */
+/**
+ * Builds and instantiates a module with `pages` of memory. `code` is the function's body, and
+ * leaves the result on the stack. Locals 0 to 2 are the parameters, and `locals` is the number of
+ * additional ones.
+ */
 export function wasmFunction(pages: number, locals: number, code: Code): WasmFunction {
   const body = [1, locals, I32, ...code, Op.end];
+  // The magic number and version, then the sections: type (1), function (3), memory (5), export (7)
+  // and code (10).
   const bytes = new Uint8Array([
     0x00,
     0x61,

@@ -25,8 +25,9 @@ const LANES = [3, 4, 5, 6].map(local);
 const ROTATIONS = [1, 7, 12, 18];
 
 /**
- * Builds a function that hashes the whole stripes between two addresses with a seed. It returns the
- * sum of the lanes, before the length and the remaining bytes are mixed in.
+ * Builds a function that hashes the 16-byte stripes between two addresses with a seed. `p1` and
+ * `p2` are the first two primes of XXH32. The function returns the sum of the four accumulators
+ * ("lanes"). The caller mixes in the length and the remaining bytes.
  */
 export function xxh32Module(p1: number, p2: number): WasmFunction {
   const begin = [p1 + p2, p2, 0, -p1];

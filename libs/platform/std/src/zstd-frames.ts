@@ -19,12 +19,17 @@ export function* zstdFrames(data: Uint8Array): Generator<Uint8Array> {
     const isSingleSegment = (flags & 0x20) !== 0;
     const sizeBytes = flags >> 6 === 0 ? Number(isSingleSegment) : 1 << (flags >> 6);
     const dictionaryBytes = (1 << (flags & 3)) >> 1;
+    // Skip the frame header: magic number, flags, window descriptor, dictionary id and content
+    // size.
     let at = start + 5 + Number(!isSingleSegment) + dictionaryBytes + sizeBytes;
     for (let isLast = false; !isLast;) {
+      // A block header has a last-block bit, two bits of type, and the size. A run-length block
+      // stores only one byte.
       const header = numberAt(at, 3);
       isLast = (header & 1) === 1;
       at += 3 + (((header >> 1) & 3) === RUN_LENGTH_BLOCK ? 1 : header >> 3);
     }
+    // The checksum flag has the value 4, which is also the checksum's length.
     const checksumBytes = flags & 4;
     return at + checksumBytes;
   };

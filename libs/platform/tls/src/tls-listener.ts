@@ -3,9 +3,9 @@
  * connections as it does without TLS. It gets each socket when its handshake has succeeded, and
  * reads from it like a plain socket.
  *
- * Invariant: what a peer sends is passed on only after its certificate was accepted, if one is asked
- * for. Every such connection has a full handshake: a resumed session would inherit an old verdict on a
- * chain that may have expired since.
+ * Invariant: what a peer sends is passed on only after its certificate was accepted, if one is
+ * asked for. With client certificates, sessions are never resumed: resuming would skip the check of
+ * a certificate that may have expired since.
  */
 import { constants } from 'node:crypto';
 import type { Socket } from 'node:net';
@@ -62,7 +62,8 @@ export class TlsListener {
       // `#verifyClient` rejects invalid certificates instead, because it reports the reason and Node does
       // not.
       rejectUnauthorized: false,
-      // A callback chooses the protocol, because browsers prefer h2, which here is for gRPC alone.
+      // Choose by the server's preference instead of the client's. Browsers prefer h2, but here h2
+      // serves only gRPC.
       ALPNCallback: ({ protocols }) =>
         options.protocols.find((protocol) => protocols.includes(protocol)),
     });
@@ -143,7 +144,8 @@ function contextOf({ cipherSuites, clientAuth }: TlsListenerOptions, { cert, key
     cert,
     key,
     ...(ca !== undefined && { ca }),
-    // Node keeps no sessions itself, so without tickets none is resumed.
+    // Disable session tickets. Node has no session cache of its own, so this prevents all
+    // resumption.
     ...(clientAuth !== 'none' && { secureOptions: constants.SSL_OP_NO_TICKET }),
     minVersion: 'TLSv1.3',
     ciphers: cipherSuites.join(':'),

@@ -35,7 +35,10 @@ const exportTimeoutMillis = getNumberFromEnv('OTEL_BSP_EXPORT_TIMEOUT') ?? 30_00
 assert(parentPort !== null, 'this module runs in a thread of its own');
 const main = parentPort;
 const settings = workerData as ExportSettings;
-/** The span that is being created in the SDK. Its ids are already assigned. */
+/**
+ * The span that `record` is passing to the SDK. `idGenerator` reads it, so that the SDK keeps the
+ * ids that the serving thread has assigned.
+ */
 let currentSpan: Span | undefined;
 /** The number of spans passed to the SDK that are neither sent nor lost yet. */
 let queued = 0;

@@ -32,7 +32,10 @@ const GRPC_PROXY_VARIABLES = [
   'no_proxy',
 ];
 
-/** An endpoint without a path is treated as the base URL for all OTLP signals. */
+/**
+ * Creates the exporter for the configured protocol. An HTTP endpoint without a path gets the
+ * standard path for traces.
+ */
 export function otlpExporter({ endpoint, protocol }: ExportSettings, log: ReloadLog): SpanExporter {
   const url = new URL(endpoint);
   const tls = tlsOfVariables(process.env, log);

@@ -98,7 +98,10 @@ function pathHint(receiver: string): string {
   return `the receiver answers 404, and a path in tracing.endpoint is used as given: try ${base}${TRACES_PATH}`;
 }
 
-/** The export thread has no metrics, so this thread monitors the expiry of its certificates. */
+/**
+ * Loads the exporter's TLS files in this thread too, which registers them for expiry monitoring.
+ * The export thread cannot monitor them, because it has no metrics.
+ */
 function monitorCertificates(variables: NodeJS.ProcessEnv, log: EventLog): void {
   try {
     tlsOfVariables(variables, log);

@@ -11,7 +11,10 @@ import { randomBytes } from 'node:crypto';
 import type { Span } from './span.ts';
 
 const TRACES_PER_SECOND_MAX = 1_000;
-/** Versions after 00 may have more fields after the flags. */
+/**
+ * Matches `version-traceid-parentid-flags`. Version ff and all-zero ids are invalid. Versions after
+ * 00 may have more fields after the flags.
+ */
 const TRACEPARENT =
   /^(?:00(?=.{53}$)|(?!00|ff)[\da-f]{2})-(?!0{32})[\da-f]{32}-(?!0{16})[\da-f]{16}-[\da-f]{2}(?:-|$)/;
 /** The final hex digits for which the lowest bit of the flags, `sampled`, is set. */
@@ -38,7 +41,10 @@ export class Trace {
   readonly #parentId: string | undefined;
   readonly #state: string | undefined;
   readonly #emit: (span: Span) => void;
-  /** Computed for each trace, because the monotonic clock stands still while a machine sleeps. */
+  /**
+   * The Unix time at which `performance.now()` was 0. Computed for each trace, because the
+   * monotonic clock stands still while a machine sleeps.
+   */
   readonly #originMs = originMs();
   #isOver = false;
 
@@ -122,8 +128,9 @@ export class Tracer {
   }
 
   /**
-   * Must be used for untraced requests too: a request may start while the previous one on its
-   * connection is being answered, and would inherit its trace.
+   * Runs `work` with `trace` as the current trace. Must be used for untraced requests too: a
+   * request may start while the previous one on its connection is being answered, and would inherit
+   * its trace.
    */
   within<Result>(trace: Trace | undefined, work: () => Result): Result {
     return trace === this.#context.getStore() ? work() : this.#context.run(trace, work);
@@ -156,7 +163,10 @@ function randomId(bytes: number): string {
   return randomBytes(bytes).toString('hex');
 }
 
-/** `Date.now()` has whole milliseconds, so it is used only when the high-resolution clock has drifted. */
+/**
+ * Returns the Unix time at which `performance.now()` was 0. Prefers `performance.timeOrigin`, which
+ * is more precise than `Date.now()`, unless the two have drifted apart.
+ */
 function originMs(): number {
   const byWallClock = Date.now() - performance.now();
   return Math.abs(byWallClock - performance.timeOrigin) < 2 ? performance.timeOrigin : byWallClock;

@@ -1,8 +1,8 @@
 /**
  * Logs in to Vault with an AppRole, without triggering a lockout. By default, five failed logins
  * with less than 15 minutes between them lock the role for 15 minutes, even for valid secret ids.
- * Vault counts them for the whole cluster, whose nodes cannot agree on anything before they have
- * their keys.
+ * The failures of all nodes count together, and the nodes cannot coordinate before they have their
+ * keys. So each node records expired and refused secret ids in a local file, the `SecretIdNote`.
  *
  * Invariants, for all processes that share a `SecretIdNote`
  *   1. A secret id that Vault has shown to be expired or gone is never sent.
@@ -30,7 +30,10 @@ export interface AppRoleSettings {
 type Send = (path: string, body: object, token?: string) => Promise<JsonAnswer>;
 
 const REFUSED_RETRY = { pauseMsMin: 3_600_000, pauseMsMax: 24 * 3_600_000 };
-/** A login to a locked role does not prolong the lockout. */
+/**
+ * The pause before retrying a locked role. It can be short, because such a login does not prolong
+ * the lockout.
+ */
 const LOCKED_PAUSE_MS = 30_000;
 /** Vault's `Date` has whole seconds, and a login takes time to arrive. */
 const EXPIRY_MARGIN_MS = 2_000;
@@ -44,7 +47,10 @@ export class AppRole {
   readonly #note: SecretIdNote;
   #locked:
     { readonly secretId: string; readonly untilMs: number; readonly error: Error } | undefined;
-  /** The name of the role, while the token may look its secret ids up. */
+  /**
+   * The role name for secret id lookups. Undefined before the first login, and after Vault has
+   * denied a lookup.
+   */
   #lookupRole: string | undefined;
 
   constructor(roleId: string, settings: AppRoleSettings, send: Send) {
@@ -82,8 +88,8 @@ export class AppRole {
       if (answer.status === 200) {
         this.#note.update(secretId, { validUntilMs: validUntilMs(answer, clock.wallMs()) });
       }
-      // Only an id that was found before can count as gone, because a role with
-      // `bind_secret_id=false` accepts any id.
+      // Status 204 means that Vault does not know the id. A role with `bind_secret_id=false`
+      // accepts unknown ids too, so the id counts as gone only if an earlier lookup found it.
       const notedMs = this.#note.read(secretId).validUntilMs;
       if (answer.status === 204 && notedMs !== undefined && notedMs > clock.wallMs()) {
         this.#note.update(secretId, { validUntilMs: clock.wallMs() });
@@ -128,6 +134,8 @@ export class AppRole {
     const answer = await this.#send(path, { role_id: this.#roleId, secret_id: secretId });
     const { refusal } = this.#note.read(secretId);
     const reason = `${reasonOf(answer)} at ${path}`;
+    // Vault has refused the secret id. Once that is recorded, `#expectUsable` throws the error for
+    // the operator.
     if (answer.status === 400) {
       const count = (refusal?.count ?? 0) + 1;
       this.#note.update(secretId, { refusal: { reason, atMs: clock.wallMs(), count } });

@@ -12,7 +12,9 @@ const NAME_BYTES = 8;
 const NO_SALT = new Uint8Array(0);
 
 export class FileMasterKey implements MasterKey {
+  /** The key's name, with which it labels the data keys that it wraps. */
   readonly prefix: string;
+  /** How often the keyring checks that this key still works. */
   readonly checkMs = 10_000;
   readonly #cipher: FileCipher;
 

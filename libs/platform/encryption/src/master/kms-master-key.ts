@@ -18,7 +18,10 @@ export interface KmsSettings {
 }
 
 const CONTEXT = { application: 'kvstore' };
-/** An ARN must fit into a wrapped key. */
+/**
+ * Printable ASCII of bounded length, because the ARN is stored in each wrapped data key, whose size
+ * is limited.
+ */
 const ARN = /^[!-~]{1,160}$/;
 const BLOB = /^[\w+/=]{1,420}$/;
 
@@ -89,13 +92,14 @@ export class KmsMasterKey implements MasterKey {
     const headers = {
       host,
       'content-type': 'application/x-amz-json-1.1',
+      // `TrentService` is the name of KMS in the AWS protocol.
       'x-amz-target': `TrentService.${action}`,
     };
     const signed = this.#signer.sign(
       { method: 'POST', protocol, hostname, path, headers, body },
       { signingRegion },
     );
-    // Why: credentials may come from a service that has no time limit.
+    // Signing may first fetch credentials, and that request may have no timeout of its own.
     const timeout = Promise.withResolvers<never>();
     const timer = setTimeout(
       () => timeout.reject(new Error(`no credentials within ${timeoutMs} ms`)),

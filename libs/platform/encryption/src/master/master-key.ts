@@ -9,7 +9,10 @@ export interface MasterKey {
   readonly prefix: string;
   /** How often to check that the key still works. */
   readonly checkMs: number;
-  /** The name in the result may change: it includes the version of a key in Vault. */
+  /**
+   * Encrypts a data key. The result's `masterKey` name can differ between calls, because for Vault
+   * it includes the key's version.
+   */
   wrap(secret: Uint8Array): Promise<Wrapping>;
   unwrap(key: Wrapping): Promise<Uint8Array>;
 }

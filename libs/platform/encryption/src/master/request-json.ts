@@ -85,7 +85,7 @@ async function attempt(
   return { status: answer.status, body: tryParseJson(answer.text), dateMs };
 }
 
-/** KMS throttles with the status 400. */
+/** Also checks the error type in the body, because KMS reports throttling with the status 400. */
 function isTransient({ status, body }: JsonAnswer): boolean {
   return (
     TRANSIENT_STATUSES.has(status) ||

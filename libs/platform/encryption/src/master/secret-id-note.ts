@@ -1,6 +1,7 @@
 /**
- * Records the state of an AppRole's secret id in a file, which the threads and processes of one
- * data directory share across restarts. The file holds a hash of the id, never the id.
+ * Records whether the secret id (the password) of a Vault AppRole has expired or was refused. The
+ * record is a file, which the threads and processes of one data directory share across restarts.
+ * The file holds a hash of the id, never the id.
  *
  * This record (the note) only serves to avoid needless logins. If the file cannot be written, the
  * note is kept in memory. An unreadable file counts as empty.
@@ -32,6 +33,7 @@ export class SecretIdNote {
   readonly path: string | undefined;
   /** Identifies the Vault server, mount and role. The same secret id may be valid in another scope. */
   readonly #scope: string;
+  /** The note's JSON text, if it could not be written to the file. */
   #unwritten: string | undefined;
 
   constructor(path: string | undefined, scope: string) {
@@ -61,8 +63,9 @@ export class SecretIdNote {
   }
 
   /**
-   * Runs `work` under a lock shared by all users of the file. Waits at most `holdMsMax`, and treats
-   * a lock of that age as left by a killed process.
+   * Runs `work` under a lock shared by all users of the file. If the lock cannot be taken within
+   * `holdMsMax`, `work` runs without it. A lock older than `holdMsMax` counts as left by a killed
+   * process, and is removed.
    */
   async exclusively<Result>(holdMsMax: number, work: () => Promise<Result>): Promise<Result> {
     if (this.path === undefined) return work();

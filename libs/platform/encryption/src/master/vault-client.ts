@@ -44,8 +44,8 @@ export class VaultClient {
     const token = await this.#validToken();
     let answer = await this.#send(path, body, token);
     if (answer.status === 403 && this.#role !== undefined) {
-      // The old token stays if the login fails: the token may still be valid, and merely not permit
-      // this request.
+      // Log in again, unless a concurrent request has already done so. If the login fails, the old
+      // token is kept: it may be valid, and merely lack permission for this request.
       const next = this.#token === token ? await this.#logInOnce(this.#role) : this.#token;
       answer = await this.#send(path, body, next);
     }
@@ -58,6 +58,8 @@ export class VaultClient {
     const { readSecret, clock } = this.#settings;
     const role = this.#role;
     if (role !== undefined && this.#token === undefined) return this.#logInOnce(role);
+    // An AppRole uses the token of its last login. A configured token is read again each time,
+    // because it may have been replaced.
     const token = (role && this.#token) ?? (await readSecret());
     if (token !== this.#token || clock.monotonicMs() >= this.#renewAtMs) {
       // A refused renewal is not a failure: a token can be valid without being renewable.
@@ -71,6 +73,7 @@ export class VaultClient {
     return token;
   }
 
+  /** Calls `onExpiring`, once per token, if the last renewal was refused or capped. */
   async #reportExpiry(token: string): Promise<void> {
     const fault = this.#renewalFault;
     if (fault === undefined || token !== this.#token || token === this.#reportedToken) return;

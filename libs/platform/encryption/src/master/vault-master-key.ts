@@ -12,6 +12,7 @@ const CIPHERTEXT = /^vault:(v\d{1,9}):[\w+/=]{1,200}$/;
 const BASE64 = /^[\w+/=]+$/;
 
 export class VaultMasterKey implements MasterKey {
+  /** The master key's name without the version. */
   readonly prefix: string;
   readonly checkMs = 30_000;
   readonly #client: VaultClient;
@@ -40,6 +41,10 @@ export class VaultMasterKey implements MasterKey {
     return Uint8Array.from(Buffer.from(text, 'base64'));
   }
 
+  /**
+   * Calls the Transit operation `verb`, and returns the match of `form` against `field` of the
+   * response. `masterKey` is used only in errors.
+   */
   async #ask(verb: string, masterKey: string, body: object, field: string, form: RegExp) {
     const path = `${this.#mount}/${verb}/${this.#name}`;
     try {

@@ -5,9 +5,9 @@
  *
  * In a local cluster, each process's standard output and error point directly at its log file. With
  * a pipe, a suspended or slow supervisor would block the process. Node.js cannot point these
- * descriptors at another file, and writes its own fatal errors to them. So the process copies its
- * log and truncates it. While it copies the last bytes it holds a lock, which its other threads
- * take for each line.
+ * descriptors at another file, and writes its own fatal errors to them. So a running process cannot
+ * rotate its log by renaming it. Instead it copies the log and truncates it. While it copies the
+ * last bytes it holds a lock, which its other threads take for each line.
  */
 import {
   appendFileSync,

@@ -34,7 +34,10 @@ const START_CONTEXTS: ReadonlySet<string> = new Set(['ExceptionHandler', 'NestAp
 
 /** Has the methods of Nest's `LoggerService`. */
 export class KvLogger implements EventLog {
-  /** Set if other threads log the same events. A duplicate is dropped. */
+  /**
+   * Returns true for an event that another thread has already logged, which is then dropped. Set
+   * only if several threads log the same events.
+   */
   isDuplicate: ((message: string, fields: LogFields) => boolean) | undefined;
   readonly #pino: Pino;
   #isQuiet = false;
@@ -97,6 +100,7 @@ export class KvLogger implements EventLog {
     this.#write('fatal', message, rest);
   }
 
+  /** Returns whether a line of this level is logged now. A warning or error also ends the quiet period. */
   #admit(level: LogLevel): boolean {
     if (level === 'warn' || level === 'error' || level === 'fatal') this.#isQuiet = false;
     return !this.#isQuiet;
@@ -131,7 +135,8 @@ function standardError(): DestinationStream {
   const output = pino.destination({ fd: 2, sync: true, maxLength: HELD_BYTES_MAX });
   // Without a listener, a write error would crash the process just when it has something to report.
   output.on('error', () => undefined);
-  // Why not `process.stderr`: in a worker thread it is never a terminal.
+  // Test the descriptor itself, because in a worker thread `process.stderr` never reports a
+  // terminal.
   if (isatty(2)) return { write: (line) => output.write(readableLine(line)) };
   return { write: withLogLock((line) => output.write(line)) };
 }

@@ -26,7 +26,10 @@ export class BusyError extends Error {
   }
 }
 
-/** These statuses do not depend on the body, so a smaller batch would not help. */
+/**
+ * Statuses that point to a wrong URL, credentials or headers. The batch is not at fault, so they do
+ * not count as a refusal of it.
+ */
 const MISCONFIGURED = new Set([401, 403, 404, 405, 407, 410, 415]);
 
 /** Throws unless the status is 2xx. */

@@ -40,7 +40,10 @@ const RETRY_AFTER_MS_MAX = 60_000;
 /** Each acknowledged batch raises the limit by this factor. */
 const GROWTH = 1.1;
 const REASON_LENGTH_MAX = 500;
-/** A server that stops reading a large body resets the connection, and its 413 may get lost. */
+/**
+ * Connection errors that may mean that the batch was too large. A server that stops reading a large
+ * body resets the connection, and its 413 may get lost.
+ */
 const RESET_CODES: ReadonlySet<string | undefined> = new Set(['ECONNRESET', 'EPIPE']);
 const UNKNOWN_AUTHORITY =
   /self.signed certificate|unable to (verify the first|get .*issuer) certificate/;
@@ -49,6 +52,7 @@ export class BatchSender {
   readonly #timers: Timers;
   readonly #countMax: number;
   readonly #backoff = new Backoff(BATCH_RETRY);
+  /** The most items in the next batch. Adapts between 1 and `#countMax`. */
   #limit: number;
 
   constructor(countMax: number, timers: Timers) {
@@ -81,7 +85,7 @@ export class BatchSender {
 
   /** `count` is 0 if no batch was made. */
   #onFailure(error: unknown, count: number, hasTimedOut: boolean): Outcome {
-    // An `AggregateError` of `node:net` has only a code.
+    // `code` also serves as the reason, because an `AggregateError` of `node:net` has no message.
     const { message, code } = Object(error) as Partial<NodeJS.ErrnoException>;
     const isRefused = error instanceof RefusedError && count > 0;
     const mayBeTooLarge = isRefused || hasTimedOut || RESET_CODES.has(code);

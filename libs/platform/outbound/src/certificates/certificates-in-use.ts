@@ -22,7 +22,10 @@ export interface CertificateReport {
   readonly warnings: readonly string[];
 }
 
-/** Warn 14 days before expiry. A 90-day certificate should have been renewed 30 days before. */
+/**
+ * Warn 14 days before expiry. By then renewal is overdue: a 90-day certificate is usually renewed
+ * with 30 days left.
+ */
 const WARNING_MS = 14 * 86_400_000;
 
 export class CertificatesInUse {
@@ -33,8 +36,8 @@ export class CertificatesInUse {
   readonly #validities = new WeakMap<Certificates, readonly Validity[]>();
 
   /**
-   * The list is keyed by the logger, because each thread has one, and all code that reads
-   * certificates receives it.
+   * Returns this thread's list. The logger serves as the lookup key: each thread has one, and all
+   * code that reads certificates already receives it.
    */
   static of(log: object): CertificatesInUse {
     const list = this.#byLog.get(log) ?? new CertificatesInUse();

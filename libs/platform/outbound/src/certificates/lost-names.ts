@@ -4,9 +4,10 @@ import { isIP } from 'node:net';
 import { isLoopback } from '@kvstore/std';
 
 /**
- * Returns the host names that `before` covers and `next` does not, but only if `host` or every
- * non-loopback name is among them. Otherwise returns an empty list, because dropping one of several
- * names is routine. Both certificates are in PEM.
+ * Returns the host names that the certificate `before` covers and `next` does not. Both are in PEM.
+ *
+ * Dropping one of several names is routine, so that gives an empty list. The loss is reported only
+ * if it includes `host`, or every non-loopback name.
  */
 export function lostNames(
   before: string,

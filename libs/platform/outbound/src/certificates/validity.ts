@@ -60,9 +60,10 @@ export function trustsItself({ cert, ca }: Certificates): boolean {
 }
 
 /**
- * A CA file may still contain renewed or retired CAs. So for each subject, only the valid
- * certificate that expires last counts. An invalid certificate counts only if it issued this side's
- * chain, or if no CA is valid.
+ * Selects the CAs whose expiry matters, because a CA file may still contain renewed or retired
+ * ones. For each subject, that is the valid certificate that expires last. The issuer of `own`,
+ * this side's chain, is included even if it is invalid. If this selects nothing, the CA that
+ * expires last is returned.
  */
 function relevantAuthorities(
   all: readonly X509Certificate[],

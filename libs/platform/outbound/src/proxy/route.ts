@@ -15,7 +15,10 @@ import type { Addresses } from '../shared-lookups.ts';
 import { parseNoProxy, type Server } from './no-proxy.ts';
 import type { ProxySettings } from './proxy-settings.ts';
 
-/** Behind a proxy, the resolver may drop queries for outside names. */
+/**
+ * The timeout of the local lookup. On a network with a proxy, DNS queries for outside names may
+ * never be answered.
+ */
 const LOOKUP_MS_MAX = 1_000;
 const THIS_MACHINE = /^((.+\.)?localhost\.?|0\.0\.0\.0|::|::ffff:7f[\da-f]{2}:[\da-f]+)$/i;
 

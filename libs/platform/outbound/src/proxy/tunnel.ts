@@ -21,7 +21,7 @@ export class ProxyError extends Error {
   override readonly name = 'ProxyError';
 }
 
-/** Records what a request is waiting for, because the caller may time out before the tunnel does. */
+/** Lets a caller whose own timeout fires first tell that the request was still waiting for the proxy. */
 export interface TunnelProgress {
   /** The error message to use on a timeout. Set only while waiting for the proxy. */
   unanswered?: string | undefined;
