@@ -15,6 +15,7 @@ export async function advanceRevision(
   const result = await client.write({ kind: 'advance-revision', ...WRITE, to }, timeoutMs);
   if (isFailure(result)) return result;
   const { outcome } = result;
+  // On success, the outcome describes the history that is now retained.
   if (outcome.kind === 'retained') return outcome;
   assert(
     outcome.kind === 'rejected',

@@ -28,7 +28,7 @@ export interface BackupClientOptions {
   readonly subjects: Subjects;
   readonly clock: Clock;
   readonly timers: Timers;
-  /** The cluster that this gateway follows. */
+  /** `clusterTag` identifies the cluster that this gateway follows, among clusters with the same name. */
   readonly routing: { readonly clusterTag: number | undefined };
   /** Name of the service. */
   readonly backup: string;
@@ -80,7 +80,8 @@ export class BackupClient {
         this.#hasAnswered = true;
         return answer.kind === 'other-store' ? backsUpAnotherStore(backup) : answer;
       }
-      // The request had no subscriber, so nothing was done.
+      // `not-sent` on a connected bus means that the request had no subscriber, so nothing was
+      // done.
       const isAbsent =
         answer === 'not-sent' && bus.status === 'connected' && !this.#isServiceExpected;
       if (!isAbsent) return missing;
@@ -89,6 +90,10 @@ export class BackupClient {
     }
   }
 
+  /**
+   * Whether a missing service is probably just starting or restarting, so that the failure stays
+   * retryable.
+   */
   get #isServiceExpected(): boolean {
     const { clock, isAlone, isBackupStandby = false } = this.#options;
     if (isBackupStandby) return true;

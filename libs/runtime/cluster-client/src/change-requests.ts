@@ -73,8 +73,8 @@ export class ChangeRequests {
     try {
       const answer = await bus.request(subject, frame, waitMs + REPLY_MS);
       const opened = openQueryReply(frames, answer);
-      // Catch up on the access rules even if there are no changes, so that watches that lost their
-      // permission are closed.
+      // `opened.access` is the revision of the storage's access rules. Catch up with it even if
+      // there are no changes, so that watches that lost their permission are closed.
       if (opened !== undefined && opened.access > access.revision) {
         await access.reach(opened.access);
       }
@@ -89,7 +89,8 @@ export class ChangeRequests {
 /** Throws `DecodeError`. */
 function nextOf({ status, revision, result: bytes }: QueryReply): NextChanges {
   if (status === ReadStatus.overloaded) return { kind: 'failed' };
-  // Each watcher then reads by itself, and only those that hit the error are closed.
+  // The storage hit an error in this shared read. After `unreadable`, each watcher reads its own
+  // range, so only those that hit the error are closed.
   if (status === ReadStatus.failed) return { kind: 'unreadable' };
   if (status === ReadStatus.behind) return { kind: 'none', revision };
   const result = decodeResult<ChangesQuery>('changes', bytes);

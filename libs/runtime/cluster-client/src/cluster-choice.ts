@@ -16,8 +16,8 @@ import type { Clock, NodeId } from '@kvstore/std';
 
 export interface ClusterChoiceOptions {
   /**
-   * Returns the cluster tag of this process's data. Absent, or returns undefined, if there is no
-   * data yet.
+   * Returns the tag (the numeric id) of the cluster to which this process's data belongs. Absent,
+   * or returns undefined, if there is no data yet.
    */
   readonly diskTag?: (() => number | undefined) | undefined;
   /**
@@ -29,7 +29,11 @@ export interface ClusterChoiceOptions {
   readonly onOtherStore?: ((detail: string) => void) | undefined;
 }
 
-/** `changed` means that the gateway has switched to the mark's cluster. */
+/**
+ * The verdict on a mark. `followed`: it is from the followed cluster. `changed`: the gateway has
+ * switched to the mark's cluster. `foreign`: it is from another cluster. `too-early`: it is from a
+ * single node, during `listenMs`.
+ */
 export type Choice = 'followed' | 'changed' | 'foreign' | 'too-early';
 
 interface SeenCluster {
@@ -49,7 +53,10 @@ export class ClusterChoice {
   readonly #clock: Clock;
   #listensUntilMs = Number.NEGATIVE_INFINITY;
   #followed: SeenCluster | undefined;
-  /** A cluster that the followed one may have split from. */
+  /**
+   * A larger cluster that the followed one may have split from. While it sends marks, nothing is
+   * served (invariant 3).
+   */
   #rival: SeenCluster | undefined;
   #foreignAtMs = Number.NEGATIVE_INFINITY;
 

@@ -98,9 +98,9 @@ export interface ClusterClientOptions extends ClusterChoiceOptions {
   /** No other process works on this cluster's state. */
   readonly isAlone?: boolean;
   /**
-   * For a gateway in the process of a consensus service: `LeaseBoard.read`. Reads of the
-   * consistency `lease` wait for this index instead of asking the leader. If this is absent or
-   * returns undefined, they fall back to linearizable reads.
+   * Returns the commit index while a leader in this process has a valid lease (`LeaseBoard.read`).
+   * Reads with the consistency `lease` use that index instead of asking the leader. Without an
+   * index, they fall back to linearizable reads.
    */
   readonly lease?: () => LogIndex | undefined;
   /** With this many reads in two consecutive rounds, the gateway tells the leader that it is busy (ADR 33). Default: `BUSY_READS_MIN`. */
@@ -350,6 +350,7 @@ export class ClusterClient implements KvClient, FeedSource {
     return this.#features.reach(FEATURE_LEVEL, timeoutMs);
   }
 
+  /** The names of the processes that keep the cluster below this build's feature level. */
   get upgradePending(): readonly string[] {
     return this.#features.heldBy;
   }
@@ -401,6 +402,11 @@ export class ClusterClient implements KvClient, FeedSource {
     );
   }
 
+  /**
+   * `allowedBy` is the revision of the access rules that authorized a user's write. Without it, the
+   * write comes from the cluster's own services, and is retried here if the rules or schemas have
+   * changed.
+   */
   async #write(
     given: WriteRequest,
     timeoutMs: number,
@@ -457,8 +463,8 @@ export class ClusterClient implements KvClient, FeedSource {
     options: QueryOptions,
     timeoutMs: number,
   ): Promise<QueryAnswer<Asked>> {
-    // A single node skips the level check, because a query writes nothing that the previous version
-    // could not read.
+    // A single node skips the level check. The check would raise the feature level and so prevent a
+    // downgrade, although a query writes nothing.
     const level = this.#options.isAlone === true ? 0 : levelOfQuery(query);
     const ask = (leftMs: number) => this.#reader.query(query, options, leftMs);
     return this.#traced(options, this.#atLevel(level, timeoutMs, ask));
@@ -513,7 +519,8 @@ export class ClusterClient implements KvClient, FeedSource {
     if (request.kind !== 'list' || !request.afterNewEntry)
       return this.#members.request(request, timeoutMs);
     const halfMs = Math.ceil(timeoutMs / 2);
-    // The outcome is ignored, because the member list shows which members have stored the entry.
+    // Write a keep-alive only to create a new log entry. Its outcome is ignored, because the member
+    // list shows which members have stored the entry.
     await this.#writer.write({ kind: 'keep-alive' }, halfMs);
     return this.#members.request({ kind: 'list' }, halfMs);
   }
@@ -554,8 +561,9 @@ export class ClusterClient implements KvClient, FeedSource {
     const command = { kind: 'raise-level', level, sessions } as const;
     const setsLimit = this.#workLimit !== undefined && level >= WORK_LIMIT_LEVEL;
     const view = setsLimit ? workLimitView(await this.#nodeStatuses(RAISE_TIMEOUT_MS)) : undefined;
-    // Send both commands in one batch: until a work limit is set, the lowest limit applies, and
-    // would refuse writes that were accepted before.
+    // The new level enforces a work limit, which is at its minimum until it is set. That could
+    // refuse writes that were accepted before. So set the limit in the same batch, provided that
+    // every member has reported its memory.
     const [outcome] = await Promise.all([
       this.#writer.write(command, RAISE_TIMEOUT_MS),
       view?.silent.length === 0

@@ -12,7 +12,7 @@ export interface Participant {
   /** The process's name as shown to operators. */
   readonly name: string;
   readonly knows: number;
-  /** True if the process has answered, so that its level is certain until it is upgraded. */
+  /** True if the process has reported its level. Otherwise `knows` is only the assumed minimum. */
   readonly isSure: boolean;
 }
 
@@ -30,7 +30,10 @@ const SILENT = ' (no answer)';
 const RESTARTED = 'former sessions of restarted gateways (they end within a minute)';
 const NAMELESS = 'a gateway that has ended, or whose name is not known yet';
 
-/** `own` is the claim of this gateway. */
+/**
+ * A claim is a gateway's report of its name, its sessions and the level that it supports. `own` is
+ * the claim of this gateway.
+ */
 export function featureView(
   nodes: readonly NodeStatus[],
   own: GatewayClaim | undefined,
@@ -108,7 +111,7 @@ function participant(name: string, status: { readonly knows?: number } | undefin
 /**
  * Takes the sessions from the storage with the highest applied index: others may list ended
  * sessions and lack new ones. The names of gateways come from any storage, because not every
- * storage gets the routes of a session.
+ * storage knows which gateway a session belongs to.
  */
 function liveSessions(nodes: readonly NodeStatus[]): readonly LiveSession[] {
   let furthest: NodeStatus['storage'];
@@ -132,8 +135,8 @@ function gatewayOf(
   const name = claim?.name ?? gateway;
   const level = { knows: claim?.knows ?? LEVEL_MIN, isSure: claim !== undefined };
   if (name === undefined) return { name: NAMELESS, ...level };
-  // A later process has this name now, and is judged by its own session. The old process's session
-  // expires by itself.
+  // If a newer session with a higher level has the same name, the gateway has restarted on a newer
+  // build. This older session then only has to expire.
   const isFormer = claims.some(
     (later) => later.name === name && later.session > id && later.knows > level.knows,
   );

@@ -25,9 +25,11 @@ export interface FeaturesOptions {
   /** The highest level of this build. */
   readonly knows: number;
   /**
-   * True if no other process works on this state. The level then rises above that of the last
-   * release only when a request needs it, so that the previous release can open the data until
-   * then. If that release already cannot open the data, the level rises at once.
+   * True if no other process works on this state.
+   *
+   * Raising the level above that of the last release (`RELEASED_LEVEL`) prevents a downgrade. So a
+   * lone process raises it only when a request needs it. If the level is already above
+   * `RELEASED_LEVEL`, it rises at once.
    */
   readonly isAlone: boolean;
   /** Returns this gateway's name, sessions and level, or undefined while it has no session. */
@@ -60,7 +62,10 @@ const POLL_TIMEOUT_MS = 1_000;
 const RETRY = { pauseMsMin: 20, pauseMsMax: 5_000 };
 /** Answers up to this age are used without asking again. */
 const FRESH_MS = 250;
-/** After this time, a process that is silent or has not claimed its session no longer counts as starting. */
+/**
+ * How long to wait for a process that has not reported its level, because it may still be starting.
+ * After that, requests that need the level fail.
+ */
 const STARTING_MS = 2_000;
 const WAITERS_MAX = 1_024;
 const RETRY_AFTER_MS = 5_000;
@@ -197,7 +202,10 @@ export class Features {
     this.#timer = this.#options.timers.after(this.#backoff.nextMs(), () => this.#pollNow());
   }
 
-  /** Whether waiting is useless, because a process has to be upgraded. */
+  /**
+   * Whether waiting for `level` is useless: a process has reported a lower level (`isSure`), or has
+   * reported none for longer than `STARTING_MS`.
+   */
   #isBlocked(level: number): boolean {
     if (this.#view === undefined || this.#blockedSinceMs === undefined) return false;
     const blockers = participantsBelow(this.#view, level);

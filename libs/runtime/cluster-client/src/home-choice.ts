@@ -26,8 +26,13 @@ export class HomeChoice {
   #best: NodeId | undefined;
   #bestSinceMs = 0;
   #hasBeaconFromBest = false;
+  /**
+   * When the gateway last left a good home for a better one (invariant 2). Such a move is called a
+   * return.
+   */
   #returnedAtMs = Number.NEGATIVE_INFINITY;
   #failedReturns = 0;
+  /** How often the home has changed. */
   changes = 0;
 
   constructor(preferred: PreferredHome, clock: Clock) {
@@ -83,8 +88,8 @@ function bestHome(
   const index = number % all.length;
   const first = all[index];
   if (first !== undefined && good.includes(first)) return first;
-  // Gateways that prefer the same storage have different quotients, which spreads them over the
-  // others.
+  // The preferred storage is not good. Gateways that prefer it have the same `index`, but differ in
+  // `number / all.length`. Adding that quotient spreads them over the good storages.
   return good.toSorted(byName)[(index + Math.floor(number / all.length)) % good.length];
 }
 

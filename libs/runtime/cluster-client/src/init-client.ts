@@ -29,8 +29,9 @@ const RETRY_AFTER_MS = 500;
 export class InitClient {
   readonly #options: InitClientOptions;
   /**
-   * The number of results returned so far, used in the request id. The id must stay the same across
-   * retries, because the nodes may found the cluster between two attempts.
+   * The number of successful runs, which is part of the request id. A retry after a failed run thus
+   * has the same id. So if the nodes found the cluster between two attempts, the retry can tell
+   * that its own request caused that.
    */
   #resultCount = 0;
 

@@ -30,8 +30,8 @@ export interface LogClockOptions {
 const SYNC_MS = 10_000;
 const ANSWER_MS = 2_000;
 /**
- * Clocks that differ by less than this count as agreeing. Sessions write every 20 s, so the last
- * stamp is also within this tolerance.
+ * Clocks that differ by less than this count as agreeing. Gateways write a keep-alive every 20 s,
+ * so the last entry's timestamp is normally within this tolerance too.
  */
 const TOLERANCE_MS = 60_000;
 
@@ -40,6 +40,7 @@ export class LogClock implements Clock {
   #timer: Timer | undefined;
   /** Log time minus the monotonic clock. */
   #offsetMs: number | undefined;
+  /** How far log time is ahead of Unix time, according to the leader. */
   #aheadMs = 0;
   #lastMs = 0;
 
@@ -100,7 +101,10 @@ export class LogClock implements Clock {
     return true;
   }
 
-  /** This machine's clock is more precise than the last stamp, as long as the two agree. */
+  /**
+   * Estimates log time for a leader that does not report it. Uses this machine's clock if that is
+   * only slightly ahead of the last entry's timestamp, and otherwise the timestamp.
+   */
   async #estimate(): Promise<ClusterTime | undefined> {
     const stamp = await this.#options.lastStamp(ANSWER_MS);
     if (stamp === undefined) return undefined;

@@ -51,6 +51,8 @@ export class MemberClient {
   async request(request: MemberRequest, timeoutMs: number): Promise<MemberList | Failure> {
     const { clock, routing } = this.#options;
     const deadlineMs = clock.monotonicMs() + timeoutMs;
+    // True once a leader has answered `unsettled`: the change may have begun, but its result is not
+    // known yet.
     let mayBeDone = false;
     /** An attempt without an answer may still be carried out, whatever the answer to a later one. */
     let isUnanswered = false;
@@ -69,8 +71,8 @@ export class MemberClient {
         if (answer.kind === 'members')
           return this.#refreshFromNewLeader(answer, leader, deadlineMs);
         if (answer.kind === 'unsettled') mayBeDone = true;
-        // Use the hint only if it names a leader: a node that knows no leader must not make all
-        // other requests forget theirs.
+        // Ignore a refusal that names no leader. `routing` is shared, so an empty hint would clear
+        // the known leader for all other requests.
         if (answer.kind === 'not-leader' && answer.leader !== undefined) {
           routing.hint(leader, answer.leader);
         }

@@ -45,8 +45,12 @@ export interface OutstandingBatch {
   attempts: number;
   /** How often the leader has refused the batch for lack of room. */
   refusals: number;
-  /** True if a later batch that may share a key with this batch is in the log. */
+  /**
+   * True if a later batch that may write the same key is already in the log. If the leader has
+   * refused this batch, it must then not be retried.
+   */
   isOvertaken: boolean;
+  /** How often a storage was asked for the batch's outcome. */
   queries: number;
   /** Earliest time of the next attempt or the next outcome query. */
   nextActionMs: number;

@@ -9,8 +9,9 @@
  *
  * A single client has no other reads to wait for: after a few reads that each came alone, the next one starts its round at once.
  *
- * A round is postponed if all its reads would only queue behind an earlier round's range queries.
- * It starts once those queries are sent, and by then covers more reads.
+ * Only a few range queries may be in flight, and the rest are queued. If all reads of a new round
+ * would just join that queue, the round waits until the queue is sent, and by then covers more
+ * reads.
  *
  * Invariants
  *   1. A round answers only reads that arrived before it started. The index of a lease is taken
@@ -50,9 +51,9 @@ export interface ReadRoundsOptions {
   readonly routing: Routing;
   readonly clock: Clock;
   readonly timers: Timers;
-  /** See `ClusterClientOptions.lease`. */
+  /** Returns the commit index while a leader in this process has a valid lease. */
   readonly lease?: (() => LogIndex | undefined) | undefined;
-  /** See `ClusterClientOptions.busyReadsMin`. */
+  /** With this many reads in two consecutive rounds, the gateway tells the leader that it is busy. */
   readonly busyReadsMin?: number | undefined;
   readonly onFatal: (error: unknown) => void;
 }
@@ -80,8 +81,9 @@ const ROUND_TIMEOUT_MS = 5_000;
 const NO_INDEX = logIndex(0);
 export const BUSY_READS_MIN = 32;
 /**
- * Consecutive lone reads before a round starts without gathering. Several are required, because any
- * other reads of the same turn would have to wait for a second round.
+ * After this many consecutive reads that each came alone, a round starts at once instead of waiting
+ * for more reads. One lone read is not proof enough: after an immediate start, other reads of the
+ * same turn must wait for a second round.
  */
 const LONE_READS_MIN = 8;
 
@@ -196,7 +198,8 @@ export class ReadRounds {
     const round = { reads: this.#linearizable, overdueAtMs };
     this.#linearizable = [];
     this.#round = round;
-    // Sum over two rounds, because clients that wait for their answers take turns, and may be split
+    // The leader combines the requests of busy gateways (ADR 33). Measure the load over two rounds,
+    // because clients that wait for their answers alternate between rounds, and may be split
     // unevenly.
     const isBusy =
       this.#lastReads + round.reads.length >= (this.#options.busyReadsMin ?? BUSY_READS_MIN);

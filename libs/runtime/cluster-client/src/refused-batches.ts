@@ -24,8 +24,8 @@ export class RefusedBatches {
   }
 
   /**
-   * Schedules no retry just before the deadline, because that would turn a definite refusal into an
-   * unknown outcome.
+   * Records a refusal, and schedules the retry. Close to the deadline there is no retry: its answer
+   * might come too late, which would turn a definite refusal into an unknown outcome.
    */
   add(batch: OutstandingBatch, nowMs: number): void {
     const pauseMs = backoffMs(ROOM_WAIT, batch.refusals++);
@@ -42,7 +42,11 @@ export class RefusedBatches {
     );
   }
 
-  /** Marks the batches that this one has overtaken. Batches nearly always end in order, and then no keys are compared. */
+  /**
+   * Called when a batch ends. If it may be in the log, earlier uncommitted batches that may share a
+   * key with it are marked as overtaken: retrying them would reorder writes. Batches nearly always
+   * end in order, and then no keys are compared.
+   */
   onFinished(batch: OutstandingBatch): void {
     this.#refused.delete(batch);
     if (batch.copies === 0) return;
@@ -59,6 +63,10 @@ export class RefusedBatches {
   }
 }
 
+/**
+ * Whether the batch was refused and is certainly not in the log. `copies` counts the attempts that
+ * may have reached the log.
+ */
 export function waitsForRoom({ refusals, copies }: OutstandingBatch): boolean {
   return refusals > 0 && copies === 0;
 }

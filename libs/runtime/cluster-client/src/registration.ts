@@ -7,8 +7,8 @@
  * level that this gateway supports.
  *
  * A registration that is retried because its outcome was slow or lost may begin several sessions.
- * The gateway claims all of them; otherwise they would hold the feature level back until they
- * expire.
+ * The gateway reports ("claims") all of them as its own. An unclaimed session might belong to an
+ * old gateway, so the feature level could not rise until it expires.
  */
 import {
   appendCommand,
@@ -102,8 +102,8 @@ export class Registration {
       routing.callForLeader();
       return;
     }
-    // Retries reuse the batch number, so that any of several slow answers will do, and spare
-    // sessions expire.
+    // Retries reuse the batch number, so that the outcome of any attempt completes the
+    // registration. The surplus sessions expire.
     const batchNo = (this.#batchNo ??= this.#remember(1 + random.below(0x7fff_ffff)));
     this.#sentAtMs = clock.monotonicMs();
     const body = encodePropose({ route: { home, gateway }, batch: this.#batch(batchNo) });
@@ -156,7 +156,9 @@ export class Registration {
   #onRefused(detail: string): void {
     const { onLevel, knows } = this.#options;
     this.#batchNo = undefined;
-    // Decide by the form that was sent, not by the level, which may have been learned since.
+    // A refusal of the legacy form only shows that the cluster is above level 1, so register again
+    // with this build's level. Any other refusal means that this gateway is too old. Test the form
+    // that was sent, because the known level may have risen since.
     if (!this.#isLegacyForm || knows === LEVEL_MIN) {
       this.refusal = detail;
       return;

@@ -112,8 +112,8 @@ export class Routing {
   }
 
   /**
-   * Set while two stores are sending marks and neither may be served. There is no leader and no
-   * storage then.
+   * Describes the conflict while two clusters with the same name are sending marks and neither may
+   * be served. No leader and no storage is returned meanwhile.
    */
   get conflict(): string | undefined {
     return this.#cluster.conflict;
@@ -176,9 +176,9 @@ export class Routing {
   }
 
   /**
-   * The storage of the gateway's own node, while the node is cut off. Its beacons report it as
-   * unreachable, but it can still be reached within the process. If it is also fenced, it refuses
-   * reads by itself.
+   * The local storage, as a fallback while this node is cut off from the cluster. Its beacons then
+   * report it as unreachable, but this process can still reach it. No check for a fence is needed,
+   * because a fenced storage refuses reads by itself.
    */
   get lastResort(): NodeId | undefined {
     const { home, lanes } = this.#options;
@@ -247,6 +247,10 @@ export class Routing {
     if (hasOtherMembers) this.#options.onStoragesChanged?.();
   }
 
+  /**
+   * Returns whether the mark is from the cluster that this gateway follows. If the mark causes a
+   * switch to another cluster, the term and the leader are reset.
+   */
   #follows(mark: Mark): boolean {
     const choice = this.#cluster.hear(mark);
     if (choice === 'foreign') this.#options.frames.refuse(FrameRefusal.foreign);

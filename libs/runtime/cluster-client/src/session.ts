@@ -22,6 +22,7 @@ export class Session {
     this.id = id;
   }
 
+  /** All batches with a lower number have ended, so the state machine may drop their outcomes. */
   get doneBelow(): number {
     return this.#doneBelow;
   }

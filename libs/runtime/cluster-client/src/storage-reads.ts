@@ -78,7 +78,10 @@ interface Reply {
 
 /** How one kind of read is sent and answered. */
 interface Exchange<Answer extends Reply> {
-  /** The read asks for the access rules, so its answer cannot wait for them. */
+  /**
+   * Replies normally wait until the gateway's access rules are current. This read fetches those
+   * rules, so waiting would deadlock.
+   */
   readonly isAboutRules?: boolean;
   /** The read counts towards `RANGES_SENT_MAX`. */
   readonly isLimited?: boolean;
@@ -153,13 +156,17 @@ export class StorageReads {
   }
 
   /**
-   * Only reads from ReadIndex rounds count. Others may keep arriving, and would postpone the next
-   * round forever.
+   * Whether range queries from a ReadIndex round are still queued, which postpones the next round.
+   * Other queued queries do not count: they may keep arriving, and would postpone it forever.
    */
   get #hasBacklog(): boolean {
     return this.#ranges.some(({ read }) => read.isLinearizable && !read.mayUseLease);
   }
 
+  /**
+   * Whether the read counts towards `RANGES_SENT_MAX`. A range query that may have to wait for its
+   * revision does not.
+   */
   #isLimited(read: WaitingRead): boolean {
     const isRange = read.kind === 'query' && read.query.kind === 'range';
     return isRange && read.minRevision <= this.#seenRevision;
@@ -230,13 +237,15 @@ export class StorageReads {
     }
     if (exchange.isLimited) this.#rangesSent += 1;
     this.#request(storage, this.#waitConditionOf(reads, minIndex), exchange).then((answer) => {
-      // A late range query is not held against the local storage: it means that this thread is
-      // busy, and a remote home would add to its work.
+      // The local storage shares this thread, so a range query that times out there means that the
+      // thread is busy. That does not count as a failure, because switching to a remote storage
+      // would add to the thread's work.
       const isExcused = exchange.isLimited === true && routing.isOwn(storage);
       if (answer !== undefined) routing.answered(storage);
       else if (!isExcused) routing.failed(storage);
       if (answer === undefined || answer.status === ReadStatus.behind) {
-        // Queued range queries would fare no better at this storage.
+        // The queued range queries would fare no better at this storage, so mark it as tried for
+        // them too.
         const waiting = exchange.isLimited ? this.#ranges.map(({ read }) => read) : [];
         const notYetTried = waiting.filter(({ tried }) => !tried.includes(storage));
         recordTried([...reads, ...notYetTried], storage, storages.length);
@@ -280,6 +289,8 @@ export class StorageReads {
       const subject = subjects.storage(storage, StorageOperation.read);
       const answer = exchange.open(await bus.request(subject, frame, awaited.waitMs + REPLY_MS));
       if (answer === undefined) return undefined;
+      // `answer.access` is the revision of the storage's access rules. Hold the reply until this
+      // gateway has them.
       const isNew = answer.access > access.revision && exchange.isAboutRules !== true;
       if (isNew) await access.reach(answer.access);
       return answer.body;

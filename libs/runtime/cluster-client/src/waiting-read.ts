@@ -78,8 +78,9 @@ export function waitingQuery(
 }
 
 /**
- * Replaces `resolve` after an answer. After the reader's `Set` is resized, its old hash table keeps
- * the reads until the next full garbage collection, and would keep the answers alive.
+ * Replaces `resolve` after an answer, so that the read no longer references the answer. A settled
+ * read can stay in memory until the next full garbage collection, because V8 keeps the old hash
+ * table of a resized `Set`, such as the one in `Reader`.
  */
 const ignore = (): void => undefined;
 

@@ -32,6 +32,7 @@ export function encodeBatch(
   batchNo: number,
   requests: readonly PendingWrite[],
 ): Uint8Array {
+  // The capacity is only an estimate: the writer grows if needed.
   let capacity = 64;
   for (const request of requests) capacity += 4 + Math.min(request.bytesMax, 512);
   const writer = ByteWriter.pooled(capacity);
@@ -42,8 +43,8 @@ export function encodeBatch(
     commands: requests.length,
   });
   for (const { command, allowedBy } of requests) {
-    // Omit the header if there are no access rules, so that older processes can still read commands
-    // that need no new feature.
+    // `allowedBy` is the revision of the access rules, or 0 if there are none. Omit the header for
+    // 0, so that older processes can still read the command.
     const header = allowedBy === 0 ? undefined : { allowedBy };
     appendCommand(writer, (into) => encodeCommand(into, command, header));
   }

@@ -40,8 +40,8 @@ const ANSWER_MS = 1_000;
 export class WriteTimings {
   readonly #options: WriteTimingsOptions;
   /**
-   * The writes of this period. `#older` has those of the previous period, whose leader has had time
-   * to answer.
+   * The writes answered in the current `GATHER_MS` period. They then wait one more period in
+   * `#older`, so that the leader's reply with their log index has time to arrive.
    */
   #newer: TracedWrite[] = [];
   #older: TracedWrite[] = [];

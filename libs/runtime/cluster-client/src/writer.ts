@@ -7,6 +7,9 @@
  * is asked. If the leader's answer is missing, the same bytes are proposed again. That is harmless,
  * because the state machine recognises a batch by its session and number.
  *
+ * A batch's `copies` counts its proposals that may have reached the log. The window is the set of
+ * outstanding batches: those that were sent and have not ended.
+ *
  * Invariants
  *   1. Every request is answered exactly once, at the latest at its deadline.
  *   2. "Certainly not applied" is answered only when no copy of the batch may be in the log.
@@ -88,6 +91,7 @@ export interface WriterOptions {
   readonly heldBytesMax: number;
   readonly sentBytesMax: number;
   readonly sessionTtlMs: number;
+  /** The highest feature level that this build supports. */
   readonly knows: number;
   readonly featureLevel: () => number;
   readonly onLevel: (level: number) => void;
@@ -121,6 +125,10 @@ export class Writer {
   /** Bytes of the outstanding writes, which are in memory in several forms. */
   #sentBytes = 0;
   readonly #gathering: Gathering;
+  /**
+   * Paces the resending of writes that the state machine has deferred, because their entry had used
+   * up its work budget.
+   */
   readonly #deferrals = new Deferrals();
   readonly #outstanding = new Map<number, OutstandingBatch>();
   /** No new batch is sent until all refused batches have finished. */
@@ -459,8 +467,8 @@ export class Writer {
   }
 
   /**
-   * Asks a storage for the outcome: first the storages other than the home (which should have sent
-   * it), then all in turn.
+   * Asks one storage for the outcome of a committed batch. Successive calls rotate through the
+   * storages. The home comes last, because it has already failed to send the outcome.
    */
   #query(batch: OutstandingBatch, session: Session): void {
     const { routing, clock } = this.#options;
@@ -531,9 +539,9 @@ export class Writer {
   }
 
   /**
-   * Whether the session may have expired, because this process was paused or its machine slept.
-   * Such a session is replaced: with nothing outstanding that costs little, and a write under an
-   * expired session would be answered with COMMIT_UNKNOWN.
+   * Whether the session may have expired, because this process was paused or its machine slept. A
+   * write under an expired session would end as COMMIT_UNKNOWN, so callers replace the session
+   * first. That is cheap only without outstanding batches, so this is false while there are any.
    */
   get #mayHaveExpired(): boolean {
     if (this.#session === undefined || this.#outstanding.size > 0) return false;
@@ -633,6 +641,7 @@ export class Writer {
     this.#queue = [...writes, ...this.#queue];
   }
 
+  /** The failure for a write that timed out and is certainly not in the log. */
   #notSent(): Failure {
     if (!this.#refusedBatches.isEmpty) return overloaded();
     // Check this before blaming a missing leader, because a heavy entry also delays the leader's

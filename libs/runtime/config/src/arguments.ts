@@ -215,6 +215,7 @@ export function checkWords(
   words: readonly string[],
   mayBeEmpty: readonly string[] = [],
 ): void {
+  // Split the usage before any `--` into words and bracketed groups.
   const names = usage.split(/ \[?-- /)[0]?.match(/\[[^\]]*\]…?|\S+/g) ?? [];
   const minCount = names.filter((name) => !name.startsWith('[')).length;
   const maxCount = names.some((name) => name.endsWith('…')) ? Infinity : names.length;
@@ -225,6 +226,7 @@ export function checkWords(
     throw new UsageError(`unexpected argument ${JSON.stringify(surplus)}`);
   }
   const placeholders = names.flatMap((name) => name.match(/[^\s[\]…]+/g) ?? []);
+  // Arguments beyond the placeholders cycle through those of the last group, as in `[KEY VALUE]…`.
   const repeated = names.at(-1)?.split(' ').length ?? 1;
   for (const [i, word] of words.entries()) {
     const name =

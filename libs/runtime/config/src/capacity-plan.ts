@@ -5,8 +5,8 @@ export interface GrowthPlan {
   /** The minimum starting value of the projection. */
   readonly current: number;
   /**
-   * The growth assumed until it is measured: bytes per month, or the fraction by which requests
-   * grow per quarter.
+   * The growth to assume until measurements exist: bytes per month for storage, or a fraction per
+   * quarter for requests.
    */
   readonly growth: number | undefined;
   /** Months or quarters that are projected. */
@@ -45,7 +45,7 @@ const threshold = field('80%', (text) => {
 });
 const periods = field('12', (text) => (/^[1-9]\d?$/.test(text) ? Number(text) : undefined));
 
-/** For each part of a plan: the name of its field, and its type. */
+/** For each property of `GrowthPlan`: its name in the configuration, and its type. */
 type Fields = Readonly<Record<keyof GrowthPlan, readonly [string, OptionType<number>]>>;
 
 interface Metric {

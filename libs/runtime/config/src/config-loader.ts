@@ -67,7 +67,10 @@ interface Setting {
 
 type Settings = Map<ConfigField, Setting>;
 
-/** A row of the table. The features' fields pass as `ConfigField`, although that type names only the core's. */
+/**
+ * A row of the option table. The fields of features are also cast to `ConfigField`, although that
+ * type lists only the core's fields.
+ */
 type Entry = [field: ConfigField, option: OptionRow<unknown>];
 
 const SYSTEM_FILE = '/etc/kvstore/kvstore.yaml';
@@ -112,7 +115,8 @@ export async function loadConfig<Values>(
   const otel = readOtelSettings(config, set, sources);
   Object.assign(values, otel.options);
   refuseUnusedFlags(features, config, new Set(flags.settings.keys()));
-  // Done after the flag check, because switching tracing off must not invalidate its flags.
+  // Clear the endpoint only after `refuseUnusedFlags`, which would otherwise refuse the tracing
+  // flags as unused.
   if (otel.isDisabled) values.tracingEndpoint = undefined;
   return {
     kind: 'config',
@@ -159,6 +163,8 @@ function parse(option: OptionRow<unknown>, setting: Setting, sources: ConfigSour
   if (!(value instanceof Invalid)) {
     return option.type === pathType ? expandPath(String(value), setting.origin, sources) : value;
   }
+  // Kubernetes sets variables for each Service ("service links"), and their names can collide with
+  // those of options.
   const link = serviceLinkFault(setting.origin, String(setting.value));
   if (link !== undefined) throw startError(link);
   const given = JSON.stringify(setting.value);
@@ -287,8 +293,9 @@ function readSecret(
 }
 
 /**
- * A key need not be valid text. Invalid bytes are decoded as replacement characters, because
- * existing clusters have always done so, and all processes must use the same key.
+ * Decodes a cluster secret, which need not be valid text. Invalid bytes become replacement
+ * characters. That must not change, because all processes of an existing cluster have to derive the
+ * same key.
  */
 function decodeKey(bytes: Uint8Array): string {
   try {
@@ -325,8 +332,9 @@ function readIfPresent(path: string): Uint8Array | undefined {
 }
 
 /**
- * Messages and the manual call an option by its flat name, such as `backup_folder`. In a file, the
- * option is nested under its section.
+ * Builds the error for an unknown YAML key. Users may write an option's flat name from the manual,
+ * such as `backup_folder`, although the file nests it under a section. The error then suggests the
+ * nested path.
  */
 function unknownKey(path: string, key: string, table: readonly Entry[]): StartError {
   const options = table.map(([, option]) => option);

@@ -10,7 +10,10 @@ import { programLine } from '@kvstore/std';
 export const STANDALONE = 'standalone';
 /** Holds the result of `kvstore recover` until it is moved into place. No node may start while it exists. */
 export const RECOVERED = 'recovery.ready';
-/** Where `kvstore restore` works. While it exists without `STANDALONE`, no node may start. */
+/**
+ * The working folder of `kvstore restore`. No node may start while this folder exists and the
+ * `STANDALONE` folder does not.
+ */
 export const RESTORING = 'restore.new';
 /** Name prefix of the folders in which `kvstore recover` keeps the old data. */
 export const BEFORE_RECOVERY = 'before-recovery';
@@ -48,7 +51,8 @@ function memberFolders(dataDir: string): readonly string[] {
       (name) => name !== STANDALONE && existsSync(join(dataDir, name, 'consensus/identity.json')),
     );
   } catch {
-    // Why: a directory that is not there yet, or cannot be listed, is reported when it is opened.
+    // Ignore a directory that is missing or cannot be listed. Any real problem is reported when it
+    // is opened.
     return [];
   }
 }

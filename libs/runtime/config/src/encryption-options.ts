@@ -1,7 +1,10 @@
 /** Whether the configuration asks for encryption at rest. */
 import { type Config, type ConfigField, CORE_OPTIONS } from './config-table.ts';
 
-/** Also true for incomplete options, which are refused later when the keyring is created. */
+/**
+ * True if any encryption option without a default is set. An incomplete set of options counts too,
+ * and is refused later when the keyring is created.
+ */
 export function hasEncryption(config: Config): boolean {
   return Object.entries(CORE_OPTIONS).some(
     ([field, option]) =>

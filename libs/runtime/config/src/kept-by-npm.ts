@@ -1,16 +1,18 @@
 /**
  * Detects options that npm has swallowed. In `npm start --data-dir=x`, without `--`, npm takes the
  * option as its own, and the store would silently start in another directory. npm exposes each such
- * option as an environment variable.
+ * option as an environment variable. Returns the error message, or undefined if none of `flags` was
+ * swallowed.
  */
 export function keptByNpm(
   env: Readonly<Record<string, string | undefined>>,
   command: string,
   flags: readonly string[],
 ): string | undefined {
-  // Why: in another project, an option may be meant for another program of the script.
+  // Check only KVStore's own npm scripts. In another project's script, the option may be meant for
+  // a different program.
   if (env['npm_package_name'] !== 'kvstore') return undefined;
-  // npm always sets a prefix of its own.
+  // Skip `--prefix`, because npm always sets `npm_config_prefix` itself.
   const swallowed = flags.filter(
     (flag) =>
       flag !== '--prefix' && env[`npm_config_${flag.slice(2).replaceAll('-', '_')}`] !== undefined,

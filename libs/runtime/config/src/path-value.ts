@@ -16,7 +16,10 @@ export interface PathSources {
 
 const SHELL_SYNTAX = /^(~|\$\w|\$\{|%\w+%)/;
 
-/** `origin` is where the value was set. */
+/**
+ * Returns the expanded path, or a fault if it cannot be expanded. `origin` says where the value was
+ * set, for the error message.
+ */
 export function pathValue(
   value: string,
   origin: string,
@@ -40,7 +43,10 @@ export function pathValue(
   return join(folder, home[1] ?? '');
 }
 
-/** A warning at startup about data in an unexpected location. `dataDir` is relative to the working directory. */
+/**
+ * Returns a startup warning if the data is in a folder whose literal name is shell syntax, such as
+ * `~`. `dataDir` is relative to the working directory.
+ */
 export function oddFolderNotice(dataDir: string): string | undefined {
   if (!SHELL_SYNTAX.test(dataDir)) return undefined;
   const [folder] = dataDir.split(/[/\\]/);

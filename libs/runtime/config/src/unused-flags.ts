@@ -13,6 +13,10 @@ import {
 } from './config-table.ts';
 import { hasEncryption } from './encryption-options.ts';
 
+/**
+ * The options in `fields` have an effect only if `isMet`. `needs` completes the message "has no
+ * effect without …".
+ */
 interface Dependency {
   readonly fields: readonly ConfigField[];
   readonly needs: string;
@@ -79,8 +83,8 @@ const DEPENDENCIES: readonly Dependency[] = [
 ];
 
 /**
- * Dependencies that only cause a warning, so that no backup setting keeps a node from serving, and
- * released command lines still start.
+ * Dependencies that cause a warning instead of an error if they are unmet. A backup setting must
+ * not keep a node from serving, and command lines that worked in earlier releases must still work.
  */
 const TOLERATED: readonly Dependency[] = [
   {
@@ -169,7 +173,8 @@ export function unusedFlagWarnings(config: Config, argv: readonly string[]): rea
       .filter((flag) => hasFlag(argv, flag))
       .map((flag) => `flag ${flag} has no effect without ${needs}`),
   );
-  // Gateways use the name to reach the backup service of another process.
+  // `--backup-name` is exempt: even without a destination, a gateway uses it to reach the backup
+  // service of another process.
   const flag = argv.find((word) => /^--backup-(?!name(=|$))/.test(word))?.split('=')[0];
   if (flag === undefined || backupTypeOf(config) !== undefined) return warnings;
   return [

@@ -24,7 +24,10 @@ function diskBytes(name: string): number | undefined {
   return line && Number(line[1]);
 }
 
-/** The file has a line of names, followed by a line of their values. */
+/**
+ * In `/proc/self/net/netstat`, the first `IpExt:` line lists the counters' names, and the second
+ * their values.
+ */
 function networkBytes(name: string): number | undefined {
   const [names, values] = linesOf('self/net/netstat').filter(([of]) => of === 'IpExt:');
   const value = values?.[names?.indexOf(name) ?? -1];

@@ -31,7 +31,7 @@ export class Counter {
   }
 }
 
-/** Cumulative counts under fixed upper bounds, as Prometheus histograms have them. */
+/** Counts values in buckets with fixed upper bounds. As in Prometheus, the counts are never reset. */
 export class Histogram {
   readonly bounds: readonly number[];
   readonly #counts: Float64Array;
@@ -79,7 +79,7 @@ export interface HistogramValue {
   readonly sum: number;
 }
 
-/** Plain data: another thread of the process may have measured it. */
+/** A series is plain data, so that it can be sent between threads. */
 export type Series =
   | { readonly labels: Labels; readonly value: number }
   | { readonly labels: Labels; readonly histogram: HistogramValue };

@@ -90,7 +90,10 @@ function answerHealth(response: ServerResponse, reason: string | undefined): voi
   response.writeHead(status, { 'content-type': 'text/plain' }).end(`${reason ?? 'ok'}\n`);
 }
 
-/** A value that cannot be read is a bug, which fails only this request. */
+/**
+ * Serves a scrape. If reading a metric throws, only this request fails, unless the error is a
+ * broken invariant.
+ */
 export async function answerMetrics(response: ServerResponse, source: MetricSource): Promise<void> {
   let status = 200;
   let text: string;
@@ -104,8 +107,8 @@ export async function answerMetrics(response: ServerResponse, source: MetricSour
   response.writeHead(status, { 'content-type': 'text/plain' }).end(text);
 }
 
-// Numeric values of the enums DataPointType and AggregationTemporality of sdk-metrics, whose
-// package is a dependency of the exporter and not ours.
+// Numeric values of OpenTelemetry's enums `DataPointType`, `AggregationTemporality` and
+// `ValueType`. They are copied because `sdk-metrics` is only an indirect dependency.
 const POINT_TYPE = { histogram: 0, gauge: 2, summary: 2, counter: 3 } as const;
 const CUMULATIVE = 1;
 const DOUBLE = 1;
@@ -114,6 +117,8 @@ const UNTIMED: [number, number] = [0, 0];
 async function serialize(families: readonly MetricFamily[]): Promise<string> {
   // Imported lazily: loading it would delay every start, and many processes are never scraped.
   const prometheus = await import('@opentelemetry/exporter-prometheus');
+  // The arguments select no name prefix, no timestamps, no resource labels, no `target_info` metric
+  // and no scope labels.
   const serializer = new prometheus.PrometheusSerializer('', false, undefined, true, true);
   const metrics = families.map(toMetric);
   const resource = { attributes: {} };

@@ -29,7 +29,10 @@ export class MinuteWindow<Name extends string> {
     }, SAMPLE_MS).unref();
   }
 
-  /** A counter that was reset never yields negative growth. */
+  /**
+   * Returns how much each counter has grown since the oldest sample (in `of`), and the process's
+   * resource usage. Growth is never negative, even if a counter was reset.
+   */
   growth(): { readonly of: Readonly<Record<Name, number>>; readonly process: ProcessUsage } {
     const [before, now] = [this.#samples[0] as Sample<Name>, this.#sample()];
     const of: Record<Name, number> = { ...now.counters };
@@ -41,6 +44,7 @@ export class MinuteWindow<Name extends string> {
       of,
       process: {
         id: `${hostname()} ${process.pid}`,
+        // Dividing by 10 combines two conversions: µs to ms (/ 1000), and ratio to percent (* 100).
         cpuPercent: Math.round((now.cpuUs - before.cpuUs) / 10 / elapsedMs),
         memoryBytes: process.memoryUsage.rss(),
       },

@@ -62,6 +62,7 @@ export class RecentQuantiles {
 
   #current(): Quantiles {
     const { count, max } = this.#histogram;
+    // With too few values, report 0, so that the previous interval's quantiles win in `larger`.
     const isReportable = this.#previous === undefined || count >= COUNT_MIN;
     const values = QUANTILES.map((quantile) =>
       isReportable ? this.#histogram.percentile(Number(quantile) * 100) : 0,

@@ -18,12 +18,12 @@ import { ServiceThread, type ThreadData } from './service-thread.ts';
 export interface BackupThreadData extends ThreadData {
   readonly ports: Readonly<Record<'data' | 'control' | 'outside', PortEnd>>;
   readonly secret: FrameSecret;
-  /** See `FrameIdentity`. */
+  /** Replaces the MAC in frames that stay within this process. See `FrameIdentity`. */
   readonly localTag?: Uint8Array | undefined;
   readonly nodes: readonly NodeId[];
   /** If undefined, the thread asks the members for the cluster id. */
   readonly clusterId: string | undefined;
-  /** The cluster of the node's own data. Members of any other cluster are ignored. */
+  /** Identifies the cluster that this node's data belongs to. Members of any other cluster are ignored. */
   readonly clusterTag: number | undefined;
   readonly dataPath: string;
 }
@@ -43,7 +43,7 @@ export interface BackupHost extends Pick<
   readonly mayEnd?: boolean;
 }
 
-/** Whether a backup target is configured. */
+/** Whether a backup destination is configured. */
 export function hasBackups({ backupType, backupFolder, backupBucket }: Config): boolean {
   return (backupType ?? backupFolder ?? backupBucket) !== undefined;
 }
@@ -87,7 +87,7 @@ export class BackupThread {
     return this.#thread.hasEnded;
   }
 
-  /** Resolves when the service has its target and takes requests. */
+  /** Resolves when the service has opened its backup destination and accepts requests. */
   untilOpened(): Promise<void> {
     return this.#steps.opened.promise;
   }

@@ -30,7 +30,7 @@ type ConnectionOptions = ProcessName & Pick<LaneOptions, 'hearsItself' | 'inbox'
 /** A connection to the cluster, over NATS or the mesh. */
 export interface ClusterConnection {
   readonly secret: FrameSecret;
-  /** See `FrameIdentity`. */
+  /** Replaces the MAC in frames that stay within this process. See `FrameIdentity`. */
   readonly localTag?: Uint8Array | undefined;
   /** `tls`: this process's certificate and trusted CAs; undefined without TLS. */
   readonly lanes: Lanes & { readonly tls: ReadTls | undefined };

@@ -26,8 +26,8 @@ export interface NodeContext {
   readonly nodes: readonly NodeId[];
   readonly lanes: Lanes;
   /**
-   * Set for a consensus whose lanes go through nats-servers. Only then do its error messages
-   * mention nats-servers.
+   * True if this is a consensus service that is connected through NATS. Decides whether its error
+   * messages mention nats-servers.
    */
   readonly hasNats?: boolean;
   /** Where a leader publishes its lease for gateways in this process. */

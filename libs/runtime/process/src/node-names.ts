@@ -15,8 +15,9 @@ export function gatewayNameOf(node: string): string {
 }
 
 /**
- * Derives the gateway's name from the node's, for a process that has both and no `gateway_name`.
- * With a NATS account the default name is kept, because the account's permissions refer to it.
+ * Names the gateway after its node. Used when a process runs both and `gateway_name` is not set. A
+ * process that logs in to NATS keeps the default name, because its user's permissions refer to that
+ * name.
  */
 export function withGatewayOfNode<
   Named extends Pick<Config, 'nodeId' | 'gatewayName' | 'peers' | 'natsUser'>,

@@ -12,7 +12,10 @@ export function restartForNewStore(shutdown: Shutdown): void {
     .catch(crash);
 }
 
-/** Keeps the pid, so a service manager sees no exit. Returns only where Node.js cannot do that. */
+/**
+ * Re-executes this process under the same pid, so that a service manager sees no exit. Returns only
+ * on platforms where Node.js cannot re-execute.
+ */
 function reExec(): void {
   if (process.platform === 'win32') return;
   // Why not `process.argv`: it lacks the flags of Node.js, and the CLI changes it.

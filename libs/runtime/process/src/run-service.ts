@@ -47,7 +47,10 @@ import { serviceLogger } from './service-logger.ts';
 import { stopOn } from './stop-on.ts';
 import { version } from './version.ts';
 
-/** `Values` is the features' part of the configuration, for code that reads it. */
+/**
+ * The context that a service is started with. `Values` is the type of the options that features add
+ * to the configuration.
+ */
 export interface ServiceStart<Values = unknown> {
   readonly config: Config & Values;
   /** Absent in a worker thread, which exports no spans. */
@@ -125,7 +128,8 @@ export function runService<Values>(
     if (warning !== undefined) log.event('warn', warning);
     configureOutbound(features, config, log);
     SecretMonitor.start(outcome.secretFiles, log);
-    // With enough memory, the heaps are tuned after startup instead: see `tuneHeaps`.
+    // `tuneHeaps` invalidates V8's cache of compiled code, so it normally runs after startup. A
+    // process that is short of memory needs it now.
     if (memory.isShort) tuneHeaps(memory);
     const shutdown = new Shutdown({ log });
     shutdown.onSignals();
@@ -138,7 +142,8 @@ export function runService<Values>(
     await start({ config, otel, set, memory, log, shutdown, keyring, ...threads });
     if (!memory.isShort) tuneHeaps(memory);
     compileEarly();
-    // A consensus process skips this, because the GC pause would delay heartbeats.
+    // Collect the garbage left by startup. A dedicated consensus process skips this, because the GC
+    // pause would delay heartbeats.
     if (isNode || !parts.includes('consensus')) shrinkAfterStart();
   });
 }

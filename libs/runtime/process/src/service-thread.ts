@@ -38,9 +38,15 @@ export interface ThreadAnswer {
   readonly result: unknown;
 }
 
-/** The timeout for requests that the thread answers locally. */
+/**
+ * The default timeout of `ask`, meant for requests that the thread can answer without asking
+ * another process.
+ */
 const REPLY_TIMEOUT_MS = 1_000;
-/** Two semi-spaces of 8 MiB, and as much for large objects. */
+/**
+ * V8 divides the young generation into three parts of 8 MiB: two semi-spaces, and a space for large
+ * objects.
+ */
 const HEAP_LIMITS = { maxYoungGenerationSizeMb: 24 };
 
 export class ServiceThread<To, From extends { readonly kind: string }> {
@@ -80,7 +86,7 @@ export class ServiceThread<To, From extends { readonly kind: string }> {
     this.#worker.postMessage(message, transferList);
   }
 
-  /** Undefined when the thread does not answer in time. */
+  /** Sends a request to the thread. Resolves with the answer, or with undefined after `timeoutMs`. */
   ask(
     makeRequest: (id: number) => To | ToEveryThread,
     timeoutMs = REPLY_TIMEOUT_MS,
@@ -98,7 +104,7 @@ export class ServiceThread<To, From extends { readonly kind: string }> {
     });
   }
 
-  /** Empty if the thread does not answer in time. */
+  /** Returns the thread's metrics, or none if the thread does not answer in time. */
   async families(): Promise<readonly MetricFamily[]> {
     const families = await this.ask((id) => ({ kind: 'metrics', id }));
     return (families as readonly MetricFamily[] | undefined) ?? [];
@@ -120,7 +126,10 @@ function isAnswer(message: { readonly kind: string }): message is ThreadAnswer {
   return message.kind === 'answer';
 }
 
-/** Called in the thread of the service. Its shutdown ends that thread, and nothing else. */
+/**
+ * Builds a service's start context inside its worker thread. The context's `shutdown` ends only
+ * that thread.
+ */
 export async function threadStart(data: ThreadData): Promise<ServiceStart> {
   const start = statelessThreadStart(data);
   return { ...start, keyring: await openKeyring(start.config, start.log) };

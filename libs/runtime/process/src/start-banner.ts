@@ -46,6 +46,8 @@ export function addressesOf(
 
 export function startBanner(addresses: Addresses, config: Config): string {
   const { cluster, nodeId, dataDir, host } = config;
+  // `KV_IMAGE` is set in the container image, where a loopback address cannot be reached from
+  // outside.
   const isUnreachable = process.env['KV_IMAGE'] !== undefined && isLoopback(host);
   const certFile = addresses.rest.startsWith('https:') ? config.tlsCertFile : undefined;
   const { origin, curlOption } = certifiedOrigin(addresses.nearRest, certFile);

@@ -2,8 +2,9 @@ import type { EventLog } from '@kvstore/lifecycle/logs';
 import { asStartError } from '@kvstore/lifecycle';
 
 /**
- * Ends the process with one line that says why. A crashed replica is safe, a wrong one is not: nothing is flushed, nothing more
- * is acknowledged.
+ * Returns a handler for fatal errors, which logs one line and exits at once. Nothing more is
+ * flushed or acknowledged, because a crashed replica is safe, but one that continues with wrong
+ * state is not.
  */
 export function stopOn(log: EventLog): (error: unknown) => void {
   return (error) => {

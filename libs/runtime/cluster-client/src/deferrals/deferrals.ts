@@ -18,10 +18,13 @@ const NONE: readonly PendingWrite[] = [];
 export class Deferrals {
   /** The number of writes deferred so far. */
   count = 0;
-  /** The batch of each write that was deferred since the queue was last ordered. */
+  /** The original batch number of each write deferred since the last `resume`, to restore their order. */
   readonly #batchOf = new Map<PendingWrite, number>();
   #window: number = Limits.sessionBatchesMax;
-  /** The flow (see `flows.ts`) of the last applied write, which probably exhausted its entry's work limit. */
+  /**
+   * The flow (group of related writes, see `flows.ts`) of the last applied write. That write
+   * probably exhausted its entry's work limit, so `resume` moves its flow to the end of the queue.
+   */
   #lastFlow: Flow | undefined;
 
   /** Removes the deferred writes from an applied batch. The caller queues them again. */

@@ -10,6 +10,7 @@ import { compareBytes, xxh32 } from '@kvstore/std';
 import type { PendingWrite } from '../outstanding-batch.ts';
 
 export interface Flow extends Pick<WriteRequest, 'kind' | 'principal' | 'namespace'> {
+  /** Identifies the batch request that the writes belong to, if any. */
   readonly partOf: object | undefined;
 }
 
@@ -51,8 +52,9 @@ export function othersFirst(queue: readonly PendingWrite[], flow: Flow): Pending
 }
 
 /**
- * Whether the order of two batches may matter. An answered write is no longer kept, so it is
- * assumed to touch any key.
+ * Whether two batches may touch the same key, so that their order matters. An undefined item is a
+ * write that was already answered. Its keys are no longer known, so it counts as touching every
+ * key.
  */
 export function mayShareKey(
   a: readonly (PendingWrite | undefined)[],

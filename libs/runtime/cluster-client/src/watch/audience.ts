@@ -83,8 +83,9 @@ export class Audience {
   }
 
   /**
-   * If matching is too much work for one step, the watchers of prefixes and ranges read the
-   * revision by themselves.
+   * Returns the changes that each group watches. If matching exceeds its limits, all watchers of
+   * prefixes and ranges are dismissed, and read the revision by themselves. Matching then starts
+   * over for the watchers of single keys.
    */
   #match(changes: readonly Change[]): Map<Group, Change[]> {
     const changesByGroup = new Map<Group, Change[]>();

@@ -15,7 +15,10 @@ export interface ChangeSource {
 
 /** The operations that the change feed needs in addition to `KvClient`. */
 export interface FeedSource extends Pick<ChangeSource, 'nextChanges'> {
-  /** The `clusterTagOf` of the cluster's id. Undefined until a leader has announced it. */
+  /**
+   * The numeric tag derived from the cluster's id (`clusterTagOf`). Undefined until a leader has
+   * announced it.
+   */
   readonly clusterTag: number | undefined;
 }
 

@@ -26,7 +26,11 @@ export class LargeRevisions {
     this.#read = read;
   }
 
-  /** Resolves to undefined if the read was abandoned, because no watcher wanted it any more. */
+  /**
+   * Reads all changes of `revision` in `range`. `isWanted` tells whether the calling watcher still
+   * needs the result. Resolves to undefined if the read was abandoned, because no watcher needed it
+   * any more.
+   */
   read(range: WatchRange, revision: Revision, isWanted: () => boolean): Pending['result'] {
     const key = `${revision} ${rangeName(range)}`;
     const pending = this.#pending.get(key);

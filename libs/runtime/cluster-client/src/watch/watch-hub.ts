@@ -52,9 +52,9 @@ const READ_TIMEOUT_MS = 5_000;
 const WAIT_MS = 500;
 const PAUSE_MS = 100;
 /**
- * Batching delay per notified watcher: the next changes accumulate meanwhile, because a socket
- * write costs more than its content. A page that concerns no watcher adds this delay per revision,
- * so that idle watchers cost a busy store few reads.
+ * The pause before the next poll, per notified watcher. Changes accumulate meanwhile, so that they
+ * share socket writes. If no watcher was notified, the pause is per revision instead, so that idle
+ * watchers cause few polls on a busy store.
  */
 const GATHER_MS = 0.1;
 const GATHER_MS_MAX = 10;
@@ -63,7 +63,10 @@ const GATHER_MS_MAX = 10;
  * for the same thread.
  */
 const SLICE_MS = 5;
-/** Limit on answers from storages that lag behind `delivered`. They may have a different history. */
+/**
+ * After this many consecutive replies from storages that are behind `delivered`, the hub gives up
+ * its position, because the store may now have a different history.
+ */
 const LAGGING_REPLIES_MAX = 10;
 /** A client that reads nothing for this long counts as gone. */
 export const STALLED_MS_MAX = 60_000;
@@ -209,6 +212,8 @@ export class WatchHub {
         const complete = revisions.take(next.result);
         const notifiedMax = await this.#deliverAll(complete);
         at = next.result.next;
+        // `taken` counts the changes of `at.revision` that were already read, so 0 is a boundary
+        // between revisions.
         if (at.taken === 0) this.#delivered = (at.revision - 1) as Revision;
         const gatherMs = Math.min(
           GATHER_MS_MAX,

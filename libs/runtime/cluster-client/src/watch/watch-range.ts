@@ -48,8 +48,8 @@ export function changesQuery(range: WatchRange, at: ChangePosition | undefined):
 }
 
 /**
- * Returns a name that is equal for ranges with the same keys and filter. The length says where the
- * first bound ends.
+ * Returns a name that is equal for ranges with the same keys and filter. The name includes the
+ * length of `from`, because keys may contain the separator.
  */
 export function rangeName(range: WatchRange): string {
   const { namespace, from, to } = boundsOf(range);

@@ -5,9 +5,9 @@ import type { WatchRange } from './watch-range.ts';
 import type { WatchedRevision } from './watched-revision.ts';
 
 /**
- * True if the sink wants more. False means that it accepted this revision but is now full.
- * 'declined' means that it did not accept the revision, which will be delivered again. In both of
- * these cases delivery pauses until `resume` is called.
+ * A sink's answer to a revision. `true`: accepted, and the sink wants more. `false`: accepted, but
+ * the sink is now full. 'declined': not accepted, so the revision will be delivered again. After
+ * `false` or 'declined', delivery pauses until `resume` is called.
  */
 export type Delivered = boolean | 'declined';
 

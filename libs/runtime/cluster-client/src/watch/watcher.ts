@@ -38,6 +38,10 @@ export class Watcher implements Watch, Listener {
   readonly #hub: WatcherHub;
   readonly #sink: WatchSink;
   readonly #request: WatchRequest;
+  /**
+   * `reading`: catching up from history. `listening`: fed by the hub. `resting`: paused until the
+   * sink calls `resume`.
+   */
   #state: 'reading' | 'listening' | 'resting' | 'ended' = 'reading';
   #delivered: Revision | undefined;
   #pausedSinceMs = 0;
@@ -64,9 +68,11 @@ export class Watcher implements Watch, Listener {
     this.#hub.resume(this);
   }
 
+  /** Called when the hub stops feeding this watcher, which then goes back to reading by itself. */
   dismiss(): void {
     if (this.#state !== 'listening') return;
-    // The client may already have been notified of the hub's progress.
+    // Keep the hub's position, which the getter includes while listening. The client may already
+    // have been told that position, so `delivered` must not fall back.
     this.#delivered = this.delivered;
     this.#needsLinearizableRead = true;
     this.#state = 'reading';
@@ -151,7 +157,8 @@ export class Watcher implements Watch, Listener {
     }
     if (changes.at(-1)?.record.modRevision === next.revision) {
       // The answer ends within a revision. The partial revision is not kept, because thousands of
-      // watchers might each hold a copy.
+      // watchers might each hold a copy. Read that revision again from its start, or as a large
+      // revision if this page already began in it.
       const { revision } = next;
       return revision === at?.revision ? { large: revision } : { at: { revision, taken: 0 } };
     }

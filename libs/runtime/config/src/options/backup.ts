@@ -187,6 +187,7 @@ function retentionRow(period: 'daily' | 'weekly' | 'monthly', count: string, of:
   };
 }
 
+/** Declares an option of the second destination, to which backups are copied. */
 function copyRow<T>(name: string, type: OptionType<T>, doc: string): OptionRow<T> {
   return { ...optionalRow(`backup_copy_${name}`, type, doc), ...within('backup.copy_to', name) };
 }

@@ -1,4 +1,8 @@
-/** The options of disk and memory. */
+/**
+ * The options of disk and memory. Each row gives an option's name, type, default and help text. An
+ * `optionalRow` has no default. A `badgerRow` is an option of the storage engine, in the section
+ * `badger_config`.
+ */
 import {
   alwaysTrue,
   badgerRow,

@@ -1,4 +1,8 @@
-/** The options of TLS for clients. */
+/**
+ * The TLS options for connections from clients. Each row gives an option's name, type, default
+ * (unless it is an `optionalRow`) and help text. `within` gives the option's section and name in
+ * `kvstore.yaml`.
+ */
 import {
   CIPHER_SUITES,
   cipherSuites,

@@ -1,4 +1,7 @@
-/** The options of batches, caches and compaction. */
+/**
+ * The options of batches, caches and compaction. Each row gives an option's name, type, default and
+ * help text. A `badgerRow` is an option of the storage engine, in the section `badger_config`.
+ */
 import { badgerRow, byteSize, GiB, integer, KiB, MiB, oneOf, row } from '@kvstore/options';
 
 export const tuningOptions = {

@@ -1,8 +1,8 @@
 /**
  * The `OTEL_*` variables of a process, and the warnings about those that have no effect.
  *
- * These are never errors: platforms set the variables for every program, so they must not keep a
- * store from starting. No warning prints a value, which may be a credential.
+ * An unusable variable is never an error: platforms set the variables for every program, so they
+ * must not keep a store from starting. No warning prints a value, which may be a credential.
  */
 import { Invalid, type OptionType } from '@kvstore/options';
 
@@ -37,6 +37,10 @@ export class OtelVariables {
     return otlpNames(setting).some((name) => this.#unread.has(name));
   }
 
+  /**
+   * Returns the variable and removes it, so that `takeRest` finds only the variables that nothing
+   * has used.
+   */
   take(name: string): Variable | undefined {
     const variable = this.#unread.get(name);
     this.#unread.delete(name);

@@ -32,7 +32,7 @@ const TYPES: Readonly<Record<string, OptionType<string | number>>> = {
   OTEL_SPAN_ATTRIBUTE_VALUE_LENGTH_LIMIT: POSITIVE,
 };
 
-/** Values that match what the store does anyway, and so need no warning. */
+/** For each variable, the values that describe what the store does anyway, and so need no warning. */
 const SATISFIED: Readonly<Record<string, RegExp>> = {
   OTEL_TRACES_EXPORTER: /^otlp$/i,
   OTEL_METRICS_EXPORTER: /^none$/i,
@@ -41,7 +41,10 @@ const SATISFIED: Readonly<Record<string, RegExp>> = {
   OTEL_NODE_RESOURCE_DETECTORS: /^env$/i,
 };
 
-/** Takes all variables that are left. */
+/**
+ * Consumes all remaining `variables`. Returns the valid ones that the SDK supports, by name, and
+ * adds warnings about the others.
+ */
 export function takeSdkVariables(
   variables: OtelVariables,
   endpoint: string,
@@ -72,6 +75,10 @@ export function takeSdkVariables(
   return accepted;
 }
 
+/**
+ * Returns the variables that name certificate and key files, and warns about TLS settings that
+ * cannot apply to `endpoint`.
+ */
 function takeTlsFiles(
   variables: OtelVariables,
   endpoint: string,

@@ -41,7 +41,10 @@ const RATIO = optionType('number', 'a number from 0 to 1', (value) =>
 );
 const KEEP_ONE = 'set only one of them';
 
-/** `set`: the options that were set explicitly. */
+/**
+ * Each step takes the variables that it handles out of `variables`. Those left at the end are
+ * checked for warnings.
+ */
 export function readOtelSettings(
   config: Config,
   set: ReadonlySet<ConfigField>,
@@ -78,7 +81,10 @@ function isSdkDisabled(variables: OtelVariables, set: ReadonlySet<ConfigField>):
   return isDisabled;
 }
 
-/** Leaves a plain `otlp` unread, because it has an effect only with an endpoint. */
+/**
+ * Returns whether traces are to be exported by OTLP. If `OTEL_TRACES_EXPORTER` is exactly `otlp`,
+ * it stays in `variables`, so that the caller warns about it if there is no endpoint.
+ */
 function selectsOtlp(variables: OtelVariables, set: ReadonlySet<ConfigField>): boolean {
   const value = variables.peek('OTEL_TRACES_EXPORTER')?.toLowerCase() ?? 'otlp';
   if (value === 'otlp') return true;
@@ -157,7 +163,8 @@ function takeSampling(
     variables.reject([given, argument], cause, 'use either the options or the variables');
     return undefined;
   }
-  // The store's own sampler is the default, so an argument alone sets its rate.
+  // If only the argument is set, it is the rate of the store's default sampler,
+  // `parentbased_traceidratio`.
   const sampler = variables.parse(given, SAMPLER) ?? (argument && 'parentbased_traceidratio');
   if (sampler === undefined) return undefined;
   const tracingParentBased = sampler.startsWith('parentbased_') ? 'true' : 'false';

@@ -29,7 +29,10 @@ export class DataEncryption {
     keyring?.monitor(data);
   }
 
-  /** A reseal continues in the background after the reply. */
+  /**
+   * Returns the encryption state. A `reseal` request also starts a reseal, which continues in the
+   * background after the reply.
+   */
   answer(request: EncryptionRequest): EncryptionState {
     const keyring = this.#keyring;
     if (request === 'reseal' && keyring && !this.#isResealing) this.#reseal(keyring).catch(crash);
@@ -38,6 +41,7 @@ export class DataEncryption {
       ...this.#data.usage(),
       masterKey: key?.masterKey,
       dataKeyCreatedAt: key?.createdAt,
+      // The name prefixes of the master keys whose data this process can decrypt.
       opens: keyring?.prefixes ?? [],
       keyError: keyring?.failure?.message,
       isResealing: this.#isResealing,

@@ -1,11 +1,14 @@
 /**
  * Keeps a process without the cluster's master key out of an encrypted cluster.
  *
- * Invariant: a consensus service with a new disk becomes a member only after it has unwrapped the
- * data key that each responding member reports in its `hello`. Until then it encrypts no file, and
- * its storage fetches nothing. So a refused start leaves no plain text, and nothing that needs the
- * wrong key. Directories of existing members are not checked: members get a key, or change it, one
- * at a time.
+ * Each member reports its data key, wrapped by its master key, in its reply to `hello`.
+ *
+ * Invariant: a consensus service with a new disk joins only after it has unwrapped every reported
+ * key. Until then it encrypts no file, and its storage fetches nothing. So a refused node is left
+ * with no plain text, and with no file encrypted under the wrong key.
+ *
+ * Existing members are not checked, because their keys may differ while encryption is enabled or
+ * the key is changed, one member at a time.
  */
 import type { MemberHello } from '@kvstore/contract';
 import {
@@ -48,7 +51,10 @@ export async function requireKeysOf(
   }
 }
 
-/** Like `requireKeysOf`, but only by the name of the key. */
+/**
+ * Throws `StartError` unless `keyring` has a master key that matches the name `names.masterKey`.
+ * Unwraps nothing.
+ */
 export function requireMasterKey(keyring: NodeContext['keyring'], names: Names): void {
   if (keyring === undefined) throw refusal(names, 'this process has no encryption key');
   if (keyring.prefixes.some((prefix) => names.masterKey.startsWith(prefix))) return;

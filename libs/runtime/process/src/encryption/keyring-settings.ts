@@ -94,8 +94,9 @@ function currentFileKey(path: string, dataDir: string): MasterKey {
 }
 
 /**
- * The operation named by `checked` first verifies that the file still holds the key. A pipe is not
- * checked, because it can be read only once.
+ * Loads a master key from a file. To detect a lost or replaced file, the key rereads it before each
+ * `wrap` or each `unwrap`, as chosen by `checked`. A pipe is not rechecked, because it can be read
+ * only once.
  */
 function fileKey(
   option: string,
@@ -168,7 +169,10 @@ function vaultKey(config: Config, key: string, log: EventLog): Promise<MasterKey
   );
 }
 
-/** Throws at once if the file cannot be used. */
+/**
+ * Returns a function that rereads the secret from `path`. Also reads the file now, so that an
+ * unusable file fails at startup.
+ */
 function secretReader(option: string, path: string): () => Promise<string> {
   readFile(option, path, decodeSecret);
   const read = timelyReader(path);

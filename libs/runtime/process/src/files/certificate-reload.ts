@@ -18,8 +18,8 @@ interface Options<Content> extends FollowOptions<Content> {
   /** Whether peers verify this certificate against the same CAs that this process trusts. */
   readonly sharesAuthorities?: boolean;
   /**
-   * Returns why peers will refuse a new certificate. The certificate is still used, because the
-   * change may be intended.
+   * Returns why peers will refuse a new certificate, if they will. A mismatch only causes a
+   * warning, because the change may be intended.
    */
   readonly mismatchOf?: (next: Content) => string | undefined;
 }
@@ -28,6 +28,8 @@ export function followCertificates<Content>(options: Options<Content>): void {
   const { owner, certificatesOf, log, shutdown } = options;
   let inUse = certificatesOf(options.first);
   let mismatch: string | undefined;
+  // Returns why `next` must not replace the certificates in use, if there is a reason.
+  // `trustsItself` checks a certificate against the CAs that were loaded with it.
   const refusalOf = (next: Certificates): string | undefined =>
     options.sharesAuthorities === true && trustsItself(inUse) && !trustsItself(next)
       ? `no authority of ${owner}.ca_file has signed the certificate`

@@ -20,7 +20,7 @@
  * `format` is 2 once the data has a feature level that the first release cannot read. That release
  * then refuses the directory and says that a later version wrote it, instead of reporting its files
  * as damaged. `format` becomes 3 before the first encrypted byte is written, so that a version
- * without encryption (`540eda48`) refuses the directory in the same way.
+ * without encryption (commit `540eda48`) refuses the directory in the same way.
  *
  * The file is replaced atomically (temporary file, fsync, rename, fsync of the directory) before
  * anything of the new incarnation leaves the process.
@@ -158,8 +158,8 @@ export class DataDirectory {
   }
 
   /**
-   * Records that this empty store yields to `node`, which belongs to an older cluster that had a
-   * member of this name.
+   * Records that this empty store stops permanently, because an older cluster already had a member
+   * with this node's name. `node` is a node of that older cluster.
    */
   async yieldTo(node: NodeId): Promise<void> {
     this.#identity = { ...this.#identity, yieldedTo: node };

@@ -47,6 +47,8 @@ export class DirectoryCheck {
    */
   require(path: string, isInUse: () => boolean): void {
     this.#checks.push(async () => {
+      // Ask `isInUse` again after the stat, because the process may have stopped using the file
+      // meanwhile.
       const isMissing = isInUse() && (await statOf(path)) === undefined && isInUse();
       return isMissing ? 'directory-missing' : undefined;
     });

@@ -32,13 +32,17 @@ export interface FollowOptions<Content> {
   readonly unusable: string;
   readonly log: EventLog;
   readonly shutdown: Shutdown;
+  /** The poll interval. Default: `POLL_MS`. */
   readonly lookMs?: number | undefined;
 }
 
 const POLL_MS = 1_000;
 const READ_MS_MAX = 5_000;
 
-/** Returns a function that says why the files cannot be used now. */
+/**
+ * Starts polling. Returns a function that reports why the files are currently unusable, or
+ * undefined if they are fine.
+ */
 export function reloadOnChange<Content>(options: FollowOptions<Content>): () => string | undefined {
   const { shutdown, lookMs = POLL_MS } = options;
   const reloader = new FileReloader(options);
@@ -53,7 +57,10 @@ export function reloadOnChange<Content>(options: FollowOptions<Content>): () => 
 
 class FileReloader<Content> {
   readonly #options: FollowOptions<Content>;
-  /** A message without content requests the main thread's content. */
+  /**
+   * The channel between the gateway threads. A message is either new content, or `undefined` to
+   * request the main thread's content.
+   */
   readonly #threads: ThreadChannel<Content | undefined> | undefined;
   #content: Content;
   /** The raw file contents from which `#content` was parsed. */
@@ -141,7 +148,10 @@ class FileReloader<Content> {
   }
 }
 
-/** An unreadable file contributes its error code. */
+/**
+ * Joins the contents of all files into one string, to detect changes. An unreadable file
+ * contributes its error code.
+ */
 async function bytesOf(paths: readonly string[]): Promise<string> {
   const contents: string[] = [];
   // One at a time: each read that hangs occupies a thread of libuv's pool, which the log needs too.

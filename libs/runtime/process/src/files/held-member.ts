@@ -1,10 +1,9 @@
 /**
- * Decides which member a node runs as when its name comes from `peers` and `link_address`. That
- * list can be older than the data directory, as after `helm rollback`. The directory then wins, so
- * that the node does not start with an empty folder next to a member's data.
+ * Decides which member a node runs as when `node_id` is not set.
  *
- * Several nodes may share one data directory. So a stored member belongs to another node if `peers`
- * lists it at a different address, unless the member last ran at this node's address.
+ * Normally the node takes the name that `peers` lists for its `link_address`. But `peers` can be
+ * outdated, as after `helm rollback`, and the data directory then holds a member with another name.
+ * The node runs as that stored member, instead of starting empty next to its data.
  */
 import { existsSync, readdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -27,6 +26,9 @@ export async function withStoredMember<Given extends MemberConfig>(
   const dataDir = resolve(config.dataDir);
   if (await isMemberIn(dataDir, listed)) return config;
   const storedMembers = await membersIn(dataDir);
+  // Several nodes may share one data directory, so a stored member may be another node's. That is
+  // assumed if `peers` lists the member and it did not last run at this node's address. This node
+  // then keeps its listed name.
   for (const member of storedMembers) {
     if (!peers.some((peer) => peer.startsWith(`${member}=`))) continue;
     const last = await readPeers(new NodeDisk(join(dataDir, member)));
@@ -62,7 +64,10 @@ async function membersIn(dataDir: string): Promise<readonly string[]> {
   return members;
 }
 
-/** A folder whose node never belonged to a cluster does not count, nor does a copy under another name. */
+/**
+ * Whether the folder `name` holds the data of a member with that name. False for a renamed copy,
+ * and for a node that never belonged to a cluster.
+ */
 async function isMemberIn(dataDir: string, name: string): Promise<boolean> {
   const path = join(dataDir, name, 'consensus');
   if (!existsSync(path)) return false;

@@ -5,8 +5,9 @@ import { dirname, join } from 'node:path';
 const FILES = ['cluster-secret', 'cluster-secret-also'];
 
 /**
- * `dataPath` is the folder of a node in `data_dir`. A file is reported even if this process gets
- * its secret elsewhere, because the file may be a copy of that secret.
+ * Returns the paths of the non-empty secret files. `dataPath` is a node's folder directly below
+ * `data_dir`. A file is listed even if this process gets its secret elsewhere, because the file may
+ * be a copy of that secret.
  */
 export function storedSecrets(dataPath: string): readonly string[] {
   return FILES.map((name) => join(dirname(dataPath), name)).filter((path) => {

@@ -8,7 +8,11 @@ import { RECOVERED, RESTORING, STANDALONE } from '@kvstore/config';
 import { StartError } from '@kvstore/lifecycle';
 import { shellWord } from '@kvstore/std';
 
-/** `dataDir` is absolute. Returns undefined if there is no unfinished work. */
+/**
+ * Returns the error that refuses the start, or undefined if there is no unfinished work. `dataDir`
+ * is absolute. `RECOVERED` and `RESTORING` are the temporary folders in which a recovery and a
+ * restore build the new data. `STANDALONE` is the data folder of a single node.
+ */
 export function unfinishedWorkIn(dataDir: string): StartError | undefined {
   if (existsSync(join(dataDir, RECOVERED))) {
     return new StartError(

@@ -1,4 +1,4 @@
-/** How many gateway threads a machine can use. */
+/** The resources that decide how many gateway threads a machine can use. */
 export interface Machine {
   /** The usable cores, capped by the container's CPU quota. */
   readonly cores: number;

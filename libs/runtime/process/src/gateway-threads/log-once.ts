@@ -18,7 +18,9 @@ export function duplicateLines(
   thread: GatewayThread,
   uptimeSeconds = () => process.uptime(),
 ): (message: string, fields: LogFields) => boolean {
-  // A slot is u32 hash · u8 thread · u24 second.
+  // A hash table shared by all threads. Each slot packs, from the highest bits down: the line's
+  // hash (32 bits), the owning thread (8 bits), and the uptime in seconds when it claimed the line
+  // (24 bits).
   const slots = new BigUint64Array(thread.shared('log-lines', SLOTS * 8));
   const threadIndex = BigInt(thread.index);
   return (message, fields) => {
@@ -28,7 +30,8 @@ export function duplicateLines(
     const isOwnedBySibling = (slot: bigint): boolean =>
       slot >> 32n === BigInt(hash) &&
       BigInt.asUintN(8, slot >> 24n) !== threadIndex &&
-      // Add one second, because a sibling may have read the clock after this thread.
+      // The age of the claim: truncating to 24 bits discards the slot's hash and thread. One second
+      // is added, because a sibling may have read the clock after this thread.
       BigInt.asUintN(24, now + 1n - slot) <= OWNED_SECONDS;
     const seen = Atomics.load(slots, hash % SLOTS);
     const claim = (BigInt(hash) << 32n) | (threadIndex << 24n) | now;

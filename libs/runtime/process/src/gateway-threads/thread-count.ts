@@ -26,8 +26,9 @@ export function chooseThreads(
 }
 
 /**
- * Whether this Node.js can pass a connection to another thread. Such versions refuse to transfer an
- * unconnected socket with a specific error code.
+ * Whether this Node.js can pass a connection to another thread. The test transfers an unconnected
+ * socket, which is expected to fail. Only versions that support socket transfers fail with the
+ * error code below.
  */
 function canTransferSockets(): boolean {
   const socket = new Socket();

@@ -1,9 +1,9 @@
 /**
  * Starts the collections that `GcMonitor` asks for, one at a time.
  *
- * Dead buffers found by a scavenge are freed by another thread. They still count as held when the
- * scavenge ends, and could trigger a needless collection. So the size is checked again a moment
- * later, unless the process is near its memory limit.
+ * Dead buffers found by a scavenge (V8's minor GC) are freed by another thread. They still count as
+ * held when the scavenge ends, and could trigger a needless collection. So the size is checked
+ * again a moment later, unless the process is near its memory limit.
  *
  * One extra collection runs a few seconds after the last one. Memory that was still in use before,
  * such as a memtable during its flush, would otherwise stay until the next burst of traffic.

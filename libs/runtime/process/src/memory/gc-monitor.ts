@@ -1,11 +1,13 @@
 /**
- * Decides when to start a full GC to free old garbage. Has no clock.
+ * Decides when to force a full GC: when the memory held has grown by `growthBytes`. The caller
+ * passes in the time.
  *
  * A collection takes tens of milliseconds of CPU. Large values pass through several buffers each,
- * so a collection would be due several times a second. If there is enough memory, V8's own
- * collections then take over, which tolerate more garbage.
+ * so a collection could be due several times a second. Each one is therefore followed by a
+ * cooldown, during which only V8's own collections run, which tolerate more garbage.
  *
- * Invariant: unless the process is near its memory limit, these collections run at most a tenth of the time.
+ * Invariant: unless the process is near its memory limit, forced collections run at most a tenth of
+ * the time.
  */
 
 /** The cooldown after a collection, as a multiple of its duration. */

@@ -1,12 +1,13 @@
 /**
- * Tunes V8's garbage collector.
+ * Tunes V8's garbage collector, to correct two defaults (ADR 28).
  *
- * By default, marking of the old generation starts as soon as its headroom is smaller than the
- * young generation, which grows to 64 MiB under load: a gateway with 37 MiB of live objects then
- * starts marking after every second scavenge (ADR 28).
+ * V8 marks too often. It starts marking the old generation as soon as the room left there is
+ * smaller than the young generation, which grows to 64 MiB under load. A gateway with 37 MiB of
+ * live objects then marks after every second scavenge (minor GC). `tuneHeaps` sets percentage
+ * triggers instead.
  *
- * V8 tolerates about 130 MiB of off-heap garbage (requests, frames and blocks), and heap garbage of
- * several times the live size. So collections are started earlier (ADR 28).
+ * V8 also keeps too much garbage: about 130 MiB off the heap (requests, frames and blocks), and
+ * several times the live size on it. `limitGarbage` forces collections earlier.
  */
 import { constants, type PerformanceEntry, PerformanceObserver } from 'node:perf_hooks';
 import {
@@ -26,14 +27,20 @@ type GarbageBudget = Pick<MemoryBudget, 'garbageBytes' | 'pauseAboveBytes'>;
 /** Marking starts at this percentage of the headroom between the last collection and the limit. */
 const SOFT_TRIGGER = 80;
 const HARD_TRIGGER = 95;
-/** V8 scavenges when new buffers hold four times the value of its scavenger flag. */
+/**
+ * V8 scavenges when newly allocated buffers total this multiple of
+ * `--scavenger-max-new-space-capacity-mb`.
+ */
 const YOUNG_BUFFERS_PER_FLAG = 4;
 /**
  * The V8 version of Node.js 24. Later versions print an error for the flag, and use their own limit
  * for young buffers.
  */
 const LAST_V8_WITH_SCAVENGER_FLAG = 13;
-/** Smaller buffers are allocated on the heap. */
+/**
+ * The size of the dummy buffer in `heldBytes`. A smaller one would be allocated on the heap, and
+ * would not update V8's count of external memory.
+ */
 const BUFFER_BYTES = 128;
 const MIB = 1024 ** 2;
 /** Limit of the young generation, which otherwise grows to 128 MiB under load, mostly empty. */
@@ -54,8 +61,8 @@ export function tuneHeaps(budget: GarbageBudget): void {
   }
   let growth = 2;
   afterEachGc(() => {
-    // Checked each time, because V8 shrinks the young generation when idle, and it then has to grow
-    // again.
+    // A factor of 1 stops the young generation from growing. The factor is chosen after each GC,
+    // because V8 shrinks that generation when idle, and it then has to grow again.
     const nextGrowth = space('new_space').space_size < YOUNG_HEAP_BYTES ? 2 : 1;
     if (nextGrowth !== growth) setFlagsFromString(`--semi-space-growth-factor=${nextGrowth}`);
     growth = nextGrowth;
@@ -92,7 +99,10 @@ function afterEachGc(callback: (kind: number) => void): void {
   observer.observe({ entryTypes: ['gc'] });
 }
 
-/** Excludes shared memory: a growing memtable is not garbage. */
+/**
+ * Returns the bytes held in off-heap buffers and in the old generation. Excludes shared memory,
+ * because a growing memtable is not garbage.
+ */
 function heldBytes(): number {
   // Why: V8 accounts for freed memory when the next buffer is allocated.
   Buffer.allocUnsafeSlow(BUFFER_BYTES);

@@ -107,7 +107,10 @@ const KERNEL_SHARE = 0.05;
 /** The garbage that V8 tolerates by default. Memory is short if that is more than `GARBAGE_SHARE`. */
 const RELAXED_GARBAGE_BYTES = 130 * MIB;
 const GARBAGE_SHARE = 0.1;
-/** Room for what the main thread and the consensus thread can each add before a concurrent collection ends. */
+/**
+ * The margin between `pauseAboveBytes` and the usable memory. The main thread and the consensus
+ * thread both keep allocating while a concurrent collection runs.
+ */
 const PAUSE_MARGIN_BYTES = 2 * RELAXED_GARBAGE_BYTES;
 /**
  * Caps garbage regardless of the memory limit. Without this cap, a node under full write load needs
@@ -124,7 +127,10 @@ const FLUSH_COPIES = 2;
  */
 const MEMTABLE_BYTES_PREFERRED = 16 * MIB;
 const MEMTABLE_BYTES_MIN = 2 * MIB;
-/** The part of a pool that the block cache keeps when flushes are as far behind as they can be. */
+/**
+ * The share of the pool that the block cache keeps even when all memtables are full and waiting for
+ * their flush.
+ */
 const POOL_CACHE_SHARE_MIN = 1 / 32;
 /** Copies of an in-flight write: request, batch, frames on the bus, log entry. */
 const SENT_COPIES = 6;
@@ -169,7 +175,8 @@ export function budgetMemory(options: MemoryBudgetOptions): MemoryBudget {
 function pooled(fixed: MemoryBudget, set: Partial<MemorySettings>): MemoryBudget {
   const { blockCacheBytes, memtableBytes, numMemtables } = fixed;
   if (set.memtableBytes !== undefined) {
-    // Size the pool from `set`, because only that much was reserved for these memtables.
+    // The operator has fixed the memtable size. `fixedBudget` reserved memory for memtables from
+    // `set`, so the pool is that reservation plus the block cache.
     return { ...fixed, poolBytes: bytesOf({ ...set, blockCacheBytes, indexCacheBytes: 0 }) };
   }
   const poolBytes = bytesOf({ blockCacheBytes, memtableBytes, numMemtables });
@@ -184,6 +191,7 @@ function pooled(fixed: MemoryBudget, set: Partial<MemorySettings>): MemoryBudget
   };
 }
 
+/** Returns a budget in which memtables and the block cache have fixed sizes, instead of sharing a pool. */
 function fixedBudget(options: MemoryBudgetOptions): MemoryBudget {
   const { limitBytes, set, gatewayThreads = 1 } = options;
   const garbageBytes = clamp(GARBAGE_BYTES_MIN, limitBytes * GARBAGE_SHARE, GARBAGE_BYTES_MAX);
@@ -239,7 +247,10 @@ function baselineOf({ parts }: MemoryBudgetOptions): number {
   return mib * MIB;
 }
 
-/** Total of the sizes that the operator has set. */
+/**
+ * Returns the total memory that the given caches and memtables need, including the copies made
+ * during a flush.
+ */
 function bytesOf({
   memtableBytes = 0,
   numMemtables = 1,
@@ -282,6 +293,11 @@ function divideByWeight(bytes: number, unset: readonly Share[]): Readonly<Record
   };
 }
 
+/**
+ * Chooses the number and size of the memtables for a budget of `bytes`. Tries the default number,
+ * then 3, and falls back to 2 if neither reaches the preferred size. The operator's settings take
+ * precedence.
+ */
 function memtablesWithin(
   bytes: number,
   set: Partial<MemorySettings>,

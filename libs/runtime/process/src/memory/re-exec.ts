@@ -16,9 +16,9 @@ export interface CommandLine {
 
 const MMAP_THRESHOLD = 'MALLOC_MMAP_THRESHOLD_';
 /**
- * The threshold is below the 64 KiB of Node's socket buffers, which a burst of uploads would
- * scatter over the heap. It is above the 32 KiB of pooled buffers, which small requests allocate
- * all the time.
+ * Socket buffers (64 KiB) are above the threshold and get their own mappings, because a burst of
+ * uploads would otherwise fragment the heap. Node's pooled buffers (32 KiB) are below it and stay
+ * on the heap, because small requests allocate them all the time.
  */
 const ALLOCATOR = { [MMAP_THRESHOLD]: String(40 * 1024), MALLOC_ARENA_MAX: '2' };
 

@@ -22,7 +22,10 @@ export function monitorCertificates(metrics: MetricRegistry, log: EventLog): voi
   else start();
 }
 
-/** Logs changes of the warnings. Unusable files are logged by their owner instead. */
+/**
+ * Returns a function that logs each new expiry warning, and one line when no warning is left.
+ * Unusable files are not logged here, but by the code that loads them.
+ */
 function changeLogger(list: CertificatesInUse, log: EventLog): () => void {
   let logged: readonly string[] = [];
   return () => {

@@ -76,13 +76,16 @@ export function monitorDisk(options: DiskMonitorOptions): void {
   });
 }
 
-/** The note is public, so paths appear only in the log. */
+/**
+ * Builds the note for `/readyz?verbose`. That page is public, so the note has only the error code;
+ * paths appear only in the log.
+ */
 function noteOf(refusal: string): string {
   const [code] = /\b(E[A-Z]{3,}|SQLITE_[A-Z_]+)\b/.exec(refusal) ?? ['see the log'];
   return `takes no more data (${code})`;
 }
 
-/** Logs each change once. */
+/** Logs one line when the disk starts refusing writes, and one when it accepts them again. */
 export class DiskReport {
   readonly #log: EventLog;
   readonly #path: string;

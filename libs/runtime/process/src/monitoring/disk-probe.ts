@@ -3,7 +3,7 @@
  * directory is in place, and a small write becomes durable.
  *
  * Invariants
- *   1. One round runs at a time, so a stalled disk does not collect blocked threads.
+ *   1. One round (both checks) runs at a time, so a stalled disk does not collect blocked threads.
  *   2. Stalls are measured in ticks, not time: a paused or busy process, or a wrong clock, is not a
  *      stalled disk.
  */
@@ -12,6 +12,7 @@ import { errorCode } from '@kvstore/lifecycle';
 import { crash, DiskError } from '@kvstore/std';
 
 export interface DiskProbeOptions {
+  /** Checks that the data directory is still in place. Resolves to undefined if it is. */
   readonly locate: () => Promise<DirectoryFault | undefined>;
   readonly write: () => Promise<void>;
   readonly isStopping: () => boolean;
@@ -30,7 +31,7 @@ const DISK_ERROR_CODES: ReadonlySet<string | undefined> = new Set([
 export class DiskProbe {
   readonly #options: DiskProbeOptions;
   #ticks = 0;
-  /** The tick at which the running call began. Undefined between rounds. */
+  /** The tick at which the pending `locate` or `write` call began. Undefined between rounds. */
   #calledAt: number | undefined;
   #isStalled = false;
   #error: string | undefined;
@@ -66,7 +67,10 @@ export class DiskProbe {
     this.#nextTick = undefined;
   }
 
-  /** Resolves when the data directory is in place, and at once before the first tick. Rejects if the process stops first. */
+  /**
+   * Resolves when the data directory is in place. Rejects if the process stops first. Before the
+   * first tick, probing has not started, so nothing is checked.
+   */
   async untilInPlace(): Promise<void> {
     if (this.#ticks === 0) return;
     while (!(await this.#isInPlace())) {

@@ -2,8 +2,9 @@
  * Whether this process is alive and ready, as determined by named checks.
  *
  * A check is synchronous and cheap: it only reads state that its owner maintains. Live means that
- * the process need not be restarted; ready, that it can serve requests now. An inquiry is a check
- * that may query other processes. It runs only when a request asks for the full list.
+ * the process need not be restarted; ready, that it can serve requests now. A note is a check that
+ * is reported but does not affect readiness. An inquiry is an asynchronous note that may query
+ * other processes, and runs only when a request asks for it.
  */
 export interface Check {
   readonly name: string;

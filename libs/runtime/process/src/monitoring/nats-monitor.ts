@@ -58,6 +58,7 @@ export class NatsMonitor {
     const name = `the nats-server at ${probe.address}`;
     while (!this.#isStopped) {
       const known = probe.certificate;
+      // A failed probe is repeated, and counts only if it fails again.
       const fault =
         (await this.#probeAfter(PROBE_MS, probe)) && (await this.#probeAfter(CONFIRM_MS, probe));
       if (this.#isStopped) return;

@@ -60,7 +60,8 @@ export class RefusalReport {
   check(refused: Readonly<Record<string, number>>, nowMs: number): boolean {
     const unlogged = Object.entries(refused)
       .map(([reason, count]) => [reason, count - (this.#logged[reason] ?? 0)] as const)
-      // Entries archived before a change of the secret are not foreign frames.
+      // Do not log `archiveMac` refusals: they are this cluster's own entries, archived before its
+      // secret was changed.
       .filter(([reason, count]) => count > 0 && reason !== FrameRefusal.archiveMac);
     if (unlogged.length === 0) return false;
     if (nowMs < this.#quietUntilMs) return true;

@@ -1,6 +1,7 @@
 /**
- * Reports frames signed with `cluster_secret_also`: a counter by sender, a log line that names the
- * senders, and another when the last of them has stopped.
+ * Reports frames signed with `cluster_secret_also`, the second secret that is accepted during a
+ * rotation, so that the operator knows when it can be removed. There is a counter by sender, a log
+ * line that names the senders, and another line when the last of them has stopped.
  */
 import type { FrameCodec } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/lifecycle/logs';

@@ -37,7 +37,8 @@ export class SecretMonitor {
       parse(read, inUse) {
         const secret = secretIn(path, read);
         if (inUse === undefined || secret === inUse) return secret;
-        // An empty `…Also` file is normal: a rotation ends by emptying the old secret's file.
+        // Options whose names end in `Also` hold the second secret of a rotation. Their file may be
+        // empty, because emptying it ends the rotation.
         if (secret === '' && !field.endsWith('Also')) throw new Error('the file is empty');
         // Only the backup key must stay the same. No stored data depends on the other secrets.
         if (field === 'backupKey')

@@ -2,13 +2,14 @@
  * Logs event loop stalls of several seconds, during which other processes may have considered this
  * one down. The line is written when the process resumes.
  *
- * The event loop measures its own turns. The result is read every five seconds, together with the
- * liveness checks of connections (`Liveness`), so nothing else wakes an idle process.
+ * The event loop measures its own turns. The result is read at multiples of five seconds. The
+ * liveness checks of connections (`Liveness`) run at the same moments, so an idle process wakes
+ * only once for both.
  */
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 
-/** Longer than an election. */
+/** The shortest stall that is logged. It is longer than a Raft election. */
 const STALL_MS = 2_000;
 const POLL_MS = 5_000;
 

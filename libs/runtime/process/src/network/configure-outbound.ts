@@ -29,7 +29,10 @@ export function configureOutbound<Values>(
   setProxy({ url, noProxy, login: user === undefined ? undefined : { user, password } });
 }
 
-/** S3 and KMS have no `ca_file`, and rely on `NODE_EXTRA_CA_CERTS`, which Node.js reads only at startup. */
+/**
+ * Registers the CAs of `NODE_EXTRA_CA_CERTS` for expiry monitoring. S3 and KMS rely on them, having
+ * no `ca_file` option. The file is read once, because Node.js also reads it only at startup.
+ */
 function listExtraAuthorities(path: string | undefined, log: EventLog): void {
   if (!path) return;
   try {
@@ -41,8 +44,8 @@ function listExtraAuthorities(path: string | undefined, log: EventLog): void {
 }
 
 /**
- * An invalid entry is only a warning, because other programs read the variable too, and understand
- * other forms.
+ * Returns the entries of `NO_PROXY`. An invalid entry causes only a warning, because it may be
+ * meant for another program that understands other forms.
  */
 function noProxyOf(env: NodeJS.ProcessEnv, log: EventLog): readonly string[] {
   const entries = (env['no_proxy'] || env['NO_PROXY'])?.match(/[^\s,]+/g) ?? [];

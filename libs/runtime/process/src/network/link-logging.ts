@@ -105,7 +105,10 @@ export function logMeshEvent(log: EventLog, lane: keyof Lanes, event: LinkEvent)
   }
 }
 
-/** Rate-limited, because anything that reaches the port can trigger it. */
+/**
+ * Returns a function that logs refused incoming links. The lines are rate-limited, because anyone
+ * who can reach the port can cause a refusal.
+ */
 export function refusalLogger(log: EventLog): (refusal: LinkRefusal) => void {
   let latest: LinkRefusal | undefined;
   const logRefusal = rarely(() => {
@@ -116,7 +119,7 @@ export function refusalLogger(log: EventLog): (refusal: LinkRefusal) => void {
     log.event('warn', `refused a direct link from ${address}`, { code: why, ...diagnosis });
   });
   return (refusal) => {
-    // Such a connection may be just a port probe.
+    // A caller that just hangs up may be a port probe, so it is not logged.
     if (refusal.why === 'hung-up') return;
     latest = refusal;
     logRefusal();

@@ -53,7 +53,10 @@ export interface MeshConnection extends ClusterConnection {
 export interface MeshConnectionOptions {
   readonly group: string;
   readonly node: NodeId;
-  /** See `FrameIdentity`. The links replace it in the frames that they send. */
+  /**
+   * Stands in for the MAC in frames within this process (see `FrameIdentity`). The links replace
+   * the tag in the frames that they send.
+   */
   readonly localTag: Uint8Array;
   /** Called when connectivity may have changed. */
   readonly onStatus: () => void;
@@ -75,10 +78,11 @@ export async function connectToMesh(
   ]);
   const ownEndpoint = known.get(node);
   const { linkHost: host = ownEndpoint?.host ?? config.host } = config;
-  // With port 0, reuse the port that the others know.
+  // Without a configured port, reuse this node's last known port, where the other nodes expect it.
   const firstPort = config.linkPort || ownEndpoint?.port || 0;
-  // Another process may have taken the port of a node launched by `start`. The new port is
-  // announced.
+  // `isStarted` means that the node was launched by the `start` command. If such a node finds its
+  // reused port taken, it tries the following ports and announces the new one. In all other cases
+  // only `firstPort` is tried.
   const isFixed = firstPort === 0 || Boolean(config.linkPort) || !isStarted(process.env);
   const plainLinks = await PlainLinks.open(config.dataDir, node);
   const alarm = OtherStoreAlarm.of(metrics, log);
@@ -96,7 +100,8 @@ export async function connectToMesh(
   );
   const { port } = listener;
   const advertised = config.linkAddress ?? ownEndpoint?.host ?? host;
-  // For a wildcard host, the others use the address that they see.
+  // A wildcard host is advertised as '', which tells the other nodes to use the address that this
+  // node connects from.
   const endpoint = { host: reachableHost(advertised, ''), port };
   const peers = new MeshPeers(node, known);
   const nameConflicts = new NameConflictMonitor(node, stopOn(log));
@@ -155,6 +160,10 @@ class NameConflictMonitor {
     this.#onFatal = onFatal;
   }
 
+  /**
+   * Records that a peer has closed a link because this node's name is taken. Stops the process once
+   * such refusals have continued for `NAME_CONFLICT_MS`.
+   */
   refused(): void {
     const nowMs = performance.now();
     if (nowMs - this.#lastMs > NAME_CONFLICT_RESET_MS) this.#firstMs = nowMs;

@@ -36,7 +36,8 @@ export interface LaneOptions {
   /** Whether this process receives its own messages. Default true. */
   readonly hearsItself?: boolean;
   /**
-   * The inbox for replies, by default under its own name. It determines which processes may reply.
+   * The role and name under which this process receives replies; by default its own. The choice
+   * determines which processes may reply.
    */
   readonly inbox?: { readonly role: SenderRole; readonly name: string };
   /** Called when a connection is lost or restored. */

@@ -15,6 +15,7 @@ type NatsTlsConfig = Pick<Config, 'natsTlsCaFile' | 'natsTlsCertFile' | 'natsTls
 interface Dependencies {
   readonly log: EventLog;
   readonly shutdown: Shutdown;
+  /** How often the files are polled for changes. */
   readonly lookMs?: number;
 }
 
@@ -69,6 +70,7 @@ export async function openNatsTls(
   let current = await read();
   followCertificates({
     owner: 'nats_tls',
+    // With `peers`, nodes link directly, and verify each other's certificates against the same CAs.
     sharesAuthorities: peers !== undefined,
     certificatesOf: (tls) => ({ ca: tls.ca, cert: tls.own?.cert }),
     paths: [caFile, certFile, keyFile].filter((path) => path !== undefined),

@@ -37,7 +37,10 @@ export interface LinksOptions {
   readonly group: string;
   readonly node: NodeId;
   readonly secret: FrameSecret;
-  /** See `FrameIdentity`. `lanes` must sign the frames that have it. */
+  /**
+   * Stands in for the MAC in frames within this process (see `FrameIdentity`). `lanes` must sign
+   * such frames when they leave the process.
+   */
   readonly localTag: Uint8Array | undefined;
   /** The cluster's certificates. If undefined, links are encrypted with the cluster secret. */
   readonly tls: ReadTls | undefined;
@@ -140,6 +143,7 @@ function linkedBus(lane: keyof Lanes, options: LinksOptions, listener: LinkListe
   const subjects = new Subjects(config.cluster, group);
   const own = subjects.consensus(node, OPERATIONS[lane]);
   return new LinkedBus({
+    // The NATS connection, which carries everything that does not go over a link.
     behind: lanes[lane],
     listener,
     lane,
@@ -151,6 +155,10 @@ function linkedBus(lane: keyof Lanes, options: LinksOptions, listener: LinkListe
   });
 }
 
+/**
+ * Asks `peer` for its link address. Returns 'none' if the peer accepts no links, and undefined if
+ * it does not answer.
+ */
 async function locate(
   peer: string,
   subjects: Subjects,

@@ -35,7 +35,11 @@ export class PlainLinks {
     return this.#areRefused;
   }
 
-  /** The data directory has to be open. If the disk is full, the next report tries again. */
+  /**
+   * Takes the feature level that a gateway has reported. From `ENCRYPTED_LINKS_LEVEL` on, refuses
+   * unencrypted links and writes the marker file. If that write fails, as on a full disk, the next
+   * call tries again. The data directory must be open.
+   */
   async learnLevel(featureLevel: number): Promise<void> {
     if (this.#isRecorded || featureLevel < ENCRYPTED_LINKS_LEVEL) return;
     this.#areRefused = this.#isRecorded = true;
@@ -43,6 +47,7 @@ export class PlainLinks {
       await (await this.#disk.create(FILE)).close();
       await this.#disk.syncDirectory('');
     } catch (error) {
+      // A marker file that already exists counts as written.
       this.#isRecorded = fallbackOnDiskError(error, (error as DiskError).code === 'EXISTS');
     }
   }

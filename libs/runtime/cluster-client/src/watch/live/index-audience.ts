@@ -31,6 +31,7 @@ export class Matches {
       else events.push(event);
       this.size += 1;
     }
+    // The groups share the event object, so its memory is counted once.
     if (this.size > size) this.size += (EVENT_BYTES + (event.order?.length ?? 0)) / ELEMENT_BYTES;
   }
 }
@@ -46,7 +47,7 @@ export class IndexAudience {
   readonly #random: Random;
   /** The groups by the length of their prefix, then by the prefix. */
   readonly #trees = new Map<number, Map<string, IntervalTree<Group>>>();
-  /** Every listener had all changes up to this revision when it joined. */
+  /** The lowest revision at which a listener has joined. No listener needs the changes up to it. */
   #joinedAt = Infinity;
 
   constructor(index: WatchedIndex, random: Random) {
@@ -84,7 +85,11 @@ export class IndexAudience {
     return record.modRevision > this.#joinedAt && sharesPrefix(key, prefix, prefix.length);
   }
 
-  /** Adds the events of a covered change. Returns false if its previous terms are unknown. */
+  /**
+   * Adds the events for a change that `covers` has accepted. Queries that match one of the key's
+   * new terms get a put. Queries that match only a previous term get a removal. Returns false if
+   * the previous terms are unknown.
+   */
   match(change: Change, recent: RecentTerms, matches: Matches): boolean {
     const key = mapKeyOf(change.key);
     const terms = this.index.termsOf(change.record);

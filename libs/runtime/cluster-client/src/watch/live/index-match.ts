@@ -19,7 +19,7 @@ export interface WatchedIndex {
   readonly build: IndexBuild;
   /** The index covers the keys with this prefix. */
   readonly prefix: Uint8Array;
-  /** Returns the terms in ascending order. A tombstone has none. */
+  /** Returns the record's terms (its indexed values) in ascending order. A tombstone has none. */
   termsOf(record: StoredRecord): readonly Uint8Array[];
 }
 
@@ -30,7 +30,10 @@ export interface IndexMatch {
   readonly query: IndexQuery;
 }
 
-/** The event for a key that matches before the change or after it. */
+/**
+ * Converts a change to a live query's event: a put if the key now matches, and otherwise a removal.
+ * The key must have matched before the change or after it.
+ */
 export function matchedChange(
   { index, terms: { from, to } }: IndexMatch,
   change: Change,
@@ -45,7 +48,10 @@ export function putInResult({ namespace, key, record }: Change, term: Uint8Array
   return { namespace, key, record, order: Buffer.from(term).toString('hex') };
 }
 
-/** A put becomes a delete that omits the new value. */
+/**
+ * The event for a key that has left the result. If the key still exists, the event is a tombstone
+ * marked `left`, without the new value.
+ */
 export function removalFromResult(change: Change): WatchedChange {
   const { namespace, key, record } = change;
   if (record.kind === 'tombstone') return change;

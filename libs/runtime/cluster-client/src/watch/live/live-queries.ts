@@ -31,7 +31,10 @@ const TIMEOUT_MS = 5_000;
 export class LiveQueries {
   readonly #source: ChangeSource;
   readonly #random: Random;
-  /** The audiences by namespace, then by the id of their index. None is empty. */
+  /**
+   * An audience holds the live queries of one index. The audiences are keyed by namespace, then by
+   * index id. None is empty.
+   */
   readonly #namespaces = new Map<string, Map<string, IndexAudience>>();
   readonly #reads = new Semaphore(READS_MAX);
   readonly #recent = new RecentTerms();
@@ -154,7 +157,10 @@ export class LiveQueries {
     for (const listener of audience.listeners) listener.dismiss();
   }
 
-  /** The last change is always read, because the answer shows that the index still exists. */
+  /**
+   * Selects the changes whose previous terms are not cached. The last change is always included,
+   * because the storage's answer also confirms that the index still exists.
+   */
   #toRead(audience: IndexAudience, changes: readonly Change[]): Change[] {
     const last = changes.at(-1);
     return changes.filter(
@@ -184,7 +190,9 @@ export class LiveQueries {
   ): Promise<QueryAnswer<IndexTermsQuery>> {
     const [first] = versions;
     const at = first && { revision: first.revision, logTime: undefined };
-    // A storage that has applied the last change also knows whether the index was removed before it.
+    // Each version is one revision before its change, hence the + 1. The storage must have applied
+    // the last change, so that it knows whether the index was removed before it. Without versions,
+    // it must have reached the revision at which the index became ready.
     const minRevision = ((versions.at(-1)?.revision ?? build.readyAt - 1) + 1) as Revision;
     const query: IndexTermsQuery = { kind: 'index-terms', build, at, versions };
     return this.#source.query(query, followUp(minRevision), TIMEOUT_MS);
