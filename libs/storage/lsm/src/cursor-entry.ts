@@ -13,9 +13,13 @@ export interface Referrer {
 }
 
 const EMPTY_BYTES = new Uint8Array(0);
-/** Up to this size, V8 allocates an array as cheaply as an object. */
+/** The initial size of the key buffer. Up to this size, V8 allocates an array as cheaply as an object. */
 const KEY_BYTES = 64;
 
+/**
+ * A `valueLength` of -1 means a tombstone. `isSeparated` means that the value is in a value file,
+ * and `bytes` holds only a reference to it.
+ */
 export class CursorEntry implements PlacedEntry {
   key = new Uint8Array(KEY_BYTES);
   keyLength = 0;

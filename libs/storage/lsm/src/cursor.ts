@@ -11,8 +11,9 @@ export interface Cursor {
   /** The current entry. Valid until `done` is true. */
   readonly entry: CursorEntry;
   /**
-   * Moves to the next entry. When ascending, a non-zero `sharing` skips all entries that share that
-   * many leading bytes with the current key, which must be at least that long.
+   * Moves to the next entry. An ascending cursor can skip a prefix: if `sharing` is above 0, it
+   * passes all keys that begin with the first `sharing` bytes of the current key. `sharing` must
+   * not exceed that key's length.
    */
   next(sharing?: number): void;
 }

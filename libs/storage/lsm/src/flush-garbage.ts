@@ -1,8 +1,11 @@
 /**
- * Decides when to request a garbage collection to free flushed memtables. V8 does not count shared
- * memory, so after a burst of writes the last memtables would stay allocated until the next burst.
- * During a burst, request handling normally triggers enough collections. The exception is small
- * requests that write a lot of data, such as index rows.
+ * Decides when to request a garbage collection to free flushed memtables.
+ *
+ * Memtables live in shared memory, which V8 ignores when it schedules collections. During a burst
+ * of writes, the garbage from requests usually triggers enough collections anyway. There are two
+ * exceptions. After the burst, nothing would free the last memtables, so a collection is requested
+ * after `QUIET_MS`. And small requests that write much data, such as index rows, make too little
+ * garbage, so a collection is requested at once.
  */
 import type { Timer, Timers } from '@kvstore/std';
 
@@ -17,7 +20,7 @@ const QUIET_MS = 10_000;
 export class FlushGarbage {
   readonly #timers: Timers;
   readonly #onGarbage: () => void;
-  /** The total size of the memtables flushed since the last report. */
+  /** The total size of the memtables flushed since `onGarbage` was last called. */
   #bytes = 0;
   #timer: Timer | undefined;
 

@@ -133,6 +133,8 @@ export class Flusher {
     const segments = this.#written;
     const { position, owner } = sealed;
     const added = segments.map(({ metadata }) => metadata);
+    // Segments and the manifest number their formats separately. `owner.format` is the segment
+    // format. Segments of format 2 need manifest format 3, so the edit raises the manifest to it.
     const edit = {
       removed: [],
       added,
@@ -152,6 +154,8 @@ export class Flusher {
     const { segments, caches, label, config, history } = this.#options;
     const { memtable, position, owner } = sealed;
     const { valueBytesMax, olderBytes } = memtable;
+    // A value file takes large values, and the values of superseded versions, whose total size is
+    // `olderBytes`. Only segment format 2 supports value files.
     const hasValues =
       valueBytesMax >= config.valueThreshold || justifiesValueFile(config, olderBytes);
     const ids = (this.#ids ??= {

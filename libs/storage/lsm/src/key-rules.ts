@@ -2,8 +2,9 @@
  * Describes the layout of the stored keys to the engine. The engine's owner (the state machine)
  * defines these rules. They are plain data, because functions cannot be sent to worker threads.
  *
- * The rules say which prefix of a key the filters cover, which entries are historical versions, and
- * where the owner stores the watermark below which history may be dropped.
+ * The rules say which prefix of a key the Bloom filters cover (its "filter prefix"), which entries
+ * are historical versions, and where the owner stores the watermark below which history may be
+ * dropped.
  */
 
 export interface KeyRules {
@@ -16,6 +17,7 @@ export interface KeyRules {
   readonly history?: HistoryRules | undefined;
 }
 
+/** Defines the filter prefix of the keys that start with the bytes `begins`. */
 export interface FilterRule {
   readonly begins: readonly number[];
   /** How many bytes at the end of the key the filter prefix leaves out. `all`: no filter. */
@@ -34,7 +36,10 @@ export interface HistoryRules {
     readonly removed: readonly number[];
   };
   readonly changes: {
-    /** The first byte of change keys. The revision follows. No change is needed below the watermark. */
+    /**
+     * The first byte of the change log's keys. The revision follows it. Changes below the watermark
+     * can be dropped.
+     */
     readonly begins: number;
   };
   /** The entry that holds the state of the owner. It is written with each entry of the log. */
@@ -61,8 +66,11 @@ export const WHOLE_KEYS: KeyRules = { filters: [] };
 type FilterPrefixLengthWithin = (key: Uint8Array, length?: number) => number;
 
 /**
- * `filters` as a function. If a stored key begins with the filter prefix of another key, both must
- * have the same filter prefix; otherwise a read would skip segments that have the key.
+ * Returns a function that gives the length of a key's filter prefix.
+ *
+ * The rules must be consistent: if P is the filter prefix of one stored key, it must be that of
+ * every stored key that starts with P. Otherwise a lookup of P would skip segments that have such
+ * keys.
  */
 export function filterPrefixLengthOf({ filters }: KeyRules): FilterPrefixLengthWithin {
   // Index the rules by first byte: the function runs for every read and write, and most keys then

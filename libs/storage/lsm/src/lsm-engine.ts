@@ -1,7 +1,8 @@
 /**
  * The engine: a log-structured merge tree (O'Neil et al. 1996). The replicated log is its
  * write-ahead log. Log entries are applied in order, and `endEntry` ends each one. After a crash
- * `applied` equals `durable`, and the owner applies the later entries again.
+ * `applied` equals `durable`, and the owner (the code that uses the engine) applies the later
+ * entries again.
  *
  * Invariants
  *   1. A memtable holds whole entries: it is sealed between two entries.
@@ -53,7 +54,10 @@ export interface LsmOptions {
   readonly onFatal: (error: Error) => void;
 }
 
-/** A memtable holds whole entries, so it may exceed its limit by this much. */
+/**
+ * A memtable holds whole log entries, so it normally ends up somewhat over its limit. `#weightOf`
+ * ignores this much excess.
+ */
 const ORDINARY_ENTRY_BYTES = 1024 ** 2;
 
 interface Waiter {
@@ -203,8 +207,9 @@ export class LsmEngine {
   }
 
   /**
-   * The first pair at or after `from` that shares its first `prefixLength` bytes. If the filter
-   * prefix of `from` is no longer than that, filters are used to skip segments.
+   * Returns the first pair at or after `from` whose key starts with the first `prefixLength` bytes
+   * of `from`. Bloom filters cover a leading part of each key, its filter prefix. If that part lies
+   * within these bytes, the filters are used to skip segments.
    */
   first(from: Uint8Array, prefixLength: number): KeyValue | undefined {
     assert(prefixLength <= from.length, 'prefix longer than its key');
@@ -222,8 +227,9 @@ export class LsmEngine {
   }
 
   /**
-   * Like `first`, but returns only the value. Valid only for prefixes in which each new key sorts
-   * before the older ones, and none is deleted.
+   * Like `first`, but returns only the value, and stops at the newest memtable or segment with a
+   * match. That is correct only if, within the prefix, newer keys sort first and none is deleted,
+   * as with the versions of a user key.
    */
   newest(from: Uint8Array, prefixLength: number): Uint8Array | undefined {
     assert(prefixLength <= from.length, 'prefix longer than its key');
@@ -400,6 +406,7 @@ export class LsmEngine {
     this.#resizeCache();
   }
 
+  /** Returns how many memtables this one counts as (invariant 4). */
   #weightOf({ bytes }: Memtable): number {
     return Math.max(
       1,
@@ -446,8 +453,9 @@ export class LsmEngine {
 
   #ownerState(): OwnerState {
     const owner = ownerState(this.#options.keys, (key) => this.get(key));
-    // A store that was created with an encryption key is encrypted at any feature level: a new
-    // cluster takes writes before its level rises, and no older version has to read such a store.
+    // Encryption, and segment format 2 which it needs, normally wait for a feature level, so that
+    // older versions can read the files. But a new cluster takes writes before its level rises. So
+    // a store created with a key encrypts from the start; no older version has to read it.
     const beganWithKey = this.#options.segments.encrypts && !this.live.segments.some(isPlain);
     return beganWithKey ? { ...owner, format: 2, mayEncrypt: true } : owner;
   }

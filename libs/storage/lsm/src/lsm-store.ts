@@ -68,8 +68,10 @@ export class LsmStore {
     this.#scrubber = this.#startScrubber();
   }
 
-  /** Rejects with `SegmentError`, `ManifestError` or `DiskError` if the store cannot be opened. */
+  /** Opens the store. Rejects with `SegmentError`, `ManifestError` or `DiskError` if that fails. */
   static async open(options: LsmStoreOptions): Promise<LsmStore> {
+    // The engine needs its error handler before the store exists, so the handler is swapped once it
+    // does.
     const fatal = { current: options.onFatal };
     const onFatal = (error: Error): void => fatal.current(error);
     const { open, engine, damage } = await openOrSetAside(options, onFatal).catch(
@@ -327,8 +329,8 @@ export class LsmStore {
         return;
       } catch (error) {
         if (!(error instanceof DiskError && error.retryable)) throw error;
-        // Report a non-retryable code: after a retryable error the replica would replace the store
-        // again, but no store is open.
+        // Give up with a non-retryable error. A retryable one would make the replica attempt
+        // another replacement, which needs an open store.
         if (tries === REOPEN_TRIES) throw new DiskError('OTHER', error.message, error);
       }
       await new Promise<void>((resolve) => {

@@ -3,14 +3,14 @@
  * memtables' worst case, when flushes fall behind. They usually need only a fraction of that, so
  * the cache borrows the rest.
  *
- * Invariant: after each entry, the cache and `writeBytes` together are within the pool, unless the
- * cache is at its minimum.
+ * Invariant: after each log entry, the cache and the memory used by writes together fit in the
+ * pool, unless the cache is at its minimum.
  */
 import type { LsmConfig } from './lsm-config.ts';
 
 /**
- * The memory reserved for a merge and a concurrent flush, in multiples of the memtable size, as in
- * a fixed budget.
+ * A merge and a concurrent flush each build a file in memory. This many memtable sizes are reserved
+ * for both, the same as without a pool.
  */
 const MERGE_COPIES = 2;
 

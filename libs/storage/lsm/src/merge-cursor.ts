@@ -58,10 +58,15 @@ export class MergeCursor implements Cursor {
     return (this.#heap[0] as Run).entry;
   }
 
+  /**
+   * When ascending, a positive `sharing` skips all keys that begin with that many bytes of the
+   * current key.
+   */
   next(sharing = 0): void {
     const skipLength = this.#reverse ? 0 : sharing;
-    // Advance the heap's root last, because the other runs are compared with its key. If any run
-    // must advance, so must a child of the root.
+    // The root holds the current key. Other runs on that key must advance too, and do so first,
+    // because they are compared with the root. Checking the root's children (1 and 2) is enough,
+    // since one of them always holds the next entry in order.
     for (;;) {
       if (this.#mustAdvance(1, skipLength)) this.#advance(1, skipLength);
       else if (this.#mustAdvance(2, skipLength)) this.#advance(2, skipLength);
@@ -94,6 +99,7 @@ export class MergeCursor implements Cursor {
     this.#siftDown(heapIndex);
   }
 
+  /** Whether the run is still in bounds: below `#end` when ascending, at or above it when descending. */
   #isWithin({ cursor, entry }: Run): boolean {
     if (cursor.done) return false;
     const end = this.#end;

@@ -1,16 +1,19 @@
 /**
- * Keeps a scan from filling the block cache. The comparison of replicas reads every stored value once, and would
- * otherwise fill the cache with history that no client reads, and evict what clients do read.
+ * Keeps a scan from filling the block cache. The background comparison of replicas reads every
+ * stored value once. Caching all that would evict the blocks that clients read.
  *
- * The scan's blocks are still cached transiently, because a scan reads a block of a value file once
- * for each value in it.
+ * The scan's blocks are still cached briefly. Otherwise a block of a value file would be reread for
+ * every value that it holds.
  */
 import type { KeyValue } from './scan.ts';
 import type { ByteBoundedCache } from './segment/byte-bounded-cache.ts';
 
 type Cache = Pick<ByteBoundedCache<unknown>, 'transiently'>;
 
-/** Values in a value file are read eagerly. */
+/**
+ * Yields `pairs`, caching their blocks only briefly. `pair.value` may be a getter that reads a
+ * value file, so it is accessed inside `transiently` too.
+ */
 export function* inOnePass(pairs: Generator<KeyValue, unknown>, cache: Cache): Generator<KeyValue> {
   const read = (): KeyValue | undefined => {
     const { done, value: pair } = pairs.next();

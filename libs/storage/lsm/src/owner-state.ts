@@ -16,7 +16,10 @@ export interface OwnerState {
   readonly mayEncrypt: boolean;
 }
 
-/** Reads the state through `get`, which determines the point in time that the result describes. */
+/**
+ * Reads the owner's state record with `get`, and decodes it. `level` in this function is the
+ * cluster's feature level, not an LSM level.
+ */
 export function ownerState(
   { history }: KeyRules,
   get: (key: Uint8Array) => Uint8Array | undefined,

@@ -47,7 +47,11 @@ export class PairCursor {
     this.#lease = lease;
   }
 
-  /** The next pair, valid until the next call. At the end, closes the cursor and returns undefined. */
+  /**
+   * Returns the next pair, valid until the next call, and skips tombstones. When ascending, a
+   * positive `sharing` also skips all keys that begin with that many bytes of the current key. At
+   * the end, closes the cursor and returns undefined.
+   */
   next(sharing: number): CursorEntry | undefined {
     if (this.#isClosed) return undefined;
     assert(this.#lease.isCurrent(), 'a scan goes on across a write');
@@ -84,7 +88,10 @@ export function* pairsOf(open: () => PairCursor, bounds: ScanBounds): Generator<
   }
 }
 
-/** Why a class: V8 allocates the getter of an object literal in the old generation, for each object. */
+/**
+ * A pair whose value is loaded from a value file on first access. This is a class because V8 would
+ * allocate an object literal's getter in the old generation, once per object.
+ */
 class SeparatedPair implements KeyValue {
   readonly key: Uint8Array;
   readonly #reference: SeparatedValue;

@@ -1,4 +1,8 @@
-/** Decides which values a flush or a merge moves to a value file. */
+/**
+ * Decides which values a flush or a merge moves out of a segment into a value file, leaving a
+ * reference. Large values are always moved. Values of superseded versions (history) are moved from
+ * a smaller size, if there is enough data to justify a file.
+ */
 import type { LsmConfig } from './lsm-config.ts';
 import type { ValueOptions } from './segment/segment-writer.ts';
 
@@ -10,7 +14,7 @@ const HISTORY_VALUE_BYTES = 64;
 /** The amount of data that justifies a value file, as a fraction of a full memtable. */
 const VALUE_FILE_FRACTION_MIN = 1 / 16;
 
-/** `id` is the id of the value file. `bytes` is the size of the data that may contain older versions. */
+/** `id` is the id of the value file. `bytes` is an upper estimate of the superseded versions in the input. */
 export function valueOptions(config: LsmConfig, id: number, bytes: number): ValueOptions {
   const { valueThreshold: threshold, compression } = config;
   const historyThreshold = justifiesValueFile(config, bytes)

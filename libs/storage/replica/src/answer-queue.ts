@@ -10,9 +10,9 @@ import { TurnTime } from './turn-time.ts';
 type Answer = (startMs: number) => void;
 
 /**
- * How many event-loop turns run no answers after a turn has used up its time. Other requests take
- * several turns each, and would otherwise wait in every one. When there are no other requests, the
- * turns pass at once.
+ * After a turn has used up its time slice, this many turns run no answers. Other requests need
+ * several turns each, and would otherwise be delayed by a slice in every one. If there are no other
+ * requests, these turns take almost no time.
  */
 const YIELDED_TURNS = 8;
 const WAITING_MAX = 1024;
@@ -40,6 +40,7 @@ export class AnswerQueue {
   later(answer: Answer): boolean {
     if (this.#waiting.length >= WAITING_MAX) return false;
     this.#waiting.push(answer);
+    // Schedules the next time slice, which runs the queue.
     this.#time.renew();
     return true;
   }

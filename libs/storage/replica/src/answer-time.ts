@@ -7,7 +7,10 @@ import type { Clock } from '@kvstore/std';
 import { SLICE_MS } from './turn-time.ts';
 
 const READS_PER_CHECK_MAX = 4;
-/** The cached reads between two clock checks take less than this. A single disk read takes more. */
+/**
+ * If the reads since the last clock check took less than this, they came from the cache: a single
+ * disk read takes longer.
+ */
 const FAST_MS = 0.1;
 
 export class AnswerTime {
@@ -23,7 +26,7 @@ export class AnswerTime {
     this.#checkedAtMs = startMs;
   }
 
-  /** Called after each read but the last one. */
+  /** Returns whether the answer has used up its time slice. Call it after each read but the last. */
   isUp(): boolean {
     this.#readsUntilCheck -= 1;
     if (this.#readsUntilCheck > 0) return false;

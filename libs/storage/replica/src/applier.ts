@@ -67,6 +67,8 @@ export class Applier {
           `${before.index}: rebuild this replica from another one`,
       );
     }
+    // The monitor watches for entries that might crash the process. `begin` returns true if it
+    // wants the entry's estimated work before the entry is applied.
     const wantsEstimate = this.#monitor?.begin(entry.index) === true;
     try {
       const decoded = content ?? contentOf(entry);
@@ -84,6 +86,7 @@ export class Applier {
       {
         index,
         term,
+        // Kind 0 is the opening entry of a leader's term.
         opening: entry.kind === 0,
         stamp,
         batches,

@@ -22,14 +22,17 @@ export interface BeaconsOptions {
   readonly timers: Timers;
   /** The state to publish. Undefined before this storage knows its cluster. */
   readonly standing: () => Omit<Beacon, 'nextDue' | 'wallMs'> | undefined;
-  /** Reads the store, and throws if that fails. */
+  /** Returns the log time at which the next item expires. Reads the store, and throws if that fails. */
   readonly nextDue: () => LogTimeMs | undefined;
   readonly failed: (error: unknown) => void;
 }
 
 /** The minimum interval between two beacons with changes. */
 const CHANGED_MS = 250;
-/** The minimum interval while more keys have expired than one entry can remove. */
+/**
+ * Replaces `CHANGED_MS` while expiry is behind: more keys have expired than one entry can remove,
+ * and each beacon prompts the leader to append another entry.
+ */
 const BEHIND_MS = 20;
 /**
  * The interval between two unchanged beacons. They are repeated for processes that missed one or

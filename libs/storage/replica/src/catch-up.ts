@@ -148,9 +148,12 @@ export class CatchUp {
   }
 
   /**
-   * A snapshot is not requested after the first failed round: a consensus process that has the
-   * entry may just have started, and not know yet that it is committed. And if this storage has
-   * just started, it may not have learned the archive's epoch from a mark yet.
+   * Ends a round in which no source had the needed entry. `cutAt` is the earliest start of the logs
+   * that have compacted the entry away, if any.
+   *
+   * One such round is not enough to request a snapshot: a consensus process that has just started
+   * may have the entry, but not yet know that it is committed. And rounds do not count before the
+   * first mark, because the archive cannot be read without its epoch.
    */
   async #endRound(cutAt: LogIndex | undefined): Promise<void> {
     if (this.#options.archive !== undefined && this.#epoch === undefined) return;

@@ -4,7 +4,7 @@
  *
  * The storage on the leader's node asks the others for their checksums. If a checksum differs, it
  * notifies all storages. Each storage then compares that slice itself (a recheck, requested by a
- * `result` message), and decides only about itself: it discards its data if that differs from the
+ * `look` message), and decides only about itself: it discards its data if that differs from the
  * majority's. So a faulty storage cannot get a correct one rebuilt.
  *
  * Invariants
@@ -62,6 +62,10 @@ export interface ComparisonOptions extends SliceSumsOptions {
 
 interface SliceResult {
   readonly revision: Revision;
+  /**
+   * Where this storage's checksum stands among those of the members, such as in the majority or the
+   * minority.
+   */
   readonly standing: Standing;
   /** Whether a member answered with a different checksum. */
   readonly differs: boolean;
@@ -78,13 +82,13 @@ export interface ComparisonCounters {
 }
 
 export const REST_MS = 30_000;
-/**
- * The pause before each slice. For state without revisions, it is also used to measure how fast
- * entries arrive.
- */
+/** The pause before each slice. `#requestFor` also counts the entries applied during it. */
 const SLICE_PAUSE_MS = 100;
 const SLICE = { pairs: 10_000, bytes: 1024 * 1024 };
-/** A slice of the state without revisions is small, because it is summed in one step. */
+/**
+ * Part of the state keeps no history, so it cannot be read at a past revision. Every storage must
+ * sum such a slice in one step, at exactly the same log index. That is why these slices are small.
+ */
 const SLICE_WITHOUT_REVISION = { pairs: 250, bytes: 64 * 1024 };
 /**
  * The oldest part of the history is not compared: it could be dropped before the sum is complete.
@@ -327,8 +331,8 @@ export class Comparison {
     return {
       kind: 'sum',
       clusterTag: tag,
-      // Choose a future index, because the request must reach the others before they apply that
-      // entry.
+      // For an exact index, the request must reach the others before they apply that entry. So look
+      // ahead by as many entries as were applied during the pause.
       index: isExact ? logIndex(index + Math.max(0, index - before)) : index,
       revision: now,
       oldest: revision(oldest + leftOut),
@@ -348,6 +352,9 @@ export class Comparison {
       if (received?.frame.sender.name !== node) return undefined;
       const { body } = received;
       if (body.kind === 'sum') return `${body.pairs} ${body.hash}`;
+      // A peer that has stopped for lack of a majority counts as differing from all others, so it
+      // gets a unique text. The peer is ignored if it stopped before this storage started
+      // (invariant 3).
       const isSinceOurStart =
         body.kind === 'no-majority' && clock.monotonicMs() - body.sinceMs > this.#startedAtMs;
       return isSinceOurStart ? `none with ${node}` : undefined;

@@ -26,7 +26,10 @@ export interface ConsensusPullsOptions {
   readonly clusterTag: () => number | undefined;
 }
 
-/** A lost pull delays catching up by this much. If the disk was only slow, a later pull still succeeds. */
+/**
+ * The timeout is short, because a lost pull delays catching up by this much. If it expires only
+ * because the source's disk is slow, a later pull still succeeds.
+ */
 const PULL_TIMEOUT_MS = 200;
 
 export class ConsensusPulls {
@@ -50,7 +53,10 @@ export class ConsensusPulls {
     this.#nodes = [...own, ...members.filter((node) => !own.includes(node))];
   }
 
-  /** Notifies the leader that this storage has readers. See `Readers`. */
+  /**
+   * Tells the leader that this storage has readers (see `Readers`). The notice is encoded as an
+   * empty pull: index 0, and 0 bytes.
+   */
   reportReaders(leader: NodeId): void {
     const { bus, frames, subjects } = this.#options;
     const body = encodePull({ from: logIndex(0), maxBytes: 0 });

@@ -1,14 +1,14 @@
 /**
- * The port by which a process observes entries that might crash it. If a monitor throws, the store
- * must be discarded.
+ * The port through which a process is told of each log entry that it applies, so that it can
+ * identify an entry that crashes it. If a monitor throws, the store must be discarded.
  */
 import type { WorkObserver } from '@kvstore/state-machine';
 import type { LogIndex } from '@kvstore/std';
 
 export interface EntryMonitor extends WorkObserver {
   /**
-   * Called before an entry is applied. Return true to receive its estimated work first, through
-   * `onHeavy`.
+   * Called before an entry is applied. If this returns true, the inherited `onHeavy` is called next
+   * with an estimate of the entry's work, still before it is applied.
    */
   begin(index: LogIndex): boolean;
   /** Called when applying the entry has thrown. */

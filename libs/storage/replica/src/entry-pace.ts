@@ -1,14 +1,15 @@
 /**
- * Decides when the next entry is applied. An entry is applied as a whole, because reads see only
- * whole entries. So a turn of the event loop begins entries only while it has time.
+ * Decides when the next log entry is applied, so that applying does not block the thread for long.
+ * An entry cannot be split across event-loop turns, because reads must see whole entries. So an
+ * entry is started only if the current turn has time left.
  *
- * Applying reads the newest version of each key that the entry names, up to a thousand. When they
- * come from the disk, they are read ahead, in as many turns as that takes: then applying finds them
- * in a cache. For a large entry, a few sampled keys show whether the rest are cached. Reading ahead
- * never affects the result.
+ * Applying an entry reads each key that it names, up to a thousand, which is slow if they come from
+ * disk. Such keys are therefore read ahead, over as many turns as needed, and applying then finds
+ * them cached. Reading ahead never affects the result.
  *
- * Slowness alone does not prove disk reads: on a busy machine any entry may take long, and reading
- * ahead would add to the load.
+ * Reading ahead is used after a slow entry, and for a large entry if a few sampled keys are slow to
+ * read. In both cases the store must also have read files: on a busy machine anything may be slow,
+ * and reading ahead would only add load.
  */
 import type { LogEntry } from '@kvstore/contract';
 import type { Chain, Clock, Timers } from '@kvstore/std';
@@ -21,14 +22,15 @@ import { SLICE_MS, TurnTime } from './turn-time.ts';
 const SLOW_ENTRY_MS = 5;
 const SLOW_COMMAND_MS = 0.1;
 /**
- * The number of entries that are read ahead after a slow entry. Reading ahead adds up to 25% if the
- * keys are already cached. So a fully cached entry uses up this count faster: by one per command.
+ * After a slow entry, this many entries are read ahead. For keys that are already cached, reading
+ * ahead only wastes time, up to 25%. So an entry that needed no file read counts once per command,
+ * which ends reading ahead sooner.
  */
 const READ_AHEAD_ENTRIES = 1_000;
 
 /** An entry with fewer keys is not sampled first: even from disk, it takes only tens of milliseconds. */
 const MANY_KEYS = 100;
-/** An entry with `MANY_KEYS` keys is larger than this. */
+/** A smaller entry cannot have `MANY_KEYS` keys, so it is not decoded for sampling. */
 const MANY_KEYS_BYTES = 4_096;
 const PROBED_KEYS = 8;
 /** Reading `PROBED_KEYS` cached keys takes less than this. A single disk read may take more. */

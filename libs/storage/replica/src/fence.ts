@@ -14,6 +14,8 @@
  *   pulling   the store is filled from the start of the log    yes             yes    no
  *   any       while the store is being replaced                no              no     no
  *
+ * keeps: the store still holds the untrusted data.
+ *
  * takes: the store may be read and written. Live entries are applied, the hash chain is compared
  * with the leader's, and beacons (status messages) report the next expiry. pulls: missing entries
  * are requested. serves: reads, outcome queries and snapshot requests are answered, and beacons say
@@ -72,11 +74,12 @@ export class Fence {
     return this.takes && this.#state.kind === 'sound';
   }
 
-  /** `keeps`: whether the store holds data. */
+  /** Records newly found damage. `keeps` is true if the store still holds the untrusted data. */
   fence(why: Error, keeps: boolean): void {
     this.#state = { kind: 'found', why, keeps };
   }
 
+  /** Starts handling the damage, by moving from `found` to `asking`. Returns the reason for the fence. */
   attend(): Error {
     assert(this.#state.kind === 'found', 'no damage to attend to');
     this.#state = { ...this.#state, kind: 'asking' };
@@ -106,7 +109,10 @@ export class Fence {
     this.#isReplacing = false;
   }
 
-  /** Called when the store was replaced. Returns whether that makes the data sound. */
+  /**
+   * Called when the store's data was replaced by a snapshot, or by `nothing`, which means that the
+   * store was emptied. Returns true if this lifts the fence.
+   */
   replaced(by: 'snapshot' | 'nothing'): boolean {
     const state = this.#state;
     if (state.kind === 'sound') return false;

@@ -18,7 +18,9 @@ export interface HomeOutcomes {
 }
 
 /**
- * One message per gateway and session, or more if the outcomes are large. The outcome of one batch always fits a frame.
+ * Returns the messages to send: one per gateway and session, or more if the outcomes are large.
+ * `routes[i]` names the gateway and the home of batch i. The outcome of one batch always fits a
+ * frame.
  */
 export function homeOutcomes(
   home: NodeId,

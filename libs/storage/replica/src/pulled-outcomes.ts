@@ -1,9 +1,10 @@
 /**
- * Keeps the outcomes of pulled entries until the same entries arrive in the leader's live
- * broadcast, because only that message names the gateways waiting for the outcomes.
+ * Keeps the outcomes of pulled entries until they can be sent. A pulled entry does not say which
+ * gateways wait for its outcomes. Only the leader's live broadcast of that entry does, and it may
+ * arrive later.
  *
- * A gateway can query the missing outcomes of its batches, but not the outcome of a session's
- * registration: it would have to register another session.
+ * This matters most for session registrations. A gateway can query the missed outcome of an
+ * ordinary batch, but after a missed registration it would have to register again.
  */
 import type { LogEntry } from '@kvstore/contract';
 import type { Applied } from './applier.ts';

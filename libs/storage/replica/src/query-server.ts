@@ -29,7 +29,10 @@ export interface QueryServerOptions {
   readonly timers: Timers;
 }
 
-/** A query whose index and revision were reached. */
+/**
+ * A query that may be answered, because the replica has applied the index and revision that it
+ * waited for.
+ */
 interface ReadyQuery {
   readonly message: BusMessage;
   readonly request: QueryRequest;
@@ -59,6 +62,7 @@ export class QueryServer {
     const { minIndex, minRevision, waitMs } = request;
     const deadlineMs = clock.monotonicMs() + waitMs;
     const awaited = { index: minIndex, revision: minRevision };
+    // Record the read: the leader sends entries sooner to a storage that has readers.
     readers.read(awaited);
     whenReached(served, waiters, awaited, waitMs, (status) => {
       if (status === ReadStatus.served) this.#enqueue({ message, request, awaited, deadlineMs });
@@ -84,6 +88,7 @@ export class QueryServer {
       const page = beginQueryReply(this.#page.clear(), ReadStatus.served, machine.revision);
       body = machine.query(request.query, isTimeUp, page);
     } catch (error) {
+      // `confine` returns true if the error concerns only this query, and not the whole replica.
       if (served.confine(error)) return this.#refuse(message, ReadStatus.failed);
       // The store cannot be read. 'behind' makes the gateway ask another storage at once.
       this.#refuse(message, ReadStatus.behind);

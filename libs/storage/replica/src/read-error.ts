@@ -1,4 +1,7 @@
-/** Decides whether an exception during a read concerns only that read. */
+/**
+ * JavaScript's built-in error classes. If a read throws one of these, and not a subclass, only that
+ * read fails.
+ */
 const LANGUAGE_ERRORS: ReadonlySet<unknown> = new Set([
   Error,
   RangeError,
@@ -7,7 +10,10 @@ const LANGUAGE_ERRORS: ReadonlySet<unknown> = new Set([
   URIError,
 ]);
 
-/** Violated invariants, damaged data and disk faults have classes of their own, and concern the whole replica. */
+/**
+ * Whether `error` fails only the read that threw it. Violated invariants, damaged data and disk
+ * faults have their own error classes, and concern the whole replica.
+ */
 export function concernsOneRead(error: unknown): boolean {
   return error instanceof Error && LANGUAGE_ERRORS.has(error.constructor);
 }

@@ -68,6 +68,7 @@ export class ReadServer {
     const batch = this.#frames.unwrap(message.payload, READ)?.body;
     if (batch === undefined) return;
     const awaited = { index: batch.minIndex, revision: batch.minRevision };
+    // Record the read: the leader sends entries sooner to a storage that has readers.
     this.#readers.read(awaited);
     whenReached(this.#served, this.#waiters, awaited, batch.waitMs, (status) => {
       if (status !== ReadStatus.served) this.#refuseRead(message, status);
@@ -109,6 +110,10 @@ export class ReadServer {
     this.#reply(message, ReadStatus.served, answers);
   }
 
+  /**
+   * Performs one read. An error that concerns only this read (`confine` returns true) becomes a
+   * `failed` answer. Other errors are rethrown.
+   */
   #readOrFail(read: ReadOperation): ReadAnswer {
     try {
       return this.#read(read);
@@ -119,8 +124,8 @@ export class ReadServer {
   }
 
   #read(read: ReadOperation): ReadAnswer {
-    // Revision 0 means "latest" in an encoded read, so it must mean the same in a read passed as an
-    // object.
+    // On the wire, revision 0 means "latest". A gateway in this thread passes reads without
+    // encoding them, so 0 is normalized here.
     const at = read.atRevision === 0 ? undefined : read.atRevision;
     const found = this.#served.stateMachine().get(read.namespace, read.key, at);
     switch (found.kind) {

@@ -1,9 +1,11 @@
 /**
- * Tells the leader that this storage has readers, so that it gets each entry promptly. Without readers it gets entries in
- * larger groups (`LiveLane` of `sequencer`), and a write wakes fewer threads.
+ * Tells the leader that this storage has readers. The leader then sends it each committed entry
+ * promptly. Otherwise the leader sends entries in larger groups, so that a write wakes fewer
+ * threads (see the sequencer's `LiveLane`).
  *
- * Readers are watches, session reads, and frequent eventual reads. Rare eventual reads do not count, because each request
- * for the status makes one. Neither do linearizable reads: the leader sends their entries when it grants their index.
+ * Watches, session reads and frequent eventual reads count as readers. Rare eventual reads do not,
+ * because even a status request makes one. Linearizable reads need no report: the leader sends the
+ * entries that they need when it answers their read-index request.
  *
  * Invariant: the first reader after a pause is reported immediately, and a new leader is told
  * immediately about recent readers.

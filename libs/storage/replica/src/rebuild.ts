@@ -32,11 +32,11 @@ const INTERRUPTIONS: ReadonlySet<ReceiveOutcome> = new Set([
 ]);
 
 export class Rebuild {
-  /** Attempts by how they ended. */
+  /** The number of transfers that ended with each outcome. */
   readonly outcomes = new Map<ReceiveOutcome, number>(
     Object.values(ReceiveOutcome).map((outcome) => [outcome, 0]),
   );
-  /** Attempts for which no storage had a sufficient snapshot. */
+  /** The number of attempts in which no other storage had a recent enough snapshot. */
   waits = 0;
   readonly #options: RebuildOptions;
   readonly #failedAtMs = new Map<NodeId, number>();
@@ -69,8 +69,9 @@ export class Rebuild {
   }
 
   /**
-   * Asks every source once. Resolves to whether a snapshot at or above `minIndex` was installed; if not, after a pause. A
-   * running attempt is given up first. Rejects when the process must stop.
+   * Tries each source in turn, after cancelling any running attempt. Resolves to true once a
+   * snapshot at or above `minIndex` is installed. If every source fails, pauses and resolves to
+   * false. Rejects when the process must stop.
    */
   attempt(minIndex: LogIndex): Promise<boolean> {
     this.#options.receiver.giveUp();

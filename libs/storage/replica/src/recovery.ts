@@ -4,8 +4,9 @@
  *
  * The fence is persisted first, so that the data is not trusted again after a crash. Then the other
  * storages are asked for a snapshot, which replaces the data. If there is none, and the log is
- * available from its first entry, the log is pulled instead. The old data is kept until then,
- * because perhaps no other storage has all of it, and most of it can still be read.
+ * available from its first entry, the log is pulled instead. The old data stays in the store
+ * (`fence.keeps`) until one of the two is possible, because it may be the only copy of some
+ * entries, and is mostly readable.
  */
 import type { Beacon, Bus, FrameCodec, Mark, Subjects } from '@kvstore/contract';
 import { type Clock, logIndex, type LogIndex, type NodeId, type Timers } from '@kvstore/std';
@@ -28,6 +29,7 @@ export interface RecoveryOptions {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly clusterTag: () => number | undefined;
+  /** Returns the leader's latest mark. */
   readonly marked: () => Mark | undefined;
   /** The first entry of the log that a consensus process or the archive still has. Undefined when none of them reports. */
   readonly firstIndex: () => Promise<LogIndex | undefined>;
@@ -104,7 +106,10 @@ export class Recovery {
     return { outcomes, waits, bytes: this.#receiver.bytes };
   }
 
-  /** The first entry that is needed from the log after the snapshot that is being, or was, received. */
+  /**
+   * The first log entry after the snapshot that is being received, or was just installed. Undefined
+   * once the replica has caught up.
+   */
   get needs(): LogIndex | undefined {
     return this.#needs;
   }
@@ -143,8 +148,8 @@ export class Recovery {
     withdraw();
     changed();
     this.#rebuild.giveUp();
-    // Without a majority, nothing is rebuilt: the other storages are no better, and most of them
-    // may not have noticed yet.
+    // If no majority of the storages agrees on the data, only persist the fence. The others' data
+    // is no more trustworthy, and they may still offer snapshots because they have not noticed yet.
     if (!canRebuild) this.#options.store.fence(why).catch(onFatal);
     else if (!this.#isRunning) this.#run().catch(onFatal);
   }
@@ -178,8 +183,9 @@ export class Recovery {
   }
 
   /**
-   * Retries until the data is replaced. A storage that has just started has not received the
-   * beacons of others yet.
+   * Asks for snapshots until the data is replaced. Falls back to pulling the log only after
+   * `FENCED_TRIES` rounds, because a storage that has just started has not yet heard the beacons of
+   * possible sources.
    */
   async #replaceAll(why: Error): Promise<void> {
     const { store, firstIndex, failed } = this.#options;
@@ -188,6 +194,8 @@ export class Recovery {
       // Check again: the replica may have been fenced meanwhile, or an earlier attempt may have
       // succeeded.
       if (!this.#isAsking) return;
+      // Pulling starts from an empty store. That is safe if the log is complete from entry 1, or if
+      // there is no data to lose.
       const shouldPullLog = tries >= FENCED_TRIES && (first === 1 || !this.fence.keeps);
       if (shouldPullLog) {
         if (this.fence.keeps) await this.#replace('nothing', () => store.setAside(why));
@@ -203,8 +211,9 @@ export class Recovery {
   }
 
   /**
-   * The lowest index at which a snapshot may end to replace the data here, if the log begins at `first`. Entries that were
-   * removed by log compaction may exist only here, so the data is not given up for a snapshot that lacks some of them.
+   * Returns the lowest index at which an acceptable snapshot may end. The log begins at `first`.
+   * Earlier entries may survive only in the local data, so a snapshot must cover them all. If
+   * `first` is unknown, no snapshot may replace existing data, and any may fill an empty store.
    */
   #snapshotIndexMin(first: LogIndex | undefined): LogIndex {
     if (first !== undefined) return logIndex(first - 1);

@@ -12,7 +12,7 @@ export interface ReplicaOptions {
   readonly group: string;
   readonly incarnation: number;
   readonly secret: FrameSecret;
-  /** See `FrameIdentity`. */
+  /** Replaces the MAC in frames that stay within this process. See `FrameIdentity`. */
   readonly localTag?: Uint8Array | undefined;
   /** Tag of the founded cluster to which the data belongs. Undefined if not known yet. */
   readonly clusterTag: number | undefined;
@@ -27,7 +27,10 @@ export interface ReplicaOptions {
   readonly store: ReplicaStore;
   /** The features of the state machine. Every replica must have the same list. */
   readonly features: readonly ApplyFeature[];
-  /** Bytes of entries that wait for a gap to close, or for the store. Those that do not fit are pulled again. */
+  /**
+   * The size limit of the buffer for entries that cannot be applied yet, because an earlier one is
+   * missing or the store is busy. Entries that do not fit are dropped, and pulled later.
+   */
   readonly aheadBytesMax?: number;
   /** The pause between two full comparisons with the other storages. `Infinity` disables them. */
   readonly comparisonRestMs?: number;

@@ -24,7 +24,11 @@ export interface ReplicaStoreStatistics {
   readonly indexCache: CacheStatistics;
   /** The segments of each level, from level 0 on. */
   readonly levels: readonly { readonly segments: number; readonly bytes: number }[];
-  /** Files with large values, which segments refer to. */
+  /**
+   * Files with large values, which segments refer to. `segments` is the number of files, `bytes`
+   * their size on disk, `valueBytes` the uncompressed size of their values, and `neededBytes` the
+   * part still referred to.
+   */
   readonly valueFiles: {
     readonly segments: number;
     readonly bytes: number;
@@ -128,8 +132,9 @@ export interface ReplicaStore extends OrderedStore {
   /** Marks the data as trusted again. Resolves when that is durable. */
   unfence(): Promise<void>;
   /**
-   * Empties the store, which then is at the start of the log and is fenced. The old data is kept aside for an operator,
-   * unless other data was set aside since the fence began. Nothing may read or write the store meanwhile.
+   * Fences the store and empties it, which resets it to the start of the log. The old data is moved
+   * aside for an operator to examine. Only the first such copy is kept until `unfence`; later data
+   * is deleted. Nothing may read or write the store meanwhile.
    */
   setAside(why: Error): Promise<void>;
   /** Flushes, unless the store is fenced, and closes it. */

@@ -391,8 +391,8 @@ export class Replica {
     const received = this.#frames.receive(message.payload, FrameKind.mark, decodeMark);
     if (received === undefined) return;
     const mark = received.body;
-    // Why: a node that is refused membership, for example because it lacks the master key, must not
-    // have fetched the data.
+    // A new storage ignores marks until one lists it as a member. Otherwise a node that is refused,
+    // for example for lack of the master key, would already have fetched the data.
     if (this.#clusterTag === undefined && !mark.members.includes(this.#options.node)) return;
     if (!this.#acceptsMark(mark, received.frame.sender.name)) return;
     const { applied } = this.#options.store;
@@ -429,8 +429,8 @@ export class Replica {
     if (received === undefined || node === undefined || !isNodeId(node)) return;
     if (!this.#hasOwnTag(received.body.clusterTag)) return;
     this.#recovery.heard(node, received.body);
-    // An unhealthy storage looks for a snapshot source. This storage also receives its own beacons,
-    // which do not count.
+    // Another storage that is unhealthy is looking for a snapshot source, so answer it with a
+    // beacon. This storage also receives its own beacons, and ignores them.
     const isOther = node !== this.#options.node;
     if (isOther && !received.body.healthy && this.#serves) this.#beacons.asked();
   }
@@ -466,6 +466,10 @@ export class Replica {
     return this.#serves && this.#options.lanes.data.status === 'connected';
   }
 
+  /**
+   * Returns whether the mark is from this storage's cluster. A new storage adopts the cluster of
+   * its first mark.
+   */
   #acceptsMark({ clusterTag, members }: Mark, leader: string): boolean {
     if (this.#clusterTag === undefined) {
       this.#clusterTag = clusterTag;
@@ -479,8 +483,9 @@ export class Replica {
       return true;
     }
     this.#frames.refuse(FrameRefusal.foreign);
-    // Why: gateways ask only the members of their cluster, so this storage is no danger to a
-    // cluster that it is not a member of.
+    // The mark is from another cluster. If that cluster lists this node as a member, its gateways
+    // will send reads here, and must not get this data. So stop serving, unless this storage's own
+    // cluster has sent a mark recently.
     if (!members.includes(this.#options.node)) return false;
     if (nowMs - this.#markedAtMs < CLUSTER_FORGOTTEN_MS) return false;
     if (!this.#hasForeignData) this.#options.onNotice?.({ kind: 'foreign-data', leader });
@@ -561,14 +566,16 @@ export class Replica {
       return undefined;
     }
     this.#count(entry, applied, startMs);
-    // Flush immediately: until a heavy entry is durable, the entry monitor blames it for any
-    // process exit.
+    // The entry monitor treats any process exit as a crash caused by a heavy entry, until that
+    // entry is durable. So flush right after one.
     if (this.#stateMachine.lastWork >= (this.#options.entryMonitor?.threshold ?? Infinity)) {
       this.#options.store.flush().catch((error: unknown) => this.failed(error));
     }
     if (featureLevel < FEATURE_LEVEL) this.#reportFeatureLevel(featureLevel, routes, applied);
     if (routes.length > 0) this.#sendOutcomes(routes, applied);
     this.#waiters.reached(this.#reached());
+    // More has expired than this entry could remove. A beacon prompts the leader to append another
+    // entry.
     if (this.#stateMachine.isBehind) this.#beacons.behind();
     this.#checkCaughtUp();
     return applied;
@@ -601,6 +608,8 @@ export class Replica {
     this.counters.entriesRefused += 1;
     this.#buffer.clear();
     const { chain } = this.#options.store.applied;
+    // The local data is at fault once two consensus nodes, or the only one, have sent a mismatching
+    // entry.
     const isOurs =
       node !== undefined && this.#mismatches.accuse(node, chain, this.#pulls.nodes.length);
     if (isOurs) this.failed(why);
@@ -657,7 +666,10 @@ export class Replica {
     });
   }
 
-  /** `keeps` is true if the store holds data to which no more entries may be applied. */
+  /**
+   * Fences the replica. `keeps` is true if the store still holds the untrusted data, and false if
+   * it is empty.
+   */
   #fenceOff(why: Error, keeps: boolean): void {
     if (this.#stopped) return;
     this.counters.fences += 1;
@@ -690,8 +702,8 @@ export class Replica {
   }
 
   /**
-   * Storages send all their requests to each other on one subject, because the NATS permissions of
-   * every release allow that subject.
+   * Comparison requests share the snapshot subject, because the NATS permissions of every release
+   * allow that subject.
    */
   #onStorageRequest(message: BusMessage): void {
     const isComparison = claimedKind(message.payload) === FrameKind.compareRequest;

@@ -7,6 +7,7 @@ import type { LogIndex } from '@kvstore/std';
 import type { StateMachine } from '@kvstore/state-machine';
 import type { Awaited, Waiters } from './waiters.ts';
 
+/** The replica, as seen by the code that answers reads. */
 export interface Served {
   serves(): boolean;
   /** Returns a new instance after each replacement of the store. */
@@ -15,8 +16,8 @@ export interface Served {
   /** Requests that the replica apply all entries up to `index`. */
   need(index: LogIndex): void;
   /**
-   * Reports an exception that fails only the read that threw it. Returns false for any other
-   * exception, and the caller must then call `failed`.
+   * If `error` concerns only the read that threw it, reports the error and returns true. Otherwise
+   * returns false, and the caller must call `failed`.
    */
   confine(error: unknown): boolean;
   failed(error: unknown): void;
@@ -34,7 +35,10 @@ export function isReached(served: Served, awaited: Awaited): boolean {
   return awaited.index <= now.index && awaited.revision <= now.revision;
 }
 
-/** Calls `done` once: with `served` when `awaited` is reached, otherwise with the reason why not. */
+/**
+ * Calls `done` once: with `ReadStatus.served` when `awaited` is reached, otherwise with the reason
+ * why not.
+ */
 export function whenReached(
   served: Served,
   waiters: Waiters,

@@ -1,7 +1,9 @@
 /**
- * Maps sessions to their gateways, based on the batches that this storage has seen, because a
- * session does not name its gateway. Operators use the names to see which gateways still need an
- * upgrade, and a gateway uses them to find a session whose outcome it missed.
+ * Remembers which gateway owns each session. The replicated state does not record that, so it is
+ * learned from the batches that this storage applies.
+ *
+ * Operators use the result to see which gateways still need an upgrade. A gateway that missed the
+ * outcome of its registration uses it to find its session.
  */
 import type { LiveSession, OutcomeRoute } from '@kvstore/contract';
 import { decodeOutcomes } from '@kvstore/state-machine';
@@ -13,12 +15,14 @@ export class SessionNames {
   readonly #known = new Map<number, LiveSession>();
 
   /**
-   * Remembers the sessions of one entry's batches. Only the leader's storage and the storages that
-   * send a batch's outcomes are guaranteed to receive its route, which names the gateway.
+   * Records the sessions of one entry's batches. `routes[i]` names the gateway of batch i. A route
+   * may be missing: only the leader's storage and the gateway's home storage are sure to get it.
    */
   note(routes: readonly OutcomeRoute[], { batches, result }: Applied): void {
     for (const [batchIndex, { session, batchNo }] of batches.entries()) {
       const gateway = routes[batchIndex]?.gateway;
+      // A batch with session 0 registers a new session. Its batch number identifies the
+      // registration.
       if (session === 0) this.#registered(result.encoded[batchIndex], batchNo);
       else if (gateway !== undefined) this.#add({ id: session, gateway });
     }

@@ -2,6 +2,10 @@
  * Computes checksums over slices of the state, for this storage and for others that compare their
  * data with it. The same thread applies entries and answers reads, so a checksum is computed in
  * steps of 1 ms, with pauses that limit its share of the thread's time.
+ *
+ * Entries may be applied between steps, because a slice is read at a fixed revision. But part of
+ * the state keeps no history (`hasNoRevision`). Such a slice is summed in a single step, and only
+ * if this storage is exactly at the requested index.
  */
 import type { SumRequest } from '@kvstore/contract';
 import { hasNoRevision, type StateMachine, StateSum } from '@kvstore/state-machine';
@@ -97,7 +101,10 @@ export class SliceSums {
     return sum;
   }
 
-  /** `machine` is the state machine on which the checksum was started. */
+  /**
+   * Whether the checksum can proceed: the storage serves, the store was not replaced since
+   * `machine` was obtained, and the history from `oldest` on is still kept.
+   */
   #canSum({ oldest }: SumRequest, machine: StateMachine): boolean {
     const { served } = this.#options;
     return (

@@ -1,14 +1,16 @@
 /**
- * Fetches a snapshot from one other storage and installs it.
+ * Fetches a snapshot from one other storage and installs it. In requests, file 0 is the manifest,
+ * and the data files are numbered from 1.
  *
  * Invariants
  *   1. A snapshot is installed only if consensus has confirmed its hash chain at its position, and
  *      it ends above what this storage has applied.
  *   2. One piece is in memory at a time. Every file is verified before any becomes live.
  *   3. Received pieces are kept for the next attempt, from any source.
- *   4. If the log is compacted past a large snapshot during its transfer, a newer snapshot is
- *      requested from the same source, and only its new files are fetched. Installing the older
- *      snapshot would consume its files, and the next transfer would take as long again.
+ *   4. During a long transfer, the entries after the snapshot may be compacted out of the log, so
+ *      that a newer snapshot is needed. A large snapshot is then not installed, because its files
+ *      could no longer be reused. Instead, the same source is asked for a newer one, and only the
+ *      additional files are fetched.
  */
 import {
   type Bus,
@@ -179,8 +181,9 @@ export class SnapshotReceiver {
   }
 
   /**
-   * Returns the lowest base among the logs that are compacted past `index`. Returns undefined if
-   * there is no such log, or if any log still has the next entry.
+   * Checks whether the members' logs can still continue a snapshot that ends at `index`. If they
+   * are compacted past it, returns their lowest base, which a newer snapshot must reach. Returns
+   * undefined if some log has the next entry, or none is known to be compacted past it.
    */
   async #logBaseAbove(index: LogIndex): Promise<LogIndex | undefined> {
     const { pulls, marked } = this.#options;

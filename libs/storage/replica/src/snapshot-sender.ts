@@ -1,5 +1,6 @@
 /**
- * Sends snapshots of this storage to other storages. A receiver opens a transfer and reads pieces of its files.
+ * Sends snapshots of this storage to other storages. A receiver opens a transfer and reads pieces
+ * of its files. File 0 is the manifest, and the data files are numbered from 1.
  *
  * At most two transfers are open, one per receiver. Each keeps its files for at most an hour, and
  * expires when nothing was read for half a minute. At most four reads run at a time.
@@ -124,6 +125,7 @@ export class SnapshotSender {
     const snapshot = store.snapshot();
     const { position, manifest } = snapshot;
     this.#opened += 1;
+    // The id includes the incarnation, so that ids from before a restart are not reused.
     const transfer = incarnation * TRANSFERS_PER_INCARNATION + this.#opened;
     const now = clock.monotonicMs();
     this.#transfers.set(transfer, { receiver, snapshot, openedAtMs: now, usedAtMs: now });
@@ -140,7 +142,8 @@ export class SnapshotSender {
     const timeout = new Promise<void>((resolve) => {
       timer = timers.after(FLUSH_WAIT_MS, resolve);
     });
-    // The store retries a failed flush, and reports it in metrics.
+    // A flush error is ignored here, because the store retries the flush and reports the failure in
+    // its metrics.
     await Promise.race([store.flush().catch(() => undefined), timeout]);
     timer?.cancel();
     return store.durable.index >= minIndex;

@@ -5,8 +5,9 @@
  *
  * Invariant: no piece begins in a turn in which the earlier ones have taken `SLICE_MS`.
  *
- * Short turns are not tracked separately: their times add up, and an end-of-turn callback is
- * scheduled only once half of a slice is used. So light work costs two clock reads and no callback.
+ * Resetting the used time takes an end-of-turn callback. To avoid one in every turn, the used time
+ * accumulates across turns, and the reset is scheduled only once half of `SLICE_MS` is used. So
+ * light work costs two clock reads and no callback.
  */
 import type { Clock, Timers } from '@kvstore/std';
 

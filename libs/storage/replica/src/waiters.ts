@@ -16,7 +16,10 @@ interface Waiter {
 }
 
 const WAITERS_MAX = 4096;
-/** Revision waiters are refused once the queue is half full: their revision may never arrive. */
+/**
+ * Requests that wait for a revision are refused once the queue is half full. Their revision may
+ * never be reached, so they must not crowd out other requests.
+ */
 const REVISION_WAITERS_MAX = 2048;
 const SWEEP_MS = 5;
 

@@ -12,9 +12,15 @@ import type * as Snappy from 'snappy';
 /** The maximum number of bytes that one compressed byte can expand to. */
 const SNAPPY_EXPANSION_MAX = 22;
 const LZ4_EXPANSION_MAX = 255;
-/** `lz4-napi` puts the raw length in front of a block. Segments keep it in their directory instead. */
+/**
+ * `lz4-napi` puts the raw length in front of a block. Segment files record that length separately,
+ * so the prefix is stripped after compressing and restored before decompressing.
+ */
 const LZ4_PREFIX_BYTES = 4;
-/** Why: the addon's own memory is freed only by the event loop, which does not run during a merge. */
+/**
+ * Makes Snappy copy its output out of the addon's memory. That memory would be freed only by the
+ * event loop, which does not run during a merge.
+ */
 const COPIED = { copyOutputData: true };
 
 let snappy: typeof Snappy | undefined;

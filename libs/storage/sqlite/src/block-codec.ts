@@ -34,7 +34,10 @@ export function compress(compression: Compression, bytes: Uint8Array): Uint8Arra
   return isWorthIt ? withOwnMemory(compressed) : undefined;
 }
 
-/** Large values are often compressed or encrypted already. Their samples do not shrink at all. */
+/**
+ * Whether samples of a large block fail to shrink at all. Large values are often compressed or
+ * encrypted already, and this avoids compressing them in full.
+ */
 function looksRandom(compression: Compression, bytes: Uint8Array): boolean {
   if (bytes.length < SAMPLED_BYTES_MIN) return false;
   const samples = new Uint8Array(SAMPLES * SAMPLE_BYTES);
@@ -110,7 +113,10 @@ const compressOptions = (length: number) => ({
   params: { [constants.ZSTD_c_compressionLevel]: 1 },
 });
 
-/** Level 1 looks back 512 KiB at most. A damaged frame could ask for much more. */
+/**
+ * Limits the decompression window to 2^20 bytes. Compression level 1 needs 512 KiB at most, but a
+ * damaged frame could ask for much more.
+ */
 const ZSTD_WINDOW_LOG_MAX = 20;
 
 const decompressOptions = (rawLength: number) => ({
@@ -142,7 +148,10 @@ function zstdContentLength(frame: Uint8Array): number | undefined {
   }
 }
 
-/** Why: a result may be part of a larger buffer, such as Node's pool, and would keep all of it alive. */
+/**
+ * Returns the bytes in a buffer of exactly their size, copying if needed. A view into a larger
+ * buffer, such as Node's pool, would keep all of it alive.
+ */
 function withOwnMemory(bytes: Uint8Array): Uint8Array {
   return bytes.buffer.byteLength === bytes.length
     ? new Uint8Array(bytes.buffer)

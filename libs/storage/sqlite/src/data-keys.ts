@@ -1,6 +1,10 @@
 /**
- * The data keys of one store. The key of every live file is unwrapped before the file is used, so
- * reads, flushes and merges never wait for the keyring, and never fail because of a missing key.
+ * The data keys that encrypt one store's files. `dataKey` is a key as stored, wrapped by the master
+ * key, and `secret` is the unwrapped key. A segment's "bounds" are the first and last database key
+ * in it.
+ *
+ * Every live file's key is unwrapped before the file is used. So reads, flushes and merges never
+ * wait for the keyring, and never fail because of a missing key.
  */
 import {
   decodeWrappedKey,
@@ -34,7 +38,10 @@ export class DataKeys {
   readonly #keyring: Keyring | undefined;
   /** Keyed by id, which does not change when a key is rewrapped. */
   readonly #secrets = new Map<string, Uint8Array>();
-  /** Encrypted bounds are cached, because the checksum of each commit covers all rows. */
+  /**
+   * A cache of encrypted bounds. Each manifest commit computes a checksum over all segments, and
+   * would otherwise encrypt all their bounds again.
+   */
   readonly #bounds = new WeakMap<SegmentMetadata, Uint8Array>();
 
   /** Without a keyring, new files are plain text. */
@@ -53,7 +60,10 @@ export class DataKeys {
     return { dataKey: encodeWrappedKey(wrapped), secret };
   }
 
-  /** Rejects with `KeyUnavailableError`, or with `DecodeError` if a file's `dataKey` is not a wrapped key. */
+  /**
+   * Unwraps the data keys of `files`, for later calls of `secretOf`. Rejects with
+   * `KeyUnavailableError`, or with `DecodeError` if a file's `dataKey` is not a wrapped key.
+   */
   async open(files: readonly KeyedFile[]): Promise<void> {
     const encrypted = files.flatMap(({ dataKey, bytes }) =>
       dataKey === undefined ? [] : [{ key: decodeWrappedKey(dataKey), bytes }],

@@ -21,7 +21,10 @@ export class DirectoryInUseError extends Error {
   }
 }
 
-/** Why: the garbage collector closes an unreferenced connection, and the lock would be lost. */
+/**
+ * Keeps the locking connections referenced. Otherwise the garbage collector would close them, and
+ * the locks would be lost.
+ */
 const held = new Set<Connection>();
 
 export interface DirectoryLock {

@@ -34,8 +34,8 @@ export function assertRecent(connection: Connection): void {
 
 /** The result code of a SQLite failure, e.g. `SQLITE_BUSY`. Undefined for any other error. */
 export function sqliteCode(error: unknown): string | undefined {
-  // `instanceof` is unreliable here, because the addon throws the class of the first copy of the
-  // wrapper that was loaded.
+  // Check `code` instead of using `instanceof`. If `better-sqlite3` is loaded twice, its native
+  // addon throws the error class of the first copy.
   const isObject = typeof error === 'object' && error !== null;
   const code: unknown = isObject && 'code' in error ? error.code : undefined;
   return typeof code === 'string' && code.startsWith('SQLITE_') ? code : undefined;

@@ -17,11 +17,12 @@ export class WorkControl {
   readonly shared = new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT);
   readonly #state = new Int32Array(this.shared);
 
+  /** Whether something is waiting for the work, so that it runs without pauses. */
   get isWanted(): boolean {
     return Atomics.load(this.#state, 0) === UNTHROTTLED;
   }
 
-  /** No pauses from now on. Also ends a pause that is in progress. */
+  /** Begins a period without pauses, which lasts until `end`. Also cuts short a pause that is in progress. */
   begin(): void {
     Atomics.compareExchange(this.#state, 0, THROTTLED, UNTHROTTLED);
     Atomics.notify(this.#state, 0);
@@ -48,8 +49,8 @@ export class DutyCycle {
   }
 
   /**
-   * Must be called between steps of a fraction of a millisecond. Returns whether it paused. Throws
-   * if the work is no longer needed.
+   * Pauses if the current slice is used up, and returns whether it did. Throws if the work was
+   * cancelled. Must be called several times per millisecond of work.
    */
   step(): boolean {
     if (performance.now() - this.#sliceStartMs < SLICE_MS) return false;

@@ -7,8 +7,9 @@
  *   g0.fenced                              exists while the data must not be served
  *   g0.aside-20261125T141350Z              the data that was damaged or wrong; only the last is kept
  *
- * To fence the directory is to mark its data as unusable until it is rebuilt. While the fence is in
- * place, the data that was set aside is kept, and no second copy is set aside.
+ * To fence the directory is to mark its data as unusable until it is rebuilt. Each fence reserves
+ * one name (`aside`) for a copy of the bad data. `setAside` moves the data there, and `keepAside`
+ * copies it. If that copy already exists, it is not replaced.
  *
  * Opening checks the whole manifest, and the size and properties of every live segment. It removes
  * files that a crash has left. The SHA-256 of whole files is compared later, in the background.
@@ -127,6 +128,7 @@ export class EngineDirectory implements EngineFiles {
   async #writeFence(why: string): Promise<void> {
     this.#fence ??= await readFence(this.#markerPath);
     const { aside = '' } = this.#fence ?? {};
+    // Already fenced. An empty name means that the marker is missing or cannot be parsed.
     if (aside !== '') return;
     const fence = { aside: await this.#unusedAsideName(), why };
     await writeFence(this.#markerPath, fence);

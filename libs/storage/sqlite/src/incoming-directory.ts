@@ -71,8 +71,8 @@ export class IncomingDirectory implements IncomingFiles {
     try {
       await syncing(partial, () => file.sync());
     } catch (error) {
-      // Delete the file: the data may be only in the page cache, and another sync would succeed
-      // without writing it.
+      // Delete the file after a failed sync. Its data may be only in the page cache, and a second
+      // sync could report success without writing it.
       await disk.unlink(this.#path(partial)).catch(() => undefined);
       throw error;
     } finally {
@@ -155,7 +155,10 @@ export class IncomingDirectory implements IncomingFiles {
   }
 }
 
-/** The usual name of the segment, with a number if the old state has a file of that name. */
+/**
+ * Returns a file name for the segment. A numeric suffix is added if the store that is being
+ * replaced already has a file with the usual name.
+ */
 function unusedName(id: number, taken: ReadonlySet<string>): string {
   const name = segmentName(id);
   for (let copy = 0; ; copy++) {

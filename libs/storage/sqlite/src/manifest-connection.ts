@@ -39,8 +39,8 @@ export async function openManifestSource(path: string): Promise<DataSource> {
   });
   try {
     await source.initialize();
-    // Why: SQLite creates files with the mode of the umask. The journal gets the mode of the
-    // database.
+    // Make the file private, because SQLite creates it according to the umask. The journal inherits
+    // the database's mode.
     chmodSync(path, 0o600);
     return source;
   } catch (error) {
@@ -75,8 +75,8 @@ export function isKnownFormat(version: number): boolean {
 
 /**
  * Classifies a SQLite or TypeORM failure on the manifest at the absolute `path`. An error of the
- * engine or of a key is returned unchanged. Only failures that the disk does not explain count as
- * damage.
+ * engine or of a key is returned unchanged. A file system problem becomes a `DiskError`, and
+ * anything else counts as a corrupt manifest.
  */
 export function manifestFailure(error: unknown, path: string): unknown {
   if (error instanceof ManifestError || error instanceof SegmentError) return error;

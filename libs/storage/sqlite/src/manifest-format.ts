@@ -1,4 +1,8 @@
-/** Moves the manifest between formats 2, 3 and 4, within the transaction that writes the new state. */
+/**
+ * Migrates the manifest's tables up or down between formats, within the transaction that writes the
+ * new state. Format 2 is that of the first release, format 3 adds LSM levels, and format 4 adds the
+ * data keys of encrypted segments.
+ */
 import type { ManifestState } from '@kvstore/lsm';
 import { assert } from '@kvstore/std';
 import type { DataSource, EntityManager } from 'typeorm';

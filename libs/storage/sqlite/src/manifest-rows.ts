@@ -1,6 +1,10 @@
 /**
  * Converts between the manifest's rows and the engine's values, and computes the checksum over all
  * rows.
+ *
+ * The tables have format 2, 3 or 4. Format 3 adds the columns for history and value files. Format 4
+ * adds data keys, and appears to the engine as format 3. For an encrypted segment, the `firstKey`
+ * column holds both key bounds encrypted together, and `lastKey` is empty.
  */
 import { createHash } from 'node:crypto';
 import {
@@ -15,7 +19,10 @@ import type { DataKeys } from './data-keys.ts';
 import { formatFor } from './manifest-format.ts';
 import type { SegmentRow, StateRow, TableFormat } from './manifest-schema.ts';
 
-/** `label` is the directory's label. A segment written by another storage keeps its original label. */
+/**
+ * `label` names the cluster, group and node of this store. The row stores a segment's label only if
+ * it differs, which means that another storage wrote the segment.
+ */
 export function segmentRow(
   segment: SegmentMetadata,
   label: string,
@@ -143,7 +150,8 @@ export function checksum(
   hash.update(JSON.stringify([id, formatVersion, state.label, ...position, ...history]));
   const byId = segments.toSorted((a, b) => a.id - b.id);
   for (const { firstKey, lastKey, label, ...rest } of byId) {
-    // Version 1 had no labels.
+    // An empty label is left out, so that checksums of format 1, which had no segment labels, stay
+    // valid.
     const own = label === '' ? rest : { ...rest, label };
     const fields = Object.entries(own).sort(([a], [b]) => (a < b ? -1 : 1));
     hash.update(JSON.stringify([fields, firstKey.toString('hex'), lastKey.toString('hex')]));

@@ -2,9 +2,10 @@
  * The tables of the manifest for TypeORM: one row per live segment, and one row of state. Only
  * migrations change the schema. `user_version` tells a release whether it can read the file.
  *
- * A new manifest has format 2. `LevelsInManifest` is not run at open, but by the commit that raises
- * the format (`manifest-format.ts`): until then, the first release can read the file. Likewise
- * `DataKeysInManifest` is run by the commit that lists the first encrypted segment.
+ * A new manifest has format 2, which the first release can read. To keep it readable as long as
+ * possible, the later migrations do not run at open (see `manifest-format.ts`). `LevelsInManifest`
+ * runs in the first commit that needs format 3. `DataKeysInManifest` (format 4) runs in the commit
+ * that lists the first encrypted segment.
  */
 import type { ManifestFormat } from '@kvstore/lsm';
 import { EntitySchema, type MigrationInterface, type QueryRunner } from 'typeorm';

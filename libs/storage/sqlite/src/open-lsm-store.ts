@@ -14,11 +14,12 @@ export interface LsmStoreOptions {
   readonly label: string;
   readonly timers: Timers;
   readonly clock: Pick<Clock, 'wallMs'>;
+  /** The layout of the stored keys. Unrelated to encryption keys. */
   readonly keys: KeyRules;
   readonly config?: Partial<LsmConfig>;
   /**
-   * The keyring that encrypts new files, once the rules in `keys` allow encryption. Without a
-   * keyring, encrypted files are refused.
+   * The keyring that encrypts new files. An existing plaintext store starts using it once its
+   * feature level allows encryption. Without a keyring, encrypted files are refused.
    */
   readonly keyring?: Keyring | undefined;
   /** Shared by all stores of a process. The caller closes the thread after closing the stores. */

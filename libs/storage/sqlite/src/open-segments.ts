@@ -1,7 +1,7 @@
 /**
  * Limits the open segment files. Each needs a file descriptor, and memory for a block directory or
- * an SQLite connection. When either limit is exceeded, the least recently read file is closed. Its
- * next read opens it again.
+ * an SQLite connection. When there are more than `max` files, or they use more than `bytesMax`, the
+ * least recently read file is closed. Its next read opens it again.
  */
 import { assert } from '@kvstore/std';
 

@@ -26,6 +26,8 @@ export function readWithRetries<Result>(
       return step();
     } catch (error) {
       const failure = diskErrorOf(error, 'read', path, `${file}: ${what}`);
+      // `failure` is undefined if the error is not from the file system, as with invalid content.
+      // Suspected damage is never reported on the first try.
       const isDamage = failure === undefined || isLost(failure);
       if (isDamage && tries > 0) throw corrupt(file, what, error);
       const pauseMs = PAUSES_MS[tries];
@@ -35,7 +37,10 @@ export function readWithRetries<Result>(
   }
 }
 
-/** Whether the file is missing or cannot be read. Other errors prove nothing about it. */
+/**
+ * Whether the error says that the file is missing or unreadable (an I/O error). Other disk errors
+ * say nothing about the file's content.
+ */
 export function isLost({ code }: DiskError): boolean {
   return code === 'IO' || code === 'NOT_FOUND';
 }

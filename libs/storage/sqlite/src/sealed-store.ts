@@ -17,7 +17,10 @@ export class SealedStore implements SealedData {
   readonly #keyring: Keyring | undefined;
   readonly #leftovers: () => readonly string[];
 
-  /** `keyring` is the one that the store was opened with. `leftovers` lists the folders set aside. */
+  /**
+   * `keyring` is the one that the store was opened with. `leftovers` lists folders with old data
+   * that was set aside, which a reseal does not touch.
+   */
   constructor(store: LsmStore, keyring: Keyring | undefined, leftovers: () => readonly string[]) {
     this.#store = store;
     this.#keyring = keyring;

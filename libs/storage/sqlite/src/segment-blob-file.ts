@@ -1,6 +1,7 @@
 /**
- * A segment file of format 2, opened for reading (`segment-layout.ts`). Its directory stays in
- * memory while the file is open; each block is one `pread`.
+ * A segment file of format 2, opened for reading (`segment-layout.ts`). The file is a SQLite
+ * database with one large blob, and is read without SQLite. Its "directory", the table of block
+ * positions, stays in memory while the file is open, so each block takes one `pread`.
  */
 import { closeSync, openSync, readSync } from 'node:fs';
 import { TAG_BYTES } from '@kvstore/encryption';
@@ -107,7 +108,11 @@ export class SegmentBlobFile implements SegmentSource {
     }
   }
 
-  /** Reads from the segment's data area, and strips the SQLite page links that interrupt it. */
+  /**
+   * Reads `length` bytes at offset `place` of the segment's data. The data spans SQLite pages, each
+   * of which begins with a link to the next. `place` does not count these links, and they are
+   * stripped from the result.
+   */
   #readData(descriptor: number, place: number, length: number): Uint8Array {
     const page = Math.floor(place / PAGE_DATA_BYTES);
     const inPage = place % PAGE_DATA_BYTES;

@@ -1,6 +1,10 @@
 /**
  * Builds a segment file of format 2 (`segment-layout.ts`) in memory, front to back, as a list of
  * pieces. Each byte is copied once, and the pieces can be transferred to another thread.
+ *
+ * The file is a SQLite database with a single row, written by hand. Page 1 holds the schema, and
+ * page 2 the start of the row. The segment's data follows in overflow pages, each of which begins
+ * with the number of the next page. The data ends with a "directory" of the blocks' positions.
  */
 import type { Compression, SegmentPart, SegmentSink } from '@kvstore/lsm';
 import { assert, ByteWriter, crc32c } from '@kvstore/std';
@@ -25,8 +29,8 @@ export type FilePiece = Uint8Array<ArrayBuffer>;
 
 const PIECE_BYTES = 16 * PAGE_BYTES;
 /**
- * The bytes of a large row that SQLite keeps in the row's own page when the rest fills whole
- * overflow pages. This is the minimum that its file format allows.
+ * How many bytes of the row stay in page 2; the rest fills whole overflow pages. The formula is the
+ * minimum local payload of SQLite's file format.
  */
 const LOCAL_BYTES = Math.floor(((PAGE_BYTES - 12) * 32) / 255) - 23;
 /** Offset of the number of pages in the header of SQLite. */
@@ -83,6 +87,7 @@ export class SegmentBlobWriter implements SegmentSink {
     this.#append(directory);
     const last = this.#pieces[this.#pieces.length - 1] as FilePiece;
     const end = Math.ceil(this.#used / PAGE_BYTES) * PAGE_BYTES;
+    // A link of 0 marks the last overflow page.
     viewOf(last).setUint32(end - PAGE_BYTES, 0);
     this.#pieces[this.#pieces.length - 1] = last.subarray(0, end);
     this.#writeHead(header);
@@ -127,6 +132,7 @@ export class SegmentBlobWriter implements SegmentSink {
     first.set(emptyDatabase());
     view.setUint32(PAGE_COUNT_AT, this.#pages);
     const payload = LOCAL_BYTES + (this.#pages - HEAD_BYTES / PAGE_BYTES) * PAGE_DATA_BYTES;
+    // A row begins with its payload size and its rowid, 1.
     const row = [...varint(payload), ...varint(1)];
     const rowAt = PAGE_BYTES - row.length - LOCAL_BYTES - LINK_BYTES;
     // The header of a table leaf page: u8 kind, u16 free block, u16 rows, u16 where they begin, u8
@@ -137,6 +143,7 @@ export class SegmentBlobWriter implements SegmentSink {
     view.setUint16(PAGE_BYTES + 8, rowAt);
     first.set([...row, ...recordHeader(payload)], PAGE_BYTES + rowAt);
     first.set(header, HEADER_AT);
+    // The row continues in page 3, the first overflow page.
     view.setUint32(HEADER_AT + HEADER_BYTES, 3);
   }
 }
@@ -165,7 +172,8 @@ function emptyDatabase(): Uint8Array {
 
 /**
  * The SQLite record header for a row of `payload` bytes: its own length, then the types. The id has
- * type 0, because it is the key of the row. A blob of n bytes has type 2n + 12.
+ * type 0, because it is the key of the row. A blob of n bytes has type 2n + 12. The blob's size
+ * depends on the header's length and vice versa, so lengths are tried until they agree.
  */
 export function recordHeader(payload: number): readonly number[] {
   for (let length = 3; ; length++) {

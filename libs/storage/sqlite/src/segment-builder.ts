@@ -19,7 +19,10 @@ import { SEGMENT_SCHEMA } from './segment-schema.ts';
 
 const PIECE_BYTES = 1024 * 1024;
 
-/** `hurry` is the shared buffer of the `Hurry` that can end the pauses. `secret` encrypts the files. */
+/**
+ * `hurry` is the shared memory of a `WorkControl`, through which the main thread can turn off the
+ * pauses or cancel the work. With `secret`, the files are encrypted.
+ */
 export function buildSegment(
   memtable: SharedMemtable,
   options: SegmentOptions,

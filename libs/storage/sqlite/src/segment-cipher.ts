@@ -10,8 +10,8 @@ import { DecodeError } from '@kvstore/std';
 import { SALT_BYTES } from './segment-layout.ts';
 
 /**
- * The block number that serves as the directory's nonce: below those of `SegmentPart`, above that
- * of any block.
+ * The nonce of the block directory. It cannot collide with another: block numbers are lower, and
+ * the numbers of the parts (`SegmentPart`) are higher.
  */
 export const DIRECTORY_NUMBER = 0xffff_fffc;
 

@@ -79,8 +79,9 @@ export class SegmentDirectory implements SegmentStore {
   }
 
   /**
-   * Creates the directory, and removes every segment file that is not live. If a live one is
-   * missing, nothing is removed: the manifest may be an old copy, and the files newer than it.
+   * Creates the directory, and removes every segment file that `live` does not list. If a listed
+   * file is missing, throws and removes nothing: the manifest may be an outdated copy, and the
+   * unlisted files may hold newer data.
    */
   async prepare(live: readonly SegmentMetadata[]): Promise<void> {
     await this.#disk.makeDirectory(this.#directory);
@@ -179,12 +180,14 @@ export class SegmentDirectory implements SegmentStore {
 
   async #merge(task: MergeTask, control: WorkControl): Promise<MergeResult> {
     const key = this.#keyFor(task.options);
+    // `worn` lists the mostly unused value files whose live values the merge copies.
     const inputs = [...task.runs.flat(), ...task.worn].map(
       ({ file, dataKey }) => [file, this.#keys.secretOf(dataKey)] as const,
     );
     const secrets = { inputs: new Map(inputs), output: key?.secret };
     const { segments, next } = await this.#thread.merge(task, this.#absolute(''), control, secrets);
-    // Why: once this directory is closed, its successor may reuse the segment's id.
+    // Publish nothing after `close`: the store may have been reopened, and may reuse this segment's
+    // id.
     if (this.#closed) throw new SegmentThreadError('the directory was closed');
     return { segments: await this.#publishAll(segments, key), next };
   }

@@ -8,7 +8,10 @@ import type { OpenSegments } from './open-segments.ts';
 import { corrupt } from './read-with-retries.ts';
 import { SegmentHandle, type SegmentPath } from './segment-handle.ts';
 
-/** Small, because the engine caches blocks itself, and every segment has a connection. */
+/**
+ * SQLite's page cache is kept small, because the engine caches blocks itself, and every open
+ * segment has a connection with its own cache.
+ */
 const PAGE_CACHE_KIB = 64;
 
 interface Opened {

@@ -41,6 +41,7 @@ export class SegmentHandle<Opened> implements OpenSegment {
     openSegments.hold(this);
   }
 
+  /** Returns the open file, reopening it if needed, and marks it as recently used. */
   use(): Opened {
     if (this.#end !== undefined) {
       throw new SegmentError('SEGMENT_CLOSED', this.file, `was read after it was ${this.#end}`);
@@ -66,6 +67,7 @@ export class SegmentHandle<Opened> implements OpenSegment {
     this.close();
   }
 
+  /** Closes the file only until the next `use`. In contrast, `close` is final. */
   release(): void {
     const opened = this.#opened;
     this.#opened = undefined;

@@ -4,7 +4,7 @@
  * file position that can be computed, and one `pread` reads a block.
  *
  *   page 1   SQLite's header and schema
- *   page 2   the row: its length, zeros, the header of the segment; u32 3
+ *   page 2   the row: its length, zeros, the header of the segment, u32 number of the next page (3)
  *   page 3…  u32 number of the next page (0: the last one), then data
  *
  *   data     blocks, index, filter, properties, directory, zeros to the end of the page
@@ -65,6 +65,7 @@ export function encodeHeader(header: SegmentHeader): Uint8Array {
 /** Throws `DecodeError`. */
 export function decodeHeader(bytes: Uint8Array): SegmentHeader {
   const reader = new ByteReader(bytes);
+  // 2 is the segment format, which determines the allowed compressions.
   const compression = compressionOf(reader.u8(), 2);
   const encryption = reader.u8();
   if (encryption > Encryption.aes256Gcm) throw new DecodeError('unknown encryption');

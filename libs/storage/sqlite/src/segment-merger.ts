@@ -11,6 +11,7 @@ const OPEN_SEGMENTS_MAX = 64;
 
 export interface BuiltMerge {
   readonly segments: readonly BuiltSegment[];
+  /** The key at which the next task continues. Undefined if the task's key range is finished. */
   readonly next: Uint8Array | undefined;
 }
 
@@ -23,8 +24,8 @@ export interface MergeSecrets {
 }
 
 /**
- * `directory` is the absolute path of the segments. `hurry` is the shared buffer of the `Hurry`
- * that can end the pauses.
+ * `directory` is the absolute path of the segments. `hurry` is the shared memory of a
+ * `WorkControl`, through which the main thread can turn off the pauses or cancel the merge.
  */
 export function mergeSegments(
   task: MergeTask,
@@ -41,6 +42,7 @@ export function mergeSegments(
       duty,
     );
   const runs = task.runs.map((run) => run.map(sourceOf));
+  // Value files that are mostly garbage. The merge copies their live values to a new file.
   const worn = task.worn.map(sourceOf);
   try {
     const files = new SegmentFiles(task.options, duty, secrets?.output);

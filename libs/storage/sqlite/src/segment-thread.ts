@@ -47,12 +47,19 @@ export class SegmentThread {
   };
   #isBusy = false;
   #closed = false;
+  /**
+   * Controls the pauses of builds, which leave CPU time for requests. `begin` turns the pauses off,
+   * `end` turns them on again, and `isWanted` is true in between. Each merge has its own control.
+   */
   readonly #hurry = new WorkControl();
   readonly #mergeControls = new Set<WorkControl>();
   /** The additional workers, keyed by compaction part number, starting at 1. */
   readonly #helpers = new Map<number, SegmentThread>();
 
-  /** Pauses periodically, unless `hurry` is called. With `secret`, the files are encrypted. */
+  /**
+   * Builds the files for a memtable's flush. The worker pauses periodically, unless `hurry` is
+   * called. With `secret`, the files are encrypted.
+   */
   async build(
     memtable: SharedMemtable,
     options: SegmentOptions,

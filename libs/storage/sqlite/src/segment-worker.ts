@@ -19,6 +19,10 @@ import { buildSegment } from './segment-builder.ts';
 import type { BuiltSegment } from './segment-files.ts';
 import { mergeSegments, type BuiltMerge, type MergeSecrets } from './segment-merger.ts';
 
+/**
+ * `hurry` is shared memory through which the main thread turns off a task's pauses, or cancels it.
+ * `secret` and `secrets` are encryption keys.
+ */
 export type SegmentTask =
   | {
       readonly kind: 'build';

@@ -25,16 +25,16 @@ interface ErrorMapping {
   readonly code: DiskErrorCode;
   /** The code after a failed write, if that differs. */
   readonly writing?: DiskErrorCode;
-  /**
-   * Whether to probe the file system for the real reason. If so, `code` applies only when the probe
-   * finds no error.
-   */
+  /** Whether to probe the file system for the real reason. If the probe fails, its error replaces `code`. */
   readonly asks: boolean;
 }
 
 /**
- * The first match decides. For reads, SQLite distinguishes EIO from other errors; for writes it
- * does not. A failed write counts as lost data, even if the disk can write again.
+ * The first matching pattern applies.
+ *
+ * When a read fails with EIO, SQLite reports a specific code, so a generic `SQLITE_IOERR` on a read
+ * is taken as a lack of resources. For writes SQLite makes no such distinction. So a failed write
+ * counts as `IO` (data may be lost), even if the probe then succeeds.
  */
 const ERROR_MAPPINGS: readonly ErrorMapping[] = [
   { pattern: /^SQLITE_FULL/, code: 'DISK_FULL', asks: false },

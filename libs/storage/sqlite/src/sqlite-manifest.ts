@@ -92,7 +92,8 @@ export class SqliteManifest implements Manifest {
     return this.#enqueue(async () => {
       const source = await this.#ensureConnected();
       const next = applyEdit(this.#state, edit);
-      // Remove the added segments too, because the state may already contain this edit.
+      // Also delete the rows of the added segments before inserting them. This may be the retry of
+      // a commit that reported a failure but was written.
       const removed = [...edit.removed, ...edit.added.map(({ id }) => id)];
       await this.#write(source, next, { removed, added: edit.added });
     });
@@ -145,8 +146,8 @@ export class SqliteManifest implements Manifest {
     }
     const source = this.#source;
     if (this.#isInDoubt) {
-      // Use VACUUM instead of rewriting the rows, because SQLite does not write pages whose bytes
-      // are unchanged.
+      // Force the whole file to disk again. Rewriting the rows would not do that, because SQLite
+      // skips pages whose bytes are unchanged.
       await this.#guardWrite(source, () => source.query('VACUUM'));
       this.#isInDoubt = false;
     }
@@ -195,8 +196,8 @@ interface Rows {
 /** Returns undefined if the manifest is new. It is then initialized with the empty state. */
 async function readRows(source: DataSource, options: Options): Promise<Rows | undefined> {
   const { label, hasSegments, keys } = options;
-  // Why: the row of an unencrypted segment contains user keys, which must not remain in the
-  // database's free space.
+  // Rows of unencrypted segments contain user keys in plain text. With encryption on, overwrite
+  // deleted rows, so that these keys do not remain in the file's free space.
   if (keys.encrypts) await source.query('PRAGMA secure_delete = ON');
   const entities = ENTITIES[await formatOf(source)];
   const row = await source.getRepository(entities.state).findOneBy({ id: 1 });

@@ -38,8 +38,8 @@ import { unreferencedFiles } from './value-wear.ts';
 const URGENT = 2;
 
 /**
- * The index cache should fit at least this many indexes, because an evicted index is read again for
- * every lookup.
+ * A merge limits the block index of each output segment, so that at least this many indexes fit in
+ * the index cache. An evicted index would be read again for every lookup.
  */
 const CACHED_INDEXES_MIN = 16;
 const INDEX_BYTES_MIN = 256 * 1024;
@@ -126,8 +126,9 @@ export class Compactor {
   }
 
   /**
-   * Queues rewrapped keys for a commit. If the caller committed them, a concurrent compaction that
-   * moves a segment would restore its old key.
+   * Queues data keys that were re-encrypted under another master key. The compactor commits them to
+   * the manifest between compactions. If the caller did that itself, a concurrent compaction could
+   * move a segment and write its old key back.
    */
   rewrap(keys: RewrappedKeys): void {
     this.#rewrapped.add(keys);
@@ -255,9 +256,16 @@ export class Compactor {
     );
   }
 
+  /**
+   * Merges the `upper` segments (of level `from`) with the `lower` ones (of level `to`), and
+   * returns the uncommitted outputs. `worn` lists the value files whose live values are copied to
+   * new files.
+   */
   async #merge(compaction: Compaction, watermark: number): Promise<readonly SegmentReader[]> {
     const { segments, keys, config, label, nextId, mayEncrypt } = this.#options;
     const { from, to, upper, lower, worn, isLowest, urgency } = compaction;
+    // A run is a sorted list of segments that do not overlap. Segments of level 0 may overlap, so
+    // each is its own run.
     const runs = [...(from === 0 ? upper.map((segment) => [segment]) : [upper]), lower].filter(
       ({ length }) => length > 0,
     );

@@ -1,10 +1,15 @@
 /**
- * Decides which entries a merge drops: history that nothing can read any more, and, if no lower
- * level has older data, tombstones and removals.
+ * Decides which entries a merge drops.
  *
- * Reads happen at the watermark or later. Each read needs the newest version at or before its
- * revision. So of the versions up to the watermark, only the newest is needed. The versions of a
- * key follow each other, the newest first.
+ * History has two kinds of entries, told apart by the first key byte (`begins`). A version holds a
+ * user key's value at one revision. A change is a change-log entry, keyed by revision.
+ *
+ * The watermark is the oldest readable revision. Changes up to it are dropped. A read needs the
+ * newest version at or before its revision, so of a key's versions up to the watermark, only the
+ * newest is kept. The versions of a key are adjacent, newest first.
+ *
+ * If no lower level has older data, the merge also drops tombstones (entries with a negative
+ * `valueLength`) and removals (versions that record the deletion of a user key).
  */
 import { ByteWriter } from '@kvstore/std';
 import { NOT_HISTORY, REVISION_BYTES, revisionIn } from '../history-keys.ts';
@@ -26,11 +31,12 @@ export class HistoryFilter {
   readonly #rules: HistoryRules | undefined;
   readonly #watermark: number;
   readonly #isLowest: boolean;
-  /**
-   * The length of the last version key at or below the watermark, and how many of its leading bytes
-   * the latest key shares.
-   */
+  /** The key length of the last version seen at or below the watermark. */
   #versionLength = 0;
+  /**
+   * How many leading bytes the current key shares with the key of that version. If they share all
+   * but the revision, both are versions of one user key.
+   */
   #versionShared = 0;
 
   constructor({ keys, watermark, isLowest }: MergeTask) {

@@ -1,10 +1,10 @@
 /**
- * What the compaction picker needs to know about the segments: how large they are, which of them
- * overlap, and which must stay together. All of it comes from their metadata.
+ * Answers the compaction picker's questions from segment metadata: how large segments are, which of
+ * them overlap, and which must stay together.
  *
- * Keys are compared by their stem: the stem of a version is its key without the revision. So a
- * boundary between two segments can split the versions of one user key, but overlaps are still
- * found. A "clean cut" is a boundary that does not split them.
+ * Each version of a user key is stored under that key plus a revision, so the versions may span two
+ * segments. To find such overlaps, keys are compared by their stem: the key without the revision. A
+ * "clean cut" is a boundary between segments that does not split the versions of one user key.
  */
 import { compareBytes } from '@kvstore/std';
 import { REVISION_BYTES } from '../history-keys.ts';
@@ -21,9 +21,9 @@ export type Segments = readonly SegmentMetadata[];
 export class LevelMetadata {
   readonly all: readonly Segments[];
   /**
-   * Like `all`, but without the segments that contain only change records. Changes are append-only
-   * and stored once, so these segments never need merging and never overlap another, even if its
-   * key bounds enclose them.
+   * The segments that take part in merges, by level. Excludes segments that hold only change
+   * records (entries of the change log). Each change is written once and never updated, so such
+   * segments share no key with any other, even if their key ranges overlap.
    */
   readonly merged: readonly Segments[];
   readonly #keys: KeyRules;

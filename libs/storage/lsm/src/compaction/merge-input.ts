@@ -2,15 +2,20 @@
  * Iterates over one sorted run of a merge, segment by segment, without allocating an object per
  * entry.
  *
+ * An entry in a block begins with three varints: the length of the prefix shared with the previous
+ * key, the length of the rest of the key (plus `SEPARATED` if the value is a reference to a value
+ * file), and the value length plus 1 (0 for a tombstone). A "restart" is an entry that stores its
+ * whole key. A block ends with the u32 offsets of its restarts, and their count.
+ *
  * Blocks are used only after their checksum was verified. If the layout is still invalid,
  * SEGMENT_CORRUPT is thrown: every length is checked, keys must ascend, and the restarts and the
  * first and last key of a segment must be where the writer puts them. Each step goes forward in its
  * block, so damage cannot cause an infinite loop.
  *
- * Keys are compared by offset-value codes (Graefe and Do 2023). The code of an entry is relative to
- * a key before it: how many bytes both share, and the next byte of the entry. Of two entries whose
- * codes are relative to the same key, the one with the lower code sorts first. The blocks hold the
- * shared lengths, so most comparisons are of two numbers.
+ * Keys are compared by offset-value codes (Graefe and Do 2023). An entry's code describes its key
+ * relative to an earlier key: how many bytes they share, and the first byte that differs. If two
+ * codes are relative to the same key, the lower one sorts first. Blocks already store the shared
+ * lengths, so most comparisons are of two numbers.
  */
 import { assert, compareBytes, DecodeError } from '@kvstore/std';
 import { BlockIndex } from '../segment/block-index.ts';
@@ -31,7 +36,10 @@ const SHARED_MAX = KEY_BYTES_MAX + 1;
 const VALUE_BITS = 9;
 const EMPTY_BYTES = new Uint8Array(0);
 
-/** `byte` is -1 if the key ends at that offset, which only happens for an empty key. */
+/**
+ * Builds the code for a key that shares `shared` bytes with the earlier key, and continues with
+ * `byte`. A longer shared prefix gives a lower code. `byte` is -1 only for an empty key.
+ */
 export function codeOf(shared: number, byte: number): number {
   return ((SHARED_MAX - shared) << VALUE_BITS) | (byte + 1);
 }
@@ -156,6 +164,7 @@ export class MergeInput implements PlacedEntry {
     this.code = codeOf(common, byte);
   }
 
+  /** Reads the varint at `offset`, and sets `#next` to the offset after it. */
   #varint(offset: number): number {
     let at = offset;
     let value = 0;

@@ -23,9 +23,11 @@ export interface MergeTask {
   /** The part of the compaction, by default 0. Tasks of different parts may run at the same time. */
   readonly part?: number;
   /**
-   * The segment is closed when its stored blocks reach this size. It is also closed before the
-   * first change record (`HistoryRules`), which keeps changes in separate segments. New changes
-   * always sort last, so compactions never need to merge those segments, and can drop them unread.
+   * The segment is closed when its stored blocks reach this size.
+   *
+   * A segment is also closed before the first change record (an entry of the change log, see
+   * `HistoryRules`), so that these records get segments of their own. New records always sort last,
+   * so such segments never need merging, and can be dropped unread.
    */
   readonly segmentBytes: number;
   /** The segment also ends when its block index and filter have this size, however well its blocks compress. */
@@ -41,8 +43,8 @@ export interface MergeTask {
    */
   readonly watermark: number;
   /**
-   * Whether no deeper level overlaps the runs. Then tombstones, and removals below the watermark,
-   * are dropped, too.
+   * Whether no deeper level overlaps the runs. If so, the merge also drops tombstones, and versions
+   * below the watermark that record a key's deletion.
    */
   readonly isLowest: boolean;
   readonly options: SegmentOptions;

@@ -1,11 +1,15 @@
 /**
- * A tree of losers (Knuth, volume 3, 5.4.1): yields the entries of all runs in key order. If keys
- * are equal, the entry from the newest run comes first, and the others have the offset-value code
- * `DUPLICATE` (see `merge-input.ts`).
+ * A tree of losers (Knuth, volume 3, 5.4.1): yields the entries of all runs in key order.
  *
- * The runs are the leaves n to 2n-1 of a binary tree. The inner nodes 1 to n-1 store the loser of
- * their match, whose code is relative to its winner. So all codes on the path from the leaf of the
- * last winner to the root are relative to the same key, and can be compared.
+ * Entries are compared by offset-value codes (see `merge-input.ts`). A code describes a key
+ * relative to an earlier key: the length of their shared prefix, and the next byte. If two codes
+ * are relative to the same key, the lower one sorts first. Of equal keys, the newest run's comes
+ * first, and the others get the code `DUPLICATE`.
+ *
+ * The n runs are the leaves n to 2n-1 of a binary tree; a run's `age` is its index. Each inner
+ * node, 1 to n-1, stores the loser of its match, with a code relative to the winner. The last
+ * overall winner has won every match on its path to the root. So all codes on that path are
+ * relative to its key, and can be compared.
  */
 import { codeOf, DUPLICATE, END, sharedOf, type MergeInput } from './merge-input.ts';
 
@@ -59,7 +63,10 @@ export class MergeTree {
   }
 }
 
-/** Both codes are relative to the same key. The loser's code becomes relative to the winner. */
+/**
+ * Returns whether `a` sorts before `b`. Both codes must be relative to the same key. As a side
+ * effect, the loser's code becomes relative to the winner's key.
+ */
 function isBefore(a: MergeInput, b: MergeInput): boolean {
   const code = a.code;
   if (code !== b.code) return code < b.code;

@@ -27,7 +27,10 @@ const VALUES_MAX = 200_000;
 export interface MergeSources {
   /** One source per segment of `task.runs`, in the same order. */
   readonly runs: readonly (readonly SegmentSource[])[];
-  /** One source per file of `task.worn`. */
+  /**
+   * One source per file of `task.worn`: the value files that are mostly garbage, whose live values
+   * this merge copies.
+   */
   readonly worn: readonly SegmentSource[];
 }
 
@@ -37,7 +40,10 @@ export interface MergedRuns {
    * write, in which case the sinks were not used.
    */
   readonly properties: readonly SegmentProperties[];
-  /** The first key that is kept after the segment. Undefined if the part is complete. */
+  /**
+   * The key at which the next task must continue. Undefined if the task's whole key range has been
+   * merged.
+   */
   readonly next: Uint8Array | undefined;
 }
 
@@ -76,6 +82,8 @@ export function mergeRuns(task: MergeTask, sources: MergeSources, sinks: Segment
     const verdict = filter.judge(top, sharedWithPrevious);
     if (verdict === 'keep') {
       const { key, keyLength } = top;
+      // Change-log records get segments of their own, so the current segment ends before the first
+      // one.
       const isChange = key[0] === task.keys.history?.changes.begins;
       if (isFull || (isChange && !hasChanges && !isEmpty)) {
         return finish(key.slice(0, keyLength));

@@ -1,14 +1,17 @@
 /**
  * Chooses what is compacted next, from the metadata of the live segments. Pure and deterministic.
  *
- * The lowest level is always 6, and a small store uses only levels 0 and 6. A further level is
- * added above the first level in use once that level is much larger than the input from level 0. So
- * data moves only downwards, and neighbours differ by a constant factor. (Leveled compaction with
- * dynamic level sizes, as in RocksDB.)
+ * This is leveled compaction with dynamic level sizes, as in RocksDB. The lowest level is always 6,
+ * and a small store uses only levels 0 and 6. When the level that receives level 0's data grows
+ * much larger than that data, the level above it comes into use. So data moves only downwards, and
+ * neighbouring levels differ in size by a constant factor.
+ *
+ * A version is a key's value at one revision. Changes are the records of the change log; below
+ * level 0 they have their own segments. `levels.merged` lists the segments without those.
  *
  * Invariants
- *   1. A version never moves below an older one: a segment moves with any following segments that
- *      begin with versions of its last key.
+ *   1. A version never moves below an older one. If a key's versions continue in the following
+ *      segments, those segments move too (`cleanRun`).
  *   2. `isLowest` means that no segment outside of the compaction has older versions of its keys.
  *   3. The result of a compaction shows in the metadata, so it is not chosen again.
  */
@@ -99,8 +102,9 @@ export function pickCompaction(state: PickerState, config: LsmConfig): Compactio
 }
 
 /**
- * Whether writers must wait for compactions. Segments of format 1 do not count: a store that was
- * never compacted may have hundreds of them when it is upgraded.
+ * Returns whether writes must be slowed or stopped until level 0 is compacted. Segments of format 1
+ * (from the first release) are not counted, because a store may have hundreds of them after its
+ * upgrade. While any remain, writes are never stopped.
  */
 export function writeLimit(levelZero: Segments, { levelZeroSegments }: LsmConfig): WriteLimit {
   const counted = levelZero.filter(hasHistoryMetadata).length;
@@ -206,6 +210,10 @@ function cheapestRun(
   return chosen;
 }
 
+/**
+ * Plans taking `upper` down to level `to`: as a move if the segments fit there unchanged, otherwise
+ * as a merge.
+ */
 function descend(
   levels: LevelMetadata,
   from: number,
@@ -224,8 +232,8 @@ function descend(
 }
 
 /**
- * Every merge from level 0 adds change records, so a small last segment of changes is included and
- * filled up.
+ * Returns the level's last segment if it holds only changes and is less than half full. Every merge
+ * from level 0 adds changes, so including that segment avoids many small ones.
  */
 function smallChanges(levels: LevelMetadata, level: number, config: LsmConfig): Segments {
   const last = levels.all[level]?.at(-1);
@@ -299,6 +307,7 @@ function hiddenByTombstones(
         continue;
       const lower = levels.overlapped(to, upper);
       const bytes = levels.dataOf(lower);
+      // Estimate that each tombstone hides one entry of average size.
       const hidden =
         (tombstones * bytes) /
         Math.max(

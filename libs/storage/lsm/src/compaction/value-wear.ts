@@ -22,8 +22,8 @@ const REWRITTEN_MAX = 4;
 /** A value file counts as small up to this fraction of the full size. */
 const SMALL = 1 / 8;
 /**
- * Small files are joined once there are this many, so a value is rewritten only once each time its
- * file grows by this factor.
+ * Small value files are combined only once there are this many. Combining fewer at a time would
+ * rewrite the same values more often.
  */
 const JOINED_MIN = 8;
 
@@ -37,7 +37,10 @@ export function referencedBytes(segments: Iterable<SegmentMetadata>): ReadonlyMa
   return sums;
 }
 
-/** Size of all values that a value file was written with. */
+/**
+ * The total size of the values in a value file, live or not. A value file's `values` has one
+ * element, which describes the file itself.
+ */
 export function valueBytesOf(file: SegmentMetadata): number {
   return file.values[0]?.bytes ?? 0;
 }

@@ -4,6 +4,7 @@ import type { Cursor } from '../cursor.ts';
 
 /** The memtable operations that a cursor needs. Node 0 marks the end in both directions. */
 export interface MemtableNodes {
+  /** Fills `entry` with the node's key and value. */
   describe(node: number, entry: CursorEntry): void;
   nextOf(node: number): number;
   previousOf(node: number): number;
@@ -27,6 +28,10 @@ export class MemtableCursor implements Cursor {
     return this.#node === 0;
   }
 
+  /**
+   * When ascending, a positive `sharing` skips all keys that begin with that many bytes of the
+   * current key.
+   */
   next(sharing = 0): void {
     const memtable = this.#memtable;
     if (this.#reverse) this.#moveTo(memtable.previousOf(this.#node));

@@ -7,20 +7,22 @@
  *   2. Nodes and bytes are never moved or freed. Only links and the value of a node change.
  *   3. After `share()` nothing is written, because another thread may read the same memory.
  *
- * A node is a sequence of words. The fields that searches read begin at its address: key length <<
- * 4 | height, one link per level, the bytes of the key. The other fields are before it: oldest
- * version, filter prefix length, value address, value length (-1: tombstone), previous node. This
- * split helps because searches are bound by cache misses, not by instruction count. For the same
- * reason values have their own arena.
+ * Each version of a user key is a node of its own. The versions are adjacent, newest first, and
+ * share a "filter prefix": the leading bytes that Bloom filters cover.
  *
- * Heights come from a generator with a fixed seed. Address 5 is the head, the first node; no link
- * points to it. 0 ends a list.
+ * A node is a sequence of 32-bit words. Searches are bound by cache misses, so the fields that they
+ * read are kept together, from the node's address on: `SHAPE` (key length << 4 | height), one link
+ * per level, and the key. The other fields lie before the address, and values have their own arena.
+ * Heights come from a generator with a fixed seed. No link points to `HEAD`, and `END` (0) ends a
+ * list.
  *
- * Ascending keys (counters, change records) are inserted in constant time: for each of 16 leading
- * key bytes, a "finger" remembers the path of the last insertion, like RocksDB's hints. A hash
- * index finds the first key of every filter prefix. The next version of a user key comes right
- * before that key, and is inserted there. 15 of 16 such nodes have one or two levels and need no
- * search. Each version links to the oldest one, so a scan can skip them all in one step.
+ * Three shortcuts avoid searches:
+ *   - A "finger" remembers the path of the last insertion, like RocksDB's hints, so ascending keys
+ *     (counters, change records) are inserted in constant time. A key's first byte selects one of
+ *     16 fingers.
+ *   - A hash index finds the first node of each filter prefix, and a new version is inserted right
+ *     before it. That needs no search if the new node has one or two levels, as 15 of 16 do.
+ *   - Each version links to the oldest one, so a scan can skip them all in one step.
  */
 import { assert, SeededRandom } from '@kvstore/std';
 import type { CursorEntry } from '../cursor-entry.ts';
@@ -35,7 +37,10 @@ const HEIGHT_MAX = 12;
 const BRANCHING = 4;
 const FINGERS = 16;
 
-/** The last node with the same filter prefix when this one was inserted, or 0. */
+/**
+ * The offsets of a node's fields, in words from its address. `OLDEST` links to the oldest version:
+ * the last node with the same filter prefix at the time of insertion, or 0.
+ */
 const OLDEST = -5;
 const FILTER_PREFIX = -4;
 const VALUE_ADDRESS = -3;
@@ -144,9 +149,9 @@ export class Memtable implements Layer {
   }
 
   /**
-   * The value of the first key at or after `from` that shares its first `prefixLength` bytes.
-   * `filterPrefix` is the length of the filter prefix of `from` if that lies within these bytes,
-   * otherwise 0.
+   * Returns the value of the first key at or after `from`, if that key starts with the first
+   * `prefixLength` bytes of `from`. `filterPrefix` is the length of the filter prefix of `from`;
+   * pass 0 if it exceeds `prefixLength`.
    */
   first(from: Uint8Array, prefixLength: number, filterPrefix: number): Stored | undefined {
     this.#startSearch(from);
@@ -194,6 +199,10 @@ export class Memtable implements Layer {
     entry.valueAt = (address & WORD_MASK) << 2;
   }
 
+  /**
+   * Returns the next node that does not start with the first `length` bytes of `key`, which is the
+   * key of `node`.
+   */
   nextAfter(node: number, key: Uint8Array, length: number): number {
     const oldest = this.#word(node, OLDEST);
     const isWithin = oldest !== END && length <= this.filterPrefixLengthOf(node);
@@ -230,7 +239,10 @@ export class Memtable implements Layer {
     return this.#index.find(hash, this.#hasPrefix);
   }
 
-  /** Shared by all searches, to avoid allocating a closure per search. */
+  /**
+   * Whether a node has the filter prefix that is being searched. Defined once, to avoid allocating
+   * a closure per search.
+   */
   readonly #hasPrefix = (node: number): boolean =>
     this.filterPrefixLengthOf(node) === this.#prefixLength &&
     this.#sharesPrefix(node, this.#prefixLength);
@@ -354,10 +366,12 @@ export class Memtable implements Layer {
   }
 
   /**
-   * The first node at or after the searched key, or 0. Afterwards the finger holds, for each level,
-   * a node below the key. At level 0 this is the last such node, or the key's own node. If the key
-   * comes right after the finger, two comparisons are enough. The finger's higher levels may then
-   * be too far back, and `#linkAtFinger` moves them on.
+   * Returns the first node at or after the search key, or 0, and positions the finger for an
+   * insertion there.
+   *
+   * If the key is at or right after the finger's level 0 node, two comparisons are enough and the
+   * finger is left unchanged. Its higher levels may then lag behind, which `#linkAtFinger`
+   * corrects. Otherwise a full search records the key's predecessor on each level in the finger.
    */
   #seekByFinger(finger: number): number {
     const before = this.#fingers[finger] as number;
@@ -403,6 +417,10 @@ export class Memtable implements Layer {
     return node === HEAD ? END : node;
   }
 
+  /**
+   * Copies `key` into a word-aligned buffer, as the search key that `#compare` and the seek methods
+   * use.
+   */
   #startSearch(key: Uint8Array): void {
     if (key.length > this.#searchBytes.length) {
       this.#search = new Int32Array(key.length);

@@ -1,14 +1,14 @@
 /**
- * Finds the first node of a memtable for each filter prefix: a hash table with open addressing and
- * linear probing, from the hash of a prefix to a node's address.
+ * Maps each filter prefix (the leading key bytes that all versions of a key share) to its first
+ * node in a memtable. This is a hash table with open addressing and linear probing. It stores only
+ * hashes and addresses; the memtable checks whether a node really has the prefix.
  *
- * The index knows only hashes and addresses. The memtable checks whether a node really has the
- * prefix. A probe visits at most 128 slots, whatever keys a client chooses; at a load factor of
- * 0.5, such a long probe does not occur by chance. If a prefix finds no free slot, it is left out,
- * and `complete` is false from then on.
+ * A probe visits at most 128 slots, so that crafted keys cannot make it slow. At a load factor of
+ * 0.5, that limit is not reached by chance. A prefix that finds no free slot is left out, and
+ * `complete` is false from then on.
  *
- * Invariant: a prefix in the index always maps to its first node. So no prefix is added to an
- * incomplete index: a missing prefix may already have earlier nodes.
+ * Invariant: an indexed prefix always maps to its first node. An incomplete index therefore accepts
+ * no more prefixes: one that looks new may have been left out before, and have earlier nodes.
  */
 const SLOTS_MIN = 1024;
 const PROBE_MAX = 128;

@@ -27,7 +27,7 @@ export class BlockIndex {
   readonly blocks: number;
   readonly byteLength: number;
   readonly #bytes: Uint8Array;
-  /** Offsets of the first and last key of each block. */
+  /** The offsets of the keys: slot 2n is the first key of block n, and slot 2n + 1 its last key. */
   readonly #keysAt: Uint32Array;
 
   /** Throws `DecodeError` if the layout is invalid. */
@@ -35,9 +35,11 @@ export class BlockIndex {
     const reader = new ByteReader(bytes);
     this.#bytes = bytes;
     const blockCount = reader.u32();
-    // Cap the size: a damaged count must not allocate more than the bytes can hold.
+    // Each block takes at least 12 bytes of the index. Cap the array accordingly, so that a damaged
+    // count cannot cause a huge allocation.
     this.#keysAt = new Uint32Array(2 * Math.min(blockCount, Math.ceil(bytes.length / 12)));
     for (let block = 0; block < blockCount; block++) {
+      // Skip the block's size and entry count.
       reader.raw(8);
       for (let side = 0; side < 2; side++) {
         const length = reader.u16();

@@ -1,11 +1,12 @@
 /**
- * The compact in-memory form of a value file's block index: the shortest key that separates each
- * pair of adjacent blocks, without the prefix that all keys of the file share (Bayer and Unterauer
- * 1977).
+ * The compact in-memory form of a value file's block index.
  *
- * That is enough, because a value file is only asked for keys that it has. The whole index has two
- * keys for each block, and a block often has one value. With a few gigabytes of values, full
- * indexes would overflow the index cache and be reloaded constantly.
+ * A full index has two keys per block, and a block often holds just one value. With a few gigabytes
+ * of values, full indexes would overflow the index cache and be reloaded constantly.
+ *
+ * So only the shortest key that separates each pair of adjacent blocks is kept, without the prefix
+ * that all keys of the file share (Bayer and Unterauer 1977). Separators cannot show that a key is
+ * absent, but a value file is only asked for keys that it has.
  */
 import { ByteWriter } from '@kvstore/std';
 import type { BlockIndex } from './block-index.ts';

@@ -5,8 +5,10 @@
  *   restart*  u32 offset of every 16th entry, whose key is written whole
  *   u32       number of restarts
  *
- * `unshared` is 2^16 higher if the value is a reference to a value file (`value-reference.ts`).
- * `shared` is exact: the whole common prefix with the key before. Searches and merges rely on it.
+ * `shared` is the length of the prefix in common with the previous key. Except at a restart it must
+ * be the longest such prefix, because searches and merges rely on that. `unshared` is the length of
+ * the rest of the key, plus 2^16 if the value is a reference to a value file
+ * (`value-reference.ts`).
  */
 import { assert, InvariantError } from '@kvstore/std';
 import { KEY_BYTES_MAX, type Stored } from '../stored.ts';

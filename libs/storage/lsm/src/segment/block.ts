@@ -1,8 +1,11 @@
 /**
- * A block that was read back (`block-writer.ts` has its layout). Its checksum was verified. If its
- * layout is still invalid, `DecodeError` is thrown. Every length is checked before it is used.
- * Restarts must ascend, with no more entries between them than the writer puts there, so a damaged
- * block cannot make a walk long.
+ * Reads one block of a segment (`block-writer.ts` has the layout). Each entry stores how many key
+ * bytes it shares with the previous entry, and the remaining suffix. Every 16th entry is a
+ * "restart", which stores its whole key. The block ends with the offsets of its restarts.
+ *
+ * The checksum was verified before. If the layout is still invalid, `DecodeError` is thrown. Every
+ * length is checked before it is used, and so are the order and spacing of restarts, so a damaged
+ * block cannot cause a long walk.
  *
  * Searches compare keys in place. While scanning from a restart, they track only how many bytes the
  * target shares with the previous entry, and assemble no key. Cursors assemble only the keys of the
@@ -79,8 +82,8 @@ export class Block {
   }
 
   /**
-   * Advances `entry`, which ends at offset `end`. Returns the new entry's end offset, or `NONE`.
-   * `sharing` has the same meaning as in `Cursor.next`.
+   * Advances `entry`, which ends at offset `end`. Returns the new entry's end offset, or `NONE`. A
+   * positive `sharing` skips all keys that begin with that many bytes of the current key.
    */
   step(end: number, entry: CursorEntry, sharing: number): number {
     const shortcut = this.#shortcuts?.get(end);
@@ -129,8 +132,9 @@ export class Block {
   }
 
   /**
-   * Caches a shortcut, up to a limit. Skips overlap if they are made at different revisions.
-   * Without a limit, every entry could get a shortcut.
+   * Caches a shortcut, and clears the cache when it is full. A limit is needed because scans at
+   * different revisions start their skips at different versions of a key, so every entry could get
+   * a shortcut.
    */
   #cacheShortcut(from: number, shortcut: Shortcut): void {
     const shortcuts = (this.#shortcuts ??= new Map<number, Shortcut>());
@@ -170,6 +174,9 @@ export class Block {
   #seek(key: Uint8Array): number {
     const restart = this.#restartBelow(key);
     let offset = this.#restart(restart < 0 ? 0 : restart);
+    // How many bytes `key` shares with the previous entry, which is below `key`. An entry that
+    // shares fewer bytes with that entry is above `key`, and one that shares more is still below
+    // it.
     let matched = 0;
     while (offset < this.#restartsAt) {
       this.#decode(offset);

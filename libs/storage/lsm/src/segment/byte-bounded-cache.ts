@@ -10,9 +10,15 @@
 
 /** Memory for the objects of an entry, besides its bytes. */
 const ENTRY_OVERHEAD_BYTES = 128;
-/** Room for the current block of every layer and value file that a scan reads. */
+/**
+ * The limit for all transient entries together. A scan needs one block at a time from each LSM
+ * level and value file that it reads.
+ */
 const TRANSIENT_BYTES_MAX = 2 * 1024 * 1024;
-/** A larger block has a single large value, which a scan does not need again. */
+/**
+ * Larger entries are not cached transiently: such a block holds a single large value, which a scan
+ * reads only once.
+ */
 const TRANSIENT_ENTRY_BYTES_MAX = 128 * 1024;
 
 interface Entry<Value> {

@@ -21,8 +21,9 @@ import {
 } from '@kvstore/std';
 
 /**
- * Format 1 is from the first release. Format 2 stores one blob instead of rows, and adds
- * compression and statistics about history. It is written from feature level 5 on (`KeyRules`).
+ * Format 1 is from the first release. Format 2 stores its blocks in one SQLite blob instead of in
+ * table rows, and adds compression and statistics about history. It is written from feature level 5
+ * on (`KeyRules`).
  */
 export type SegmentFormat = 1 | 2;
 export const SEGMENT_FORMAT_VERSION = 2 satisfies SegmentFormat;
@@ -62,8 +63,9 @@ export interface SegmentProperties {
   readonly firstKey: Uint8Array;
   readonly lastKey: Uint8Array;
   /**
-   * Size of the entries that are history: changes, and versions with a newer one in this segment.
-   * Nothing needs them when the watermark has reached `newestRevision`. 0 in format 1.
+   * The size of the history entries: change-log records, and versions superseded within this
+   * segment. They can be dropped once the oldest readable revision has reached `newestRevision`. 0
+   * in format 1.
    */
   readonly historyBytes: number;
   /** The highest revision of a version or change in the segment. 0 in format 1. */
@@ -157,7 +159,10 @@ export function compressionOf(code: number, formatVersion: number): Compression 
   return known;
 }
 
-/** The parts of a segment that are not blocks, with their numbers for checksums. */
+/**
+ * The parts of a segment other than blocks. Each has a reserved number, which takes the place of
+ * the block number in `segmentChecksum`.
+ */
 export const SegmentPart = {
   index: 0xffff_ffff,
   filter: 0xffff_fffe,

@@ -33,7 +33,10 @@ const firstEntry = new CursorEntry();
 
 export interface SegmentCaches {
   readonly blocks: ByteBoundedCache<Block>;
-  /** Value files have separators, and all other segments an index. */
+  /**
+   * The block indexes, by segment id. A value file (a segment that holds only values which other
+   * segments refer to) uses the smaller `BlockSeparators`.
+   */
   readonly indexes: ByteBoundedCache<SegmentIndex | BlockSeparators>;
   readonly values: ValueFiles;
 }
@@ -276,6 +279,10 @@ class SegmentCursor implements Cursor {
     return this.#cursor === undefined;
   }
 
+  /**
+   * When ascending, a positive `sharing` skips all keys that begin with that many bytes of the
+   * current key.
+   */
   next(sharing = 0): void {
     const cursor = this.#cursor as Cursor;
     try {

@@ -39,8 +39,8 @@ export interface SegmentStore {
   /**
    * Merges runs into one segment in another thread. As with `write`, the new segment is durable,
    * but must be committed before the next open. The inputs must not be removed until this resolves.
-   * A `write` takes priority over a merge that has not started. Tasks of different parts may be
-   * submitted concurrently.
+   * A `write` takes priority over a merge that has not started. Tasks with different `part` numbers
+   * cover separate key ranges, and may be submitted concurrently.
    *
    * Rejects with `SegmentError` if an input is damaged or the process must stop. After other errors
    * it may be called again.
@@ -51,7 +51,10 @@ export interface SegmentStore {
    * one is missing. The next open removes what is left.
    */
   remove(segments: readonly SegmentMetadata[]): Promise<void>;
-  /** Disables pauses for the current task or the next write, because something is waiting for it. */
+  /**
+   * Writes and merges normally pause to leave CPU time for requests. This turns the pauses off for
+   * the current task or the next write, because something is waiting for it.
+   */
   hurry(): void;
   /** Cancels the current merge, if any. Its tasks reject soon. */
   abandonMerge(): void;

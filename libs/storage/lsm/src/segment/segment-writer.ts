@@ -26,7 +26,10 @@ export interface ValueOptions {
   readonly id: number;
   /** `value_threshold`: values of at least this many bytes go to the value file. At least 1. */
   readonly threshold: number;
-  /** The threshold for versions that have a newer one in the segment. At most `threshold`. */
+  /**
+   * The lower threshold that applies to superseded versions: those with a newer version of their
+   * key in this segment. At most `threshold`.
+   */
   readonly historyThreshold: number;
   readonly compression: Compression;
 }
@@ -41,7 +44,10 @@ export interface SegmentOptions {
   readonly position: LogPosition;
   /** A block is closed when it has this many bytes. A large entry or long keys make it larger. */
   readonly blockBytes: number;
-  /** Used to compute the history properties of format 2. A merge takes these rules from its task. */
+  /**
+   * Identifies history entries, for the statistics `historyBytes` and `newestRevision` of format 2.
+   * A merge uses the rules in its `MergeTask` instead.
+   */
   readonly history?: HistoryRules | undefined;
   /** If undefined, all values are stored in the segment. Format 1 has no value files. */
   readonly values?: ValueOptions | undefined;
@@ -119,7 +125,8 @@ export class SegmentWriter {
 
   /**
    * Adds a copy of an entry. Keys must ascend. `shared` is what `sharedWith` returns for it.
-   * Returns true if the entry completed a block.
+   * `filterPrefix` is how many leading key bytes go into the Bloom filter. Returns true if the
+   * entry completed a block.
    */
   append(entry: PlacedEntry, shared: number, filterPrefix: number): boolean {
     const writer = this.#writer;
@@ -168,7 +175,10 @@ export class SegmentWriter {
     return properties;
   }
 
-  /** Returns the size of the value if it is in a value file. */
+  /**
+   * Adds the entry's value to the byte count of its value file, and returns its size. Returns 0 for
+   * a value stored inline. A value file that is being written counts its own values.
+   */
   #countValue(entry: PlacedEntry): number {
     const isValueFile = this.#options.level === VALUE_LEVEL;
     if (!entry.isSeparated && !isValueFile) return 0;

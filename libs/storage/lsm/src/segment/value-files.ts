@@ -21,7 +21,7 @@ export class ValueFiles {
 
   closed(file: ValueFile): void {
     const { id } = file.metadata;
-    // Check the identity, because a retried write reuses the id.
+    // A retried write reuses the id, so the map may already hold a newer reader, which must stay.
     if (this.#open.get(id) === file) this.#open.delete(id);
   }
 }

@@ -1,7 +1,7 @@
 /**
  * The reference that a segment stores for a value in a value file. It repeats the value's first
- * byte, which says whether the value is a removal (`HistoryRules`), so a merge need not read the
- * value.
+ * byte, which says whether this version records the deletion of its key (`HistoryRules`), so a
+ * merge need not read the value.
  *
  *   u8 first byte of the value, u32 id of the value file, u32 length of the value
  */

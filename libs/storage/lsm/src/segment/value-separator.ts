@@ -18,7 +18,7 @@ import { REFERENCE_BYTES, writeReference } from './value-reference.ts';
 /** Where the parts of a segment and of its value file go. */
 export interface SegmentSinks {
   readonly segment: SegmentSink;
-  /** Called at most once, with the first value for the file. */
+  /** Creates the sink of the value file. Called at most once, when the first value is moved there. */
   values(): SegmentSink;
 }
 
@@ -58,6 +58,7 @@ export class ValueSeparator {
     const { key, keyLength, bytes, valueAt, valueLength } = entry;
     this.#count += 1;
     this.#writer ??= this.#begin(values);
+    // The prefix length 0 keeps the key out of the value file's Bloom filter.
     this.#writer.append(entry, this.#writer.sharedWith(entry), 0);
     writeReference(this.#reference, bytes[valueAt] as number, values.id, valueLength);
     return {

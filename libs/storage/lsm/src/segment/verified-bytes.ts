@@ -17,8 +17,8 @@ export function verifiedBytes(
   if (segmentChecksum(segment.id, number, found.bytes) !== found.checksum) {
     throw new SegmentError('SEGMENT_CORRUPT', segment.file, `${name} has a wrong checksum`);
   }
-  // Return a plain Uint8Array, whose `slice` copies: values are views of the cached block, and a
-  // reader may modify a slice.
+  // `found.bytes` may be a Buffer, whose `slice` shares memory, so a reader that modified a slice
+  // would corrupt the cached block. A plain Uint8Array's `slice` copies.
   return plainBytes(found.bytes);
 }
 

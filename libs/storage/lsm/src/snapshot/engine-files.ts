@@ -1,6 +1,9 @@
 /**
  * The port to all files of an engine: segments, manifest, and the files of a snapshot that is being
  * received. The `sqlite` lib implements it; `testing` has it in memory.
+ *
+ * Data that cannot be trusted is fenced, and then replaced. One copy of it is set aside for the
+ * operator to examine: the first one made between `fence` and `unfence`.
  */
 import type { SegmentMetadata } from '../segment/segment-metadata.ts';
 import type { SegmentStore } from '../segment/segment-store.ts';
@@ -31,7 +34,7 @@ export interface EngineFiles {
    * is fenced already.
    */
   fence(why: string): Promise<void>;
-  /** Removes the fence, and deletes all set-aside copies except the one made under this fence. */
+  /** Removes the fence. Keeps the copy that was set aside since `fence`, and deletes older copies. */
   unfence(): Promise<void>;
   /**
    * Atomically moves all files aside, under a timestamped name. If a copy was already set aside
@@ -40,8 +43,8 @@ export interface EngineFiles {
    */
   setAside(): Promise<void>;
   /**
-   * Saves a copy of all files before they are replaced, unless a copy was already made during this
-   * fence. The data must be fenced, and no writes are allowed.
+   * Like `setAside`, but copies the files and leaves them in place. Does nothing if a copy was
+   * already made since `fence`. The data must be fenced, and no writes are allowed.
    */
   keepAside(): Promise<void>;
   /** Ends all work in the background. All files must be closed. */

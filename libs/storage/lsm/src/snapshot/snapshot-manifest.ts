@@ -5,6 +5,12 @@
  *   u16 version · u64 index · u64 term · u64 chain · u64 historyFrom, from version 2 on
  *   u32 segments × (u32+properties · u64 bytes · u8+SHA-256 · u16+data key, only in version 3)
  *
+ * `u32+x` means x preceded by its length as a u32.
+ *
+ * Three numbers are distinct here: `version` belongs to this encoding, `format` to the store's
+ * manifest, and `formatVersion` to a segment. Manifest format 2 is sent as version 1. Format 3 adds
+ * `historyFrom`, and is sent as version 2.
+ *
  * Version 3 is written if a segment is encrypted. Unencrypted segments then have an empty data key.
  *
  * The manifest comes from another machine, so everything in it is checked.

@@ -92,7 +92,10 @@ function indexBelow(run: Run, key: Uint8Array): number {
 }
 
 export interface CursorBounds extends MergeBounds {
-  /** The hash of the filter prefix, if all keys within the bounds have the same one. */
+  /**
+   * The hash with which Bloom filters can rule out segments. Set only if all keys within the bounds
+   * share the prefix that the filters cover.
+   */
   readonly prefix: PrefixHash | undefined;
 }
 
@@ -117,6 +120,10 @@ export class RunCursor implements Cursor {
     return this.#cursor === undefined;
   }
 
+  /**
+   * When ascending, a positive `sharing` skips all keys that begin with that many bytes of the
+   * current key.
+   */
   next(sharing = 0): void {
     const cursor = this.#cursor as Cursor;
     cursor.next(sharing);

@@ -153,7 +153,10 @@ export class LiveSegments {
     this.#change(edit, new Set(), segments);
   }
 
-  /** Begins to compact. Must be called once, after `watermark` was set. */
+  /**
+   * Starts compacting, by applying an empty edit, which computes the write limit and wakes the
+   * compactor. Must be called once, after `watermark` was set.
+   */
   start(): void {
     this.#change({ removed: [], added: [] }, new Set(), []);
   }
@@ -188,7 +191,8 @@ export class LiveSegments {
   ): void {
     this.#state = applyEdit(this.#state, edit);
     if (removed.size + added.length > 0) this.#levels = this.#levels.change(removed, added);
-    // Manifest format 2 is from the first release, which has no levels.
+    // Nothing is compacted while the manifest has format 2, because that format, from the first
+    // release, supports only level 0.
     if (this.#state.format === 2) return;
     const levelZero = this.#levels.zero.map(({ metadata }) => metadata);
     this.#writeLimit = writeLimit(levelZero, this.#options.config);

@@ -1,4 +1,10 @@
-/** Applies edits to a manifest and validates the result. Shared by all `Manifest` implementations. */
+/**
+ * Applies edits to a manifest and validates the result. Shared by all `Manifest` implementations.
+ *
+ * Manifest format 2 is that of the first release, and has only level 0. Format 3 adds deeper
+ * levels, and `historyFrom`, the revision below which history may have been dropped. Value files
+ * are listed as segments of the pseudo-level `VALUE_LEVEL`.
+ */
 import { assert, compareBytes, LOG_START } from '@kvstore/std';
 import {
   type SegmentMetadata,
@@ -76,6 +82,10 @@ function isRun(level: number): boolean {
   return level > 0 && level <= LEVEL_MAX;
 }
 
+/**
+ * Whether `next` may come right after `last` in the manifest. In format 2 every segment comes from
+ * its own flush, so log positions must ascend too.
+ */
 function follows(last: SegmentProperties, next: SegmentProperties, format: 2 | 3): boolean {
   if (next.level !== last.level) return next.level > last.level;
   if (isRun(next.level)) return compareBytes(last.lastKey, next.firstKey) < 0;

@@ -6,8 +6,9 @@ import type { LogPosition } from '@kvstore/std';
 import type { SegmentMetadata } from '../segment/segment-metadata.ts';
 
 /**
- * Format 2 is from the first release, and supports only level 0 and segment format 1. Format 3 adds
- * deeper levels, segment format 2 and `historyFrom`.
+ * The manifest's format, numbered separately from that of segments. Manifest format 2 is from the
+ * first release, and supports only level 0 and segment format 1. Manifest format 3 adds deeper
+ * levels, segment format 2 and `historyFrom`.
  */
 export type ManifestFormat = 2 | 3;
 
@@ -21,8 +22,8 @@ export interface ManifestState {
   readonly position: LogPosition;
   readonly format: ManifestFormat;
   /**
-   * The highest watermark below which a compaction has dropped history. A state with a lower
-   * watermark must not be served from these segments. 0 in format 2.
+   * Compactions may have dropped history below this revision. These segments must therefore not be
+   * served with a state that claims older revisions are readable. 0 in format 2.
    */
   readonly historyFrom: number;
 }

@@ -1,7 +1,7 @@
 /**
- * Everything that a read uses, as one immutable value (RocksDB's term): the active memtable, the
- * sealed ones, each newest first, and the levels. A seal, a flush or a compaction creates a new
- * one, and readers keep the one that they have.
+ * A super version (RocksDB's term) is an immutable list of the layers that a read searches: the
+ * active memtable, the sealed memtables from newest to oldest, and the levels. A seal, a flush or a
+ * compaction creates a new super version, and readers keep the one that they have.
  *
  * Invariant: if a key is in two layers, the layer listed first has the newer write.
  */
@@ -66,9 +66,11 @@ export class SuperVersion {
   }
 
   /**
-   * The first entry at or after `from` that shares its first `prefixLength` bytes, from the newest
-   * layer that has one. Only for prefixes in which each new key sorts before the older ones.
-   * `filterPrefix` is the length of the filter prefix of `from`, or 0.
+   * Finds the first entry at or after `from` that starts with the first `prefixLength` bytes of
+   * `from`. The search stops at the newest layer with a match. That is correct only if newer keys
+   * sort first within the prefix, as the versions of a user key do.
+   *
+   * `filterPrefix` is how many leading bytes of `from` the Bloom filters cover, or 0.
    */
   newest(from: Uint8Array, prefixLength: number, filterPrefix: number): Stored | undefined {
     const within = filterPrefix <= prefixLength ? filterPrefix : 0;
