@@ -12,7 +12,7 @@ import type { GatewayTls } from './tls/gateway-tls.ts';
 export interface GatewayOptions
   extends GatewayModuleOptions, Omit<ServiceParts, 'features' | 'requiresClientCertificate'> {
   readonly host: string;
-  /** The option `isolated_network`. */
+  /** The option `isolated_network`: the operator declares that only trusted clients can reach the gateway. */
   readonly isIsolated?: boolean;
   /** 0 chooses a free port. */
   readonly httpPort: number;
@@ -26,7 +26,10 @@ export interface GatewayOptions
    * serves it.
    */
   readonly control?: ControlTransport;
-  /** Absent if the store has no other gateways. */
+  /**
+   * Reports whether this gateway requires credentials, and learns the same about the others. Absent
+   * if the store has no other gateways.
+   */
   readonly exchangeProtection?: ExchangeProtection;
   readonly httpLimits?: Partial<HttpLimits>;
   readonly grpcLimits?: GrpcLimits;
@@ -50,7 +53,7 @@ export interface EtcdOptions {
   /** Defaults to the address that the client connected to. */
   readonly clientUrls: readonly string[] | undefined;
   readonly leadership: Leadership;
-  /** See `EtcdKeyspace`. */
+  /** Memory in which the threads of a gateway share the latest revision. See `EtcdKeyspace`. */
   readonly revisionMemory?: SharedArrayBuffer | undefined;
   /** The cluster secret, from which the token key is derived. */
   readonly secret: FrameSecret;

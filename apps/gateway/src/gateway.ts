@@ -52,6 +52,7 @@ export class Gateway {
   readonly #options: GatewayOptions;
   readonly #grpc: GrpcServer;
   readonly #sockets: WebSockets;
+  /** Finds the store's gateways that are open, which means that they require no credentials. */
   readonly #openGateways: OpenGateways | undefined;
   #etcd: EtcdServer | undefined;
 
@@ -195,8 +196,8 @@ export class Gateway {
     // Stop watches first: they never end by themselves, and would keep their connections open for
     // the whole grace period.
     this.service.stop();
-    // Close the sockets in the same event loop turn, because a GraphQL client subscribes again
-    // after an interruption, but not after an error.
+    // Close the WebSockets in the same event loop turn, before the stopped watches can send errors.
+    // A GraphQL client subscribes again after a closed connection, but not after an error.
     this.#sockets.stop(graceMs);
     const closeHttp = () => this.http.close(graceMs, drained);
     await Promise.all([
@@ -220,8 +221,8 @@ function monitorOpenGateways(options: GatewayOptions): OpenGateways | undefined 
 }
 
 /**
- * A client that offers only HTTP/2 is a gRPC client. This lets HTTP and gRPC share one port behind
- * a load balancer.
+ * Puts the HTTP port behind TLS. A client that offers only HTTP/2 is taken to be a gRPC client, so
+ * that HTTP and gRPC can share one port behind a load balancer.
  */
 function serveBehindTls(tls: GatewayTls, http: HttpApp, grpc: GrpcServer): void {
   http.putBehind((serve) =>

@@ -19,6 +19,7 @@ export async function openAudit(
   { gateway, secret, isAlone = false }: ClusterClientOptions,
   { client, access, health, metrics }: Parts,
 ): Promise<RequestAudit> {
+  // Only the main thread (index 0) writes the log. Other gateway threads relay their records to it.
   if (thread !== undefined && thread.index > 0) {
     return new RequestAudit(await AuditRelay.open(thread), access, client.definitionKinds);
   }

@@ -76,9 +76,15 @@ export interface OpenedGateway {
   /** The metrics of the host, and those of the gateway's additional threads. */
   readonly allMetrics: MetricSource;
   readonly hasTls: boolean;
-  /** Undefined if this thread serves its own connections. Call `connect` when `client` starts. */
+  /**
+   * The additional gateway threads, or undefined if this thread serves the connections itself. Call
+   * `threads.connect` when starting `client`.
+   */
   readonly threads: GatewayThreads | undefined;
-  /** Claims the name of the gateway among the processes on `bus`. Throws `StartError`. */
+  /**
+   * Checks that no other process on `bus` uses this gateway's name, and keeps monitoring for one.
+   * Throws `StartError`.
+   */
   readonly claim: (bus: Bus) => Promise<void>;
 }
 
@@ -95,6 +101,7 @@ export async function openGateway(
   const { cluster, group, gateway: name, incarnation, secret, lanes, timers } = host.cluster;
   const fault = regionOptionConflict(config) ?? etcdOptionConflict(config);
   if (fault !== undefined) throw new StartError('CONFIGURATION', fault.message, fault.remedy);
+  // True for a standalone node, whose cluster has no other process.
   const isAlone = host.cluster.isAlone === true;
   // Node-wide duties, such as alarms and the control plane, run only on the main thread.
   const isMain = (thread?.index ?? 0) === 0;
@@ -143,6 +150,8 @@ export async function openGateway(
   const regions =
     (config.follow ?? config.mirrorPeer) && (await import('@kvstore/features/regions/worker'));
   const isIsolated = config.isolatedNetwork === 'true';
+  // Collect the kinds of traffic that are unencrypted ("plain"), to report them in the log and the
+  // status.
   const inbound = plainAtGateway(config, tls !== undefined);
   const outbound = [
     ...plainOverHttp('traces', config.tracingEndpoint),

@@ -125,8 +125,8 @@ export class WaitingServer {
     if (path === '/readyz') return NO_STORE;
     const caller = this.#tokens?.admit(headers.authorization);
     if (isFailure(caller)) {
-      // Only a store can verify a login. Answer UNAVAILABLE, so that the client retries instead of
-      // concluding that its credentials are wrong.
+      // A password or JWT cannot be verified until the store exists. Answer UNAVAILABLE, so that
+      // the client retries instead of concluding that its credentials are wrong.
       return path !== INIT_ROUTE && LOGIN.test(headers.authorization ?? '') ? NO_STORE : caller;
     }
     if (method !== 'POST' || path !== INIT_ROUTE) return this.#waiting.refusal();

@@ -27,7 +27,8 @@ export function addWarningChecks(
         .map(({ names, text }) => `${names}: ${textOf(text)}`);
       return lines.join('; ') || undefined;
     });
-  // The page needs no credentials, so it does not say where the key is.
+  // The page may be readable without credentials, so hide the warning's text, which names the
+  // master key's location.
   if (hasEncryption(config)) add('master-key', () => 'unavailable, see kvstore status');
   if (hasBackups(config) && identity.backups !== undefined) {
     health.addInquiry('backups', async () => {
@@ -36,8 +37,8 @@ export function addWarningChecks(
     });
   }
   if (config.natsUrl.length > 1) add('nats-servers', (text) => text);
-  // Check the configuration too, because these certificate files are loaded later, or by another
-  // thread.
+  // Add the `tls` check if any certificate is used. `CertificatesInUse` misses files that are
+  // loaded later or by another thread, so look for those in the configuration.
   const { natsTlsCaFile, mirrorCaFile, mirrorCertFile, failoverCaFile, failoverCertFile } = config;
   const otherCertFile =
     natsTlsCaFile ?? mirrorCaFile ?? mirrorCertFile ?? failoverCaFile ?? failoverCertFile;

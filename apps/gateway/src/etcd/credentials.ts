@@ -38,7 +38,8 @@ export function refusalOf(name: MethodName, { credentials }: Exchange, why: Fail
   if (why.code !== 'UNAUTHENTICATED') return why;
   if (name === 'Authenticate') return EtcdErrors.loginFailed;
   if (credentials === undefined) return EtcdErrors.noUser;
-  // The authenticator treats every unknown token as a JWT, and its advice would mislead.
+  // The authenticator parses every unknown token as a JWT. For a token that is not one, its error
+  // would mislead, so a general error replaces it.
   const isOpaqueToken =
     credentials.startsWith('Bearer ') && credentials.split('.').length !== JWT_PARTS;
   return isOpaqueToken ? UNKNOWN_TOKEN : why;
@@ -49,7 +50,8 @@ function loginOf(exchange: Exchange): Credentials {
     const login = exchange.request(layoutOf(methods.Authenticate.request));
     return credentialsFrom(exchange, basicAuthorization(login as RequestOf<'Authenticate'>));
   } catch (error) {
-    // The pipeline rejects and records the malformed request.
+    // Treat a malformed login as having no credentials. The call pipeline then rejects the request
+    // and records the failure.
     if (error instanceof FailureException) return undefined;
     throw error;
   }

@@ -35,7 +35,10 @@ const BUFFERED_BYTES_MAX = 256 * MiB;
 const CONNECTIONS_MAX = 10_000;
 const FIRST_BYTES_MS_MAX = 10_000;
 const KEEP_ALIVE_MS = 72_000;
-/** After this time, a gateway that is not ready serves what it can, such as reads on a full disk. */
+/**
+ * How long a starting gateway that is not ready may refuse gRPC connections. After that it accepts
+ * them and serves what it can, such as reads on a full disk.
+ */
 const STARTING_MS_MAX = 60_000;
 const PROBE_MS = 1_000;
 const PREFACE = 'PRI ';
@@ -45,7 +48,10 @@ export class EtcdServer {
   readonly #port: number;
   readonly #streams: OpenStreams;
   readonly #grpc: RpcServer;
-  /** The HTTP server is also the listener, because node:http enforces its timeouts only while it listens. */
+  /**
+   * Serves JSON, and also owns the listening socket for both protocols, because node:http enforces
+   * its timeouts only while it listens.
+   */
   readonly #http: Server;
   readonly #sockets = new Set<Socket>();
 
@@ -60,8 +66,11 @@ export class EtcdServer {
     );
     this.#options = options;
     this.#port = etcd.port;
+    // With a standby region, the fence refuses requests while this region may not serve them.
     const fence = regionFence(service);
     this.#streams = new OpenStreams(authenticator, keyspace, fence.refusal);
+    // Some etcd clients fail on an empty history, so `first` ensures that the store has one change
+    // before calls are served.
     const first = new FirstRevision(fence.client ?? options.client, keyspace);
     const tokens = new EtcdTokens(etcd.secret, thread);
     const alarm = new SpaceAlarm(options.client, keyspace, thread);
@@ -123,7 +132,10 @@ export class EtcdServer {
     return (this.#http.address() as AddressInfo).port;
   }
 
-  /** See `HttpApp.acceptor`. */
+  /**
+   * Used instead of `listen`: returns a function that serves a socket which another thread has
+   * accepted. Emitting 'listening' starts the timeouts of node:http. See `HttpApp.acceptor`.
+   */
   acceptor(): (socket: Socket) => void {
     this.#http.emit('listening');
     return (socket) => void this.#http.emit('connection', socket.setKeepAlive(true, KEEP_ALIVE_MS));
@@ -155,8 +167,8 @@ export class EtcdServer {
     const serve = (socket: Socket, protocol: Protocol): void => {
       proxies?.inspect(socket);
       isStarting &&= client.notReady !== undefined && performance.now() < startupDeadlineMs;
-      // Refuse gRPC connections during startup: gRPC clients spread their calls over all open
-      // connections, and do not retry writes.
+      // Refuse gRPC connections during startup. A client spreads its calls over all open
+      // connections, so it would send writes here, and it does not retry those that fail.
       if (protocol === 'h2' && isStarting) socket.destroy();
       else if (protocol === 'h2') this.#grpc.accept(socket);
       else for (const listener of httpListeners) Reflect.apply(listener, http, [socket]);

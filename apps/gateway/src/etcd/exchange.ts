@@ -22,8 +22,9 @@ export interface Exchange extends TraceableCall {
 
 export interface UnaryExchange extends Exchange {
   /**
-   * Sends a response with `PagedRows` as fast as the client reads it. If it throws, `fail` must
-   * follow, and the client gets an error, never a shorter response.
+   * Sends a large response whose rows are read page by page (`PagedRows`), as fast as the client
+   * accepts them. If this method throws, the caller must call `fail`, so that the client gets an
+   * error and never a truncated response.
    */
   answerInParts(layout: Layout, response: Message): Promise<void>;
 }

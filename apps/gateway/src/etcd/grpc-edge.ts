@@ -90,7 +90,10 @@ abstract class GrpcExchange<Call extends UnaryCall | StreamCall> {
     return decode(layout, this.#message);
   }
 
-  /** Uses etcd's error message, and keeps ours in a trailer. */
+  /**
+   * Converts a failure to a gRPC status. The message is etcd's, which clients expect. KVStore's own
+   * message goes into the trailer `kv-detail`.
+   */
   protected statusOf(why: Failure): Status {
     const metadata = { [REQUEST_ID_HEADER]: this.requestId, 'kv-detail': why.detail };
     const status = etcdStatusOf(why);
@@ -137,7 +140,10 @@ class GrpcUnary extends GrpcExchange<UnaryCall> implements UnaryExchange {
 }
 
 class GrpcStream extends GrpcExchange<StreamCall> implements StreamExchange {
-  /** The timeout of each step. Only the client's deadline limits the whole stream. */
+  /**
+   * The timeout of each store operation made for the stream. Only the client's deadline limits the
+   * stream as a whole.
+   */
   readonly timeoutMs = Limits.timeoutMsDefault;
   onDrain: (() => void) | undefined;
   onEnd: (() => void) | undefined;

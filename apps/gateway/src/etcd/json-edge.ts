@@ -103,6 +103,7 @@ export class JsonEdge {
   }
 }
 
+/** A 'waiting' route, such as Lock, may block for long, but has a single response like a unary one. */
 function callKindOf(path: string, { kind }: Route): CallKind {
   if (methods.Watch.routes.includes(path)) return 'watch';
   return kind === 'unary' || kind === 'waiting' ? 'single' : 'stream';

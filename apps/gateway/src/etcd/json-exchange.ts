@@ -84,6 +84,10 @@ export class JsonExchange implements StreamExchange, UnaryExchange {
     return isBackedUp(this.#response);
   }
 
+  /**
+   * Keeps the unsent bytes of the response counted against the memory budget, until the response
+   * closes.
+   */
   holdUntilSent(memory: AnswerMemory): void {
     const response = this.#response;
     if (!memory.isCounted || !response.writableEnded) return memory.close();
@@ -111,7 +115,10 @@ export class JsonExchange implements StreamExchange, UnaryExchange {
     answerJson(this.#response, 200, encodeJson(layout, response));
   }
 
-  /** A failure closes the connection before the last chunk. */
+  /**
+   * Streams a large response. On a failure the connection is closed without the final chunk, so the
+   * client can tell that the response is incomplete.
+   */
   answerInParts(layout: Layout, message: Message): Promise<void> {
     const response = this.#response.writeHead(200, JSON_TYPE);
     return writeParts(response, partsOf(jsonPieces(layout, message)), STALLED_MS_MAX);
@@ -144,8 +151,8 @@ export class JsonExchange implements StreamExchange, UnaryExchange {
     if (this.#kind === 'single' && !response.headersSent)
       return answerError(response, status, why.detail);
     if (this.#kind === 'watch' && why.code === 'UNAUTHENTICATED' && !response.headersSent) {
-      // etcd sends only this response. The error follows for clients that ignore it, such as
-      // Patroni.
+      // etcd reports an unauthenticated watch as created and canceled, so do the same. Some
+      // clients, such as Patroni, ignore that response, so an error is also sent below.
       this.send(layoutOf(methods.Watch.response), {
         header: {},
         watch_id: -1n,
@@ -155,8 +162,8 @@ export class JsonExchange implements StreamExchange, UnaryExchange {
       });
     }
     const httpCode = HTTP_STATUSES[status.code] ?? 500;
-    // Send both forms, because clients read one or the other, depending on the etcd version they
-    // were written for.
+    // Send both `code` and the `grpc_code` and `http_code` fields. Which of them a client reads
+    // depends on the etcd version that it was written for.
     const error = {
       ...status,
       grpc_code: status.code,

@@ -117,7 +117,10 @@ export class OpenStream implements EtcdStream<object>, Inbox {
     this.#add({ request: undefined, bytes: 0 });
   }
 
-  /** Handles an exception that is thrown while the stream is being ended. */
+  /**
+   * The last resort if ending the stream has itself thrown: aborts the call. `failureOf` is called
+   * only because it logs unexpected errors.
+   */
   #abandon(error: unknown): void {
     this.failureOf(error);
     this.exchange.cut();

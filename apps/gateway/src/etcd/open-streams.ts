@@ -18,6 +18,7 @@ const STOPPING = failure('UNAVAILABLE', 'the gateway is stopping');
 export class OpenStreams {
   readonly #authenticator: Authenticator;
   readonly #keyspace: EtcdKeyspace;
+  /** Returns an error while this region may not serve etcd clients, because its data is not current. */
   readonly #regionRefusal: () => Failure | undefined;
   readonly #open = new Set<OpenStream>();
   /** Set only while there are streams, so that an idle gateway can sleep. */
@@ -71,8 +72,9 @@ export class OpenStreams {
   }
 
   /**
-   * Verifies the credentials sequentially, because there may be thousands. The authenticator
-   * revokes callers that are refused.
+   * Verifies the credentials of all open streams again, one at a time, because there may be
+   * thousands. The results are not needed: a refusal triggers `onRevoked`, whose listener ends the
+   * streams.
    */
   async #verifyAgain(): Promise<void> {
     const all = new Set([...this.#open].map(({ exchange }) => exchange.credentials));

@@ -15,7 +15,10 @@ export interface PageSources {
   readonly notReadable: () => Promise<string | undefined>;
 }
 
-/** A damaged storage serves no reads, so `data_corruption` is also checked with a read. */
+/**
+ * etcd's names for the checks of each probe. `data_corruption` needs no test of its own: a damaged
+ * storage serves no reads, so the read check covers it.
+ */
 const CHECKS = new Map([
   ['livez', ['serializable_read']],
   ['readyz', ['data_corruption', 'serializable_read', 'linearizable_read']],

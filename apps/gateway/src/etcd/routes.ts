@@ -37,7 +37,10 @@ import type { OpenStreams } from './open-streams.ts';
 
 export type Route =
   | { readonly kind: 'unary'; serve(exchange: UnaryExchange): void }
-  /** Both kinds have a single request. `waiting` also has a single response. */
+  /**
+   * Both kinds take a single request. A 'waiting' call, such as Lock, may block for a long time
+   * before its single response.
+   */
   | { readonly kind: 'waiting' | 'server-stream'; serve(exchange: StreamExchange): void }
   | { readonly kind: 'bidi-stream'; serve(exchange: StreamExchange): Inbox };
 
@@ -158,6 +161,10 @@ export class EtcdRoutes implements EtcdRegistry {
     this.all.set(name, { kind: 'bidi-stream', serve });
   }
 
+  /**
+   * Returns a function that runs one request within an open stream as a separate call through the
+   * pipeline, with the stream's credentials.
+   */
   step<Request extends object, Response extends object>(
     name: string,
     handler: EtcdHandler<Request, Response>,
@@ -186,7 +193,10 @@ export class EtcdRoutes implements EtcdRegistry {
     };
   }
 
-  /** Builds a streaming route. For the call pipeline, the call lasts only until `open` resolves. */
+  /**
+   * Builds a streaming route. The call pipeline covers only the opening of the stream, until `open`
+   * resolves. `hasRequest` is false for a bidirectional stream, whose requests arrive later.
+   */
   #streaming(
     name: MethodName,
     hasRequest: boolean,
@@ -236,6 +246,8 @@ export class EtcdRoutes implements EtcdRegistry {
     if (!this.keyspace.hasLeader && exchange.requiresLeader)
       throw new FailureException(EtcdErrors.noLeader);
     const request = layout === undefined ? EMPTY_MESSAGE : exchange.request(layout);
+    // Some etcd clients fail on an empty history, so requests wait until the store has at least one
+    // change.
     return this.#firstRevision.isReached
       ? request
       : this.#firstRevision.reach().then(() => request);

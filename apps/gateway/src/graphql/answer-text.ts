@@ -1,8 +1,9 @@
 /**
  * Builds the JSON text of one HTTP answer within that answer's memory budget.
  *
- * Aliases and escaping multiply what was read, so the text is counted while it is written. Most values are
- * not copied into it: a placeholder stands for each, and is expanded piece by piece while the answer is sent.
+ * GraphQL aliases and JSON escapes can make the text far larger than the data that was read, so its
+ * size is counted while it is written. Most values are not copied into it: a placeholder stands for
+ * each, and is expanded piece by piece while the answer is sent.
  */
 import { SLICE_BYTES, stringParts } from '@kvstore/api';
 import { type Failure, failure, FailureException } from '@kvstore/contract';
@@ -21,7 +22,10 @@ const PLACEHOLDER_DELIMITER = '\0';
 /** Values are copied into the text up to this total. Short values are always copied. */
 const COPIED_BYTES_MAX = 16 * 1024;
 const SHORT_BYTES_MAX = 256;
-/** A character takes up to two bytes, and joining copies it. */
+/**
+ * The estimated memory per character of text: up to two bytes, plus an allowance for the copy made
+ * when strings are joined.
+ */
 const CHARACTER_BYTES = 3;
 /** Text is reserved in steps of this size. */
 const STEP_BYTES = 96 * 1024;
@@ -43,6 +47,10 @@ export class AnswerText implements TextMeter {
     this.#deadlineMs = deadlineMs;
   }
 
+  /**
+   * Charges new text to the budget. Sets `isFull` if the budget has no room, and the writer must
+   * then await `waitForRoom`.
+   */
   count(characters: number): void {
     this.#unreservedBytes += characters * CHARACTER_BYTES;
     if (this.#unreservedBytes < STEP_BYTES || this.isFull) return;
@@ -50,7 +58,10 @@ export class AnswerText implements TextMeter {
     else this.isFull = true;
   }
 
-  /** Once a reservation is refused, every later call rejects with the same error. */
+  /**
+   * Waits until the text counted so far is reserved in the budget. If the reservation is refused,
+   * this call and all later ones reject with the same error.
+   */
   waitForRoom(): Promise<void> {
     const bytes = this.#unreservedBytes;
     return (this.#waiting ??= this.#reserve(bytes).then(() => {

@@ -116,9 +116,10 @@ function callOf(
   persisted: PersistedQueries,
 ): DecodedCall {
   const { query, operationName = null, extensions } = members;
+  // The variables may still be unparsed JSON text. `opened` parses their outer level.
   const variables = opened(members.variables ?? null);
-  // Release the parsed variables: the body is kept until it is answered, and they may take many
-  // times its size.
+  // Drop the body's reference to the parsed variables. The body stays in memory until it is
+  // answered, and parsed JSON can be many times larger than its text.
   members.variables = undefined;
   const { persistedQuery } = (extensions ?? {}) as { readonly persistedQuery?: object };
   const hasText = (query ?? '') !== '';
@@ -149,7 +150,8 @@ function hashOf({
   readonly sha256Hash?: unknown;
 }): string {
   if (version === 1 && typeof sha256Hash === 'string') return sha256Hash;
-  // After this message a client sends the text of its documents.
+  // This exact message is part of the protocol of persisted queries: it makes the client send whole
+  // documents instead of hashes.
   return refuse('PersistedQueryNotSupported');
 }
 
@@ -170,7 +172,8 @@ function checkType(contentType: string | undefined): void {
 
 /**
  * Parses JSON strictly, as REST does: a member that occurs twice is refused, because one of its
- * values would be lost. Numbers in variables keep their digits, for the scalar `JSON`.
+ * values would be lost. Numbers within the member `exactMember` keep all their digits, so that
+ * values of the scalar `JSON` are not rounded.
  */
 function jsonOf(bytes: Uint8Array, what: string, exactMember: string): unknown {
   try {

@@ -184,7 +184,10 @@ export class GraphqlEdge {
     return { status: 200, json: resultJson(errors, executed.data, warnings), code };
   }
 
-  /** With strict inputs, throws the first warning as a `FailureException`. */
+  /**
+   * Returns warnings about mutation inputs that are probably mistakes. With
+   * `graphql_strict_inputs`, throws the first one as a `FailureException` instead.
+   */
   #checkInputs(prepared: Prepared): readonly InputWarning[] {
     const warnings = inputWarnings(prepared);
     const [first] = warnings;
@@ -207,11 +210,14 @@ export class GraphqlEdge {
     error: unknown,
     exchange: KeyExchange,
   ): Promise<Outcome & { readonly json: string }> {
+    // A refused request still counts toward the caller's rate limit. If that limit is exceeded, its
+    // error is reported instead.
     const limited = await this.#calls.countRefused(exchange.credentials);
     const thrown = limited === undefined ? error : new FailureException(limited);
     const { requestId, arrivedMs, socket, forwardedFor } = exchange;
     const errors = refusalErrors(thrown, this.#calls, requestId);
-    // An unknown hash is a step of the protocol, and not a failed request.
+    // An unknown hash of a persisted query is not a failure: the protocol expects the client to
+    // repeat the request with the query's text.
     if (thrown instanceof PersistedQueryNotFound) {
       return { status: 200, json: resultJson(errors.map(withProtocolCode)), code: 'OK' };
     }

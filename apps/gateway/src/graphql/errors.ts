@@ -73,8 +73,9 @@ function responseError(error: unknown, calls: Calls, requestId: string): Answere
 }
 
 /**
- * An error raised by graphql-js means that the document or the variables are wrong, unless it
- * contains one of our errors.
+ * Maps a `GraphQLError` to a failure. If graphql-js raised the error itself, the document or its
+ * variables are invalid. If the error wraps a `FailureException`, that failure is returned. Returns
+ * undefined for anything else.
  */
 function graphqlFailureOf(error: unknown): Failure | undefined {
   if (!(error instanceof GraphQLError)) return undefined;
@@ -84,7 +85,10 @@ function graphqlFailureOf(error: unknown): Failure | undefined {
   return failure('INVALID_ARGUMENT', message === ABORTED ? REPEATED : shortened(message));
 }
 
-/** Keeps both ends, because the reason comes after the value. */
+/**
+ * Cuts out the middle of a long message. The end must stay, because graphql-js gives the reason
+ * after the invalid value.
+ */
 function shortened(message: string): string {
   if (message.length <= MESSAGE_MAX) return message;
   const half = MESSAGE_MAX / 2;

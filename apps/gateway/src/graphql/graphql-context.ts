@@ -50,7 +50,11 @@ export class GraphqlContext {
     this.#deadlineMs = deadlineMs;
   }
 
-  /** Throws `FailureException`. */
+  /**
+   * Calls one API operation with the arguments of a field, within the document's deadline. With
+   * `needsValue`, `Get` also reads a large value that is stored in chunks. Throws
+   * `FailureException`.
+   */
   async run<Name extends OperationName>(
     name: Name,
     args: Readonly<Record<string, unknown>>,
@@ -58,8 +62,8 @@ export class GraphqlContext {
   ): Promise<ReplyOf<Name>> {
     const arrivedMs = performance.now();
     const request = requestOf(name, args);
-    // Settle the memory reservation now, so that other answers do not queue behind a request that
-    // waits for a lock.
+    // A growing answer may have priority in the shared memory budget. Give that priority up before
+    // waiting for a lock, so that other answers are not held up.
     if (name === 'LockAcquire') this.#memory.settle();
     const answer = await this.#running.run(() => {
       const { credentials, requestId, socket, forwardedFor } = this.#document;

@@ -28,6 +28,7 @@ export class GraphqlController implements OnModuleDestroy {
   constructor(@Inject(Service) service: Service, @Inject(GRAPHQL_OPTIONS) options: GraphqlOptions) {
     this.#service = service;
     this.#options = options;
+    // Lets the gateway's threads ask each other for the text of a persisted query, by its hash.
     this.#threads = service.thread?.channel('persisted queries', (sha256: string) =>
       this.#loaded?.persisted.find(sha256),
     );

@@ -16,8 +16,8 @@ export function withGraphqlRoute(
   controller: GraphqlController,
 ): HotRoutes {
   /**
-   * Authenticates first, as `refusalBeforeRoute` does, because introspection makes no call that
-   * would check credentials.
+   * Authenticates before running the document, as `refusalBeforeRoute` does for Nest's routes.
+   * Otherwise introspection would need no credentials, because it never calls the store.
    */
   async function answer(exchange: HotExchange): Promise<void> {
     try {
@@ -60,7 +60,11 @@ function isGraphql(target: string): boolean {
   return target === '/graphql' || target.startsWith('/graphql?');
 }
 
-/** A false match costs only speed, because the controller answers queries too. */
+/**
+ * Guesses whether the request is a subscription. A persisted query may be one, because only its
+ * hash is sent. A false match is harmless: the request takes the slower path through the
+ * controller.
+ */
 function maySubscribe(target: string, body: Buffer): boolean {
   return ['subscription', 'persistedQuery'].some(
     (word) => target.includes(word) || body.includes(word),

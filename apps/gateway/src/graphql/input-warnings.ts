@@ -1,8 +1,9 @@
 /**
  * Finds inputs of a mutation that are valid but probably mistakes, such as a condition whose variable has no value.
  *
- * GraphQL drops such a member before a resolver sees it, so this file reads the input as the document spells it.
- * A member that the document never names gets no warning.
+ * GraphQL removes an input member whose variable has no value before a resolver sees it. So this
+ * file reads the input from the document's syntax tree. A member that the document never names gets
+ * no warning.
  */
 import { valueFromASTUntyped } from 'graphql';
 import type { Prepared } from './execution/execute.ts';
@@ -30,7 +31,10 @@ const GUARDS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   seriesDelete: { from: UNBOUNDED, to: UNBOUNDED },
 };
 const LISTS = ['operations', 'compare', 'success', 'failure', 'entries'];
-/** The start of a JSON string that itself holds an object, or a list of objects or strings. */
+/**
+ * Detects a value that was passed through `JSON.stringify` by mistake: a JSON string whose content
+ * starts like an object, or like a list of objects or strings.
+ */
 const STRINGIFIED = /^"[[{](?: |\\n)*(?:\\"|\{)/;
 
 export function inputWarnings({ plan: { root }, variables }: Prepared): readonly InputWarning[] {

@@ -47,7 +47,10 @@ export interface Tag {
   readonly value: string;
 }
 
-/** In Unicode mode a pair is one code point, so this matches only half of a pair. */
+/**
+ * With the `u` flag, a valid surrogate pair is one code point, so this pattern matches only
+ * unpaired surrogates.
+ */
 const LONE_SURROGATE = /\p{Surrogate}/u;
 
 /** Rejects a lone surrogate: it has no UTF-8 form, and another character would be stored instead. */
@@ -76,6 +79,7 @@ function convertValue(type: FieldType, value: unknown, name: string): unknown {
   }
   if (typeof value === 'string') return checkedText(value);
   if (typeof value !== 'number') return value;
+  // `shown` describes the allowed range in words, for the error message.
   const { min, max, shown } = numberRange(type);
   return value >= min && value <= max ? value : refuse(`${schemaName(name)} is ${shown}.`);
 }

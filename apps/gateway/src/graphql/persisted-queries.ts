@@ -45,8 +45,8 @@ export class PersistedQueries {
   }
 
   /**
-   * Fetches the query text for a request's hash from the other threads. Returns undefined if there
-   * is nothing to wait for.
+   * If the request names a hash that this thread does not know, fetches its query text from the
+   * gateway's other threads. Otherwise returns undefined, so that the caller need not wait.
    */
   fetchFor(body: unknown): Promise<void> | undefined {
     if (this.#threads === undefined) return undefined;

@@ -14,7 +14,10 @@ const EVENT_LINES = `content-type: ${EVENT_STREAM}\r\ncache-control: no-store, n
 interface Result {
   readonly status: number;
   readonly json: string;
-  /** Expands the placeholders of `json`. Undefined if the request was refused. */
+  /**
+   * Large values appear in `json` as placeholders, which this object expands while sending.
+   * Undefined if the request was refused.
+   */
   readonly text: AnswerText | undefined;
 }
 

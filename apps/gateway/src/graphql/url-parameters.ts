@@ -9,7 +9,7 @@ import { editDistance } from '@kvstore/std';
 import { type ParameterTable, parseQuery, type Query } from '../http/query.ts';
 import { queryOf } from '../http/request-target.ts';
 
-/** The options of a GET, and those that REST takes in its URL. */
+/** Names that are never labels: the parameters of a GraphQL GET, and the query parameters of the REST API. */
 const OPTIONS = [
   'query',
   'variables',
@@ -27,7 +27,10 @@ const CHARACTERS_PER_TYPO = 3.5;
 const LABELS_MAX = 8;
 const LABEL_NAME = /^[\w.-]{1,128}$/;
 
-/** Throws `FailureException`. */
+/**
+ * Drops up to `LABELS_MAX` labels, and parses the remaining parameters. Throws `FailureException`
+ * if one is not in `table`.
+ */
 export function urlParameters(target: string, table: ParameterTable): Query {
   let labels = 0;
   const parts = queryOf(target).split('&');

@@ -31,7 +31,7 @@ export class GrpcCall implements TraceableCall {
   readonly #call: UnaryCall;
   #requestId: string | undefined;
   #statusCode = 0;
-  /** Set when an answer in parts has begun. */
+  /** Set once `respondParts` has started to stream the answer. */
   #stream: StreamCall | undefined;
 
   constructor(message: Buffer, call: UnaryCall) {
@@ -54,6 +54,7 @@ export class GrpcCall implements TraceableCall {
     return this.#call.metadata.get(name);
   }
 
+  /** For a retried write, the milliseconds since the client's first attempt. */
   get retryAge(): string | undefined {
     return this.field('kv-retry-age');
   }
@@ -96,7 +97,10 @@ export class GrpcCall implements TraceableCall {
     await this.#stream.writeInParts(head.length + bytes, joined(head, parts));
   }
 
-  /** Safe after a partial message, because clients discard the message if the status is an error. */
+  /**
+   * Ends the call with an error. This is safe even if part of a message was sent, because clients
+   * then discard the message.
+   */
   fail(why: Failure): void {
     const status = grpcFailure(why, this.requestId);
     this.#statusCode = status.code;
@@ -128,9 +132,8 @@ async function* joined(
 }
 
 /**
- * Returns the time left until the caller's deadline, within our limits. A margin is subtracted,
- * because an answer right at the deadline arrives too late, and the caller would not learn that the
- * outcome of its write is unknown.
+ * Returns the operation's timeout, which ends slightly before the caller's deadline. The margin
+ * lets a timeout error reach the caller, who needs to learn that the outcome of a write is unknown.
  */
 export function timeoutOf({ timeoutMs, arrivedMs }: UnaryCall): number {
   if (timeoutMs === undefined) return Limits.timeoutMsDefault;

@@ -36,7 +36,7 @@ export class GrpcServer {
   readonly #proxies: TrustedProxies | undefined;
   #listener: TlsListener | undefined;
 
-  /** `bodiesBytesMax`: size limit for messages that are arriving or not answered yet. */
+  /** `bodiesBytesMax` limits the total size of the request messages that are being received or processed. */
   constructor(
     service: Service,
     log: EventLog,
@@ -102,6 +102,10 @@ export class GrpcServer {
     this.#listener?.cut();
   }
 
+  /**
+   * Refuses a call whose store id header does not match this store. The refusal includes the actual
+   * ids, if known.
+   */
   #storeRefusalOf(metadata: Metadata): Status | undefined {
     const refusal = this.#service.storeIdentity.refusalOf(metadata.get(STORE_ID_HEADER));
     if (refusal === undefined) return undefined;
@@ -112,9 +116,10 @@ export class GrpcServer {
   }
 
   /**
-   * Every method except health checks needs credentials. If checking them is asynchronous, the
-   * method itself awaits the result. Reflection does not wait, because it reveals only what the
-   * published package contains.
+   * Refuses a call with invalid credentials before its method runs. Health checks are exempt.
+   *
+   * If authentication is asynchronous, the call is let through, and its method awaits the result.
+   * Reflection skips that wait, which is harmless because the API's definition is public.
    */
   #refusalOf(metadata: Metadata, socket: Duplex): Status | undefined {
     const origin = originOfCall({ metadata, socket });

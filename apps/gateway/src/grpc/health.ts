@@ -87,6 +87,7 @@ export function readService(message: Buffer): string {
   const reader = new ProtoReader(message);
   let service = '';
   for (let field = reader.next(); field !== 0; field = reader.next()) {
+    // `reader.is` skips the field if it has another wire type.
     if (field === 1 && reader.is(WireType.bytes)) service = reader.text();
     else if (field !== 1) reader.skip();
   }

@@ -8,6 +8,7 @@ import type { AnswerMemory } from '@kvstore/service';
 export function holdUntilSent(call: UnaryCall, memory: AnswerMemory): void {
   const { unsentBytes } = call;
   if (unsentBytes === 0) return memory.close();
+  // Raise the reservation to at least the unsent size.
   memory.cover(unsentBytes);
   call.onSent(() => memory.close());
 }

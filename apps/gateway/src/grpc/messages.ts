@@ -67,8 +67,9 @@ interface MutableConditions extends Mutable<Conditions> {
 
 const NONE = new Uint8Array(0);
 /**
- * A list is decoded up to this multiple of its limit, so that the error can report its length. A
- * longer list is rejected immediately, to bound memory.
+ * Lists of tags and revisions are decoded up to this multiple of their API limit, so that
+ * validation can report the actual length. Even longer lists are rejected during decoding, to bound
+ * memory.
  */
 const SLACK = 64;
 const TAGS_MAX = Limits.tagsMax * SLACK;
@@ -114,7 +115,10 @@ export function readDelete(bytes: Buffer): DeleteMessage {
   return read(bytes, message, takeDeleteField);
 }
 
-/** Fills a message. `take` handles the fields after the key. */
+/**
+ * Decodes the namespace and key (fields 1 and 2), and passes all other fields to `take`. Here and
+ * below, `reader.is` skips a field that has the wrong wire type.
+ */
 function read<M extends Mutable<KeyName>>(
   bytes: Buffer,
   message: M,

@@ -20,7 +20,7 @@ export class ProtoSetController {
   }
 }
 
-/** A file comes after its imports, because some readers need that order. */
+/** Reverses the descriptors so that each file follows its imports, as some readers require. */
 function protoSet(): Buffer {
   const writer = new ProtoWriter();
   for (const { base64 } of fileDescriptors.toReversed()) {

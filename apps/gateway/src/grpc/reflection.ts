@@ -73,7 +73,7 @@ function encodeResponse(
     .finish();
 }
 
-/** The last field wins, as in every oneof. Throws `DecodeError`. */
+/** The request's fields form a protobuf `oneof`, so the last one wins. Throws `DecodeError`. */
 export function readReflectionRequest(request: Buffer): ReflectionRequest {
   const reader = new ProtoReader(request);
   let parsed: ReflectionRequest = { request, field: 0, name: '' };

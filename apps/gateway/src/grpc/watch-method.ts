@@ -26,7 +26,8 @@ export function watchMethod({ calls, watches }: Service): StreamHandler {
     const sender = { ...originOfCall(call), requestId: output.requestId, socket: call.socket };
     const caller = await calls.authenticateWatcher(sender.credentials);
     if (call.isEnded) return;
-    // Other refusals are reported and audited when the watch begins.
+    // Only an outage is handled here. `watches.watch` reports and audits all other authentication
+    // failures.
     if (isFailure(caller) && isOutage(caller)) return output.end(caller, undefined);
     const watching = watches.watch('grpc', sender, decodeMessage(requestSchema, message), output);
     call.onDrain = () => watching.resume();
@@ -63,6 +64,10 @@ class StreamOutput implements WatchOutput, WatchConnection {
     this.#call.write(encodeMessage(reply, { revision, store }));
   }
 
+  /**
+   * Returns false to pause the watch until the stream drains. `as` caches the encoded message for
+   * all watchers.
+   */
   changes(revision: WatchedRevision): boolean {
     return this.#call.write(revision.as(asMessage));
   }

@@ -3,7 +3,10 @@ import { failure, FailureException } from '@kvstore/contract';
 
 export const ENTRY_TYPE = 'application/vnd.kvstore.entry+json';
 export const EVENT_STREAM = 'text/event-stream';
-/** Clients that distinguish a refused request from a failed server ask for the first type. */
+/**
+ * The media types of a GraphQL response. The first lets a client tell a refused request from a
+ * server failure.
+ */
 export const GRAPHQL_TYPES = ['application/graphql-response+json', 'application/json'] as const;
 
 interface MediaRange {
@@ -12,8 +15,9 @@ interface MediaRange {
 }
 
 /**
- * Whether a GET of a key asks for the entry view instead of the value. A value may have any type,
- * so no media range is refused, except types of this API that do not exist.
+ * Whether a GET of a key asks for the entry (value and metadata as JSON) instead of the raw value.
+ * A raw value may have any media type, so any type outside `application/vnd.kvstore` counts as
+ * asking for the raw value. Throws if the client accepts neither.
  */
 export function wantsEntry(accept: string | undefined): boolean {
   if (accept === undefined || !accept.toLowerCase().includes('vnd.kvstore')) return false;
@@ -51,7 +55,10 @@ export function wantsPage(accept: string | undefined): boolean {
   return prefersToJson(accept, 'text/html');
 }
 
-/** Whether a request to `/graphql` prefers server-sent events. urql accepts them with every query. */
+/**
+ * Whether a request to `/graphql` prefers server-sent events to JSON. Merely accepting them is not
+ * enough, because the urql client does so with every query.
+ */
 export function wantsEvents(accept: string | undefined): boolean {
   return prefersToJson(accept, EVENT_STREAM);
 }

@@ -44,13 +44,13 @@ export async function refusalBeforeRoute(
   if (isPublic(request)) return undefined;
   const origin = originOfRequest(request);
   const caller = await calls.authenticate(origin.credentials);
-  // `/readyz?verbose` lists the members, so it needs the same permission as the status. Check that
-  // here, because the route runs no operation that would.
+  // Other routes check permissions in their operation, but `/readyz?verbose` runs none. It lists
+  // the members, so check here that the caller may read the cluster's status.
   if (caller.kind === 'caller' && route !== '/readyz') return undefined;
   const why = isFailure(caller) ? caller : stores.of(caller).client.refusalOfStatus;
   if (why === undefined) return undefined;
-  // The event stream route authenticates again, and reports an outage so that an EventSource
-  // reconnects.
+  // An EventSource stops reconnecting after an HTTP error. So during an outage, let the request
+  // through: the route authenticates again, and can report the outage as an event.
   if (route === EVENT_STREAM_ROUTE && isOutage(why)) return undefined;
   const { method = '', url: target, socket } = request;
   const protocol = route === '/graphql' ? 'graphql' : 'rest';

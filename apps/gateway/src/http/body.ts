@@ -24,6 +24,8 @@ export function readValue(request: IncomingMessage): Promise<ReadValue> | ReadVa
   const bytes = contentLength === undefined ? undefined : Number(contentLength);
   if (bytes === undefined ? !isChunked : bytes <= Limits.inlineBytesMax) return readSmall(request);
   if (bytes !== undefined && bytes > Limits.valueBytesMax) return valueTooLarge(bytes);
+  // The time spent storing the parts does not count toward the client's time limit for sending the
+  // request.
   const parts = excludingBackpressure(request, partsOf(request));
   return { bytes, parts: isChunked ? verifiedByTrailers(parts, request) : parts };
 }

@@ -6,8 +6,8 @@
  * `"12-gzip"`, others into `"12--gzip"` or `"12;gzip"`. `If-None-Match` compares weakly and accepts
  * all of them as 12. `If-Match` compares strongly, so only `"12"` can match.
  *
- * A write refuses a tag that is not a revision: with `If-None-Match`, it would silently pass. For a
- * read such a tag simply does not match, because a cache may have kept it from another server.
+ * A tag that is not a revision can never match. Writes refuse such a tag, because `If-None-Match`
+ * would always hold. Reads ignore it, because a cache may have kept it from another server.
  */
 import { type Failure, failure, FailureException, refuse } from '@kvstore/contract';
 import type { Condition } from '@kvstore/state-machine';
@@ -110,7 +110,8 @@ export function evaluateRead(
 }
 
 /**
- * If a tag of `If-Match` could never match, says so in the failure, with the tag to send instead.
+ * Adds a hint to the failure if `If-Match` has a weak tag, which can never match. The hint names
+ * the tag to send instead.
  */
 export function explainCondition(fields: KeyFields, failed: Failure): Failure {
   const tags = parseEntityTags(fields.field('if-match'), 'If-Match', 'skip') ?? '*';
@@ -131,8 +132,8 @@ export function currentEntityTag({ extra }: Failure): string | undefined {
 }
 
 /**
- * Refuses conditions for a write of many keys: no tag applies to all of them, and an ignored
- * condition would let the write pass.
+ * Refuses conditional headers on a write of many keys. An entity tag describes only one key, and
+ * ignoring the header would make the write unconditional.
  */
 export function refuseConditions(fields: KeyFields): void {
   for (const name of ['if-match', 'if-none-match', 'if-unmodified-since'] as const) {

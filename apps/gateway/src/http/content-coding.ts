@@ -18,7 +18,10 @@ import { acceptsToken } from './accept.ts';
 
 const DECOMPRESSED_BYTES_MAX = 4 * 1024 * 1024;
 const TOO_LARGE = 'is larger than 4 MiB when decompressed';
-/** Frames are limited, because each costs a thread pool task, and may be empty. */
+/**
+ * Limits the zstd frames in a value. Each frame costs a thread pool task, and empty frames would
+ * never reach the size limit.
+ */
 const ZSTD_FRAMES_MAX = 1_024;
 
 /** The coding of a new value, from `Content-Encoding`. Undefined if it is not compressed. */
@@ -49,8 +52,8 @@ export function needsDecompression(accepted: string | undefined, entry: KvEntry)
 }
 
 /**
- * The entry for a client with this `Accept-Encoding`. Without the field, a client accepts no
- * coding.
+ * Returns the entry, decompressed unless `accepted` (the `Accept-Encoding` header) allows its
+ * coding. A missing header allows no coding.
  */
 export async function decompressedFor(
   accepted: string | undefined,

@@ -2,9 +2,9 @@
  * Verifies a request body against its `Content-MD5` (RFC 1864), `Content-Digest` and `Repr-Digest`
  * (RFC 9530). All three cover the body as it is sent, with its content coding.
  *
- * Every digest of a supported algorithm must match, and each field must have at least one: a client
- * must not believe that a body was verified when it was not. Without such a field nothing is hashed.
- * Everything here throws `FailureException`.
+ * Every digest with a supported algorithm must match. A field with only unsupported algorithms is
+ * refused, because the client would wrongly believe that its body was verified. Without such a
+ * field nothing is hashed. Everything here throws `FailureException`.
  */
 import { createHash } from 'node:crypto';
 import { refuse } from '@kvstore/contract';
@@ -83,8 +83,9 @@ export async function* verifiedParts(
 }
 
 /**
- * Like `verifiedParts`, for digests in the trailers of a chunked body. Their algorithm is not known
- * in advance.
+ * Like `verifiedParts`, for digests in the trailers of a chunked body. The algorithm is unknown
+ * until the body ends, so all supported hashes are computed if the `Trailer` header announces a
+ * digest.
  */
 export async function* verifiedByTrailers(
   parts: AsyncIterable<Uint8Array>,

@@ -43,7 +43,7 @@ export function storeRefusalOfSocket(
   return storeRefusalOf(request, store) ?? store.refusalOf(expected?.replaceAll('.', ','));
 }
 
-/** The extra headers of `/livez`, which clients fetch before their first request. */
+/** The extra headers of `/livez`, from which clients learn the store's ids before their first request. */
 export function storeFields({ ids }: StoreIdentity): Readonly<Record<string, string>> {
   return { 'cache-control': 'no-store', ...(ids !== undefined && { [STORE_ID_HEADER]: ids }) };
 }

@@ -48,10 +48,12 @@ export class HttpCall implements TraceableCall {
     return this.socket.destroyed;
   }
 
+  /** Whether earlier responses on this connection are still waiting to be sent. */
   isBackedUp(): boolean {
     return isBackedUp(this.reply.raw);
   }
 
+  /** For a retried write, the milliseconds since the client's first attempt. */
   get retryAge(): string | undefined {
     return this.field('kv-retry-age');
   }

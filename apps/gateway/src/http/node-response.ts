@@ -2,7 +2,10 @@
 import type { ServerResponse } from 'node:http';
 import { onClosed } from '@kvstore/nest-kit';
 
-/** A pipelined response has no socket until those before it are sent. */
+/**
+ * Whether earlier output on the connection is still unsent. A null socket means that this response
+ * is pipelined behind others.
+ */
 export function isBackedUp({ socket }: ServerResponse): boolean {
   return socket === null || socket.writableLength > 0;
 }

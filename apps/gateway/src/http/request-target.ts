@@ -23,8 +23,8 @@ export interface KeyTarget {
 }
 
 /**
- * `url` must have been routed to `/api/v1/keys/*`, or to another route with this number of slashes
- * before its key. `field` is the route's name for its key.
+ * `slashes` is the number of slashes before the key in the route that `url` has matched. `field` is
+ * the route's name for its key parameter.
  */
 export function parseKeyTarget(
   url: string,
@@ -61,8 +61,8 @@ export function queryOf(url: string): string {
 }
 
 /**
- * Finds the start of the key in targets in absolute form (RFC 9112, 3.2.2), or with percent-encoded
- * letters before the key.
+ * Returns the offset after the path's first `count` slashes. Counting also works if the URL
+ * includes a scheme and host (RFC 9112, 3.2.2), or if its prefix is percent-encoded.
  */
 function keyStart(url: string, count: number): number {
   let at = url.startsWith('/') ? 0 : url.indexOf('/', url.indexOf('://') + 3);

@@ -3,8 +3,11 @@
  * bypasses Fastify). These functions resolve when the socket has accepted the whole answer, whose
  * memory stays reserved until then.
  *
- * A large JSON document is encoded twice: first to measure its `Content-Length`, and again piece by piece, as
- * fast as the client reads.
+ * A large JSON document is encoded twice: first to measure its `Content-Length`, and again piece by
+ * piece, as fast as the client reads.
+ *
+ * `memory.settle()` tells the budget that an answer has stopped growing, so that another answer can
+ * get priority.
  */
 import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
 import { PIECE_BYTES_MAX, PIECE_BYTES_MIN } from '@kvstore/api';
@@ -33,7 +36,10 @@ interface Resources {
 
 /** The hot edge joins pipelined answers up to this size into one write. */
 const COALESCED_BYTES_MAX = 8 * 1024;
-/** A document is encoded only once if it fits in this fraction of the limit for one answer. */
+/**
+ * A document up to this fraction of `answerBytesMax` is kept in memory after measuring, which saves
+ * the second encoding.
+ */
 const BUFFERED_FRACTION = 1 / 32;
 
 /** The caller has reserved the body's size in `memory`. */
@@ -43,6 +49,7 @@ export function sendBytes(
   body: Uint8Array,
   memory: AnswerMemory,
 ): Promise<void> | void {
+  // `isCounted` is false for an answer that is too small to count against the budget.
   if (!memory.isCounted || canWriteImmediately(exchange, body))
     return exchange.respond(status, fields, body);
   memory.settle();
@@ -65,6 +72,7 @@ export function sendJson(
   const { memory } = resources;
   const pieces = answer.pieces();
   const first = pieces.next().value as Buffer;
+  // Only the last piece can be this short, so `first` is the whole document.
   if (first.length < PIECE_BYTES_MIN) {
     memory.cover(first.length);
     return sendBytes(exchange, answer, first, memory);

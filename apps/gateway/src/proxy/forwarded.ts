@@ -14,7 +14,10 @@ export const FORWARDED_CLIENT_CERT = 'x-forwarded-client-cert';
 export interface Forwarded {
   /** If undefined, the address of the proxy is used. */
   readonly address: string | undefined;
-  /** Whether `spiffeId` replaces the certificate of the connection, which is the proxy's own. */
+  /**
+   * Whether `spiffeId` identifies the client. If so, the connection's TLS certificate is ignored,
+   * because it belongs to the proxy.
+   */
   readonly replacesCertificate: boolean;
   /** Undefined if the client has no certificate. Empty if its certificate has no usable SPIFFE ID. */
   readonly spiffeId: string | undefined;

@@ -19,7 +19,11 @@ import {
 const HOPS_MAX = 16;
 /** Some load balancers add the port: `192.0.2.1:4711`, `[2001:db8::1]:4711`. */
 const HOP = /^(?:([\d.]+):\d+|\[([\da-f:.]+)\](?::\d+)?|([\da-f:.]+))$/i;
-/** A `Key=value` of Envoy's format, and what follows: `;` in an element, `,` between elements. */
+/**
+ * Matches one `Key=value` pair of Envoy's `x-forwarded-client-cert` header, and the separator after
+ * it. Each proxy appends one element. `,` separates the elements, and `;` the pairs within an
+ * element.
+ */
 const PAIR = /[ \t]*(\w+)=(?:"((?:[^"\\]|\\.)*)"|([^",;]*))([,;](?!$)|$)/gy;
 
 export class TrustedProxies implements Proxy {
@@ -57,7 +61,10 @@ export class TrustedProxies implements Proxy {
     };
   }
 
-  /** The last hop that is not a trusted proxy. The search stops before a hop that is not an address. */
+  /**
+   * Walks the hops from the end, and returns the first address that is not a trusted proxy. If the
+   * hops run out or one is malformed, returns the last valid address visited.
+   */
   #clientAddress(forwardedFor: string): string | undefined {
     let client: string | undefined;
     for (const hop of forwardedFor.split(',').slice(-HOPS_MAX).reverse()) {

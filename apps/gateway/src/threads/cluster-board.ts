@@ -5,7 +5,7 @@ export class ClusterBoard {
   readonly #index: number;
   /** The session of each thread by index, or 0 if it has none yet. */
   readonly #sessions: BigUint64Array;
-  /** The cluster tag plus 1, or 0 if the disk belongs to no cluster yet. */
+  /** Holds `diskTag` plus 1, so that 0 can stand for undefined. */
   readonly #diskTag: BigUint64Array;
 
   constructor(thread: GatewayThread) {
@@ -14,7 +14,10 @@ export class ClusterBoard {
     this.#diskTag = new BigUint64Array(thread.shared('disk-tag', 8));
   }
 
-  /** See `ClusterClientOptions.diskTag`. */
+  /**
+   * The tag (numeric id) of the cluster that this node's data belongs to, or undefined if there is
+   * no data yet. See `ClusterClientOptions.diskTag`.
+   */
   get diskTag(): number | undefined {
     const stored = Number(Atomics.load(this.#diskTag, 0));
     return stored === 0 ? undefined : stored - 1;

@@ -8,7 +8,7 @@ import type { PortName } from './ports.ts';
 
 export class ConnectionCounts {
   readonly #port: PortName;
-  /** The count of thread 1 comes first. */
+  /** Slot `i` holds the count of thread `i + 1`. Thread 0, the main thread, serves no connections. */
   readonly #open: Int32Array;
   #lastChoice = -1;
 

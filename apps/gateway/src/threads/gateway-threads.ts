@@ -43,7 +43,7 @@ export class GatewayThreads implements ServingThreads {
   readonly #thread: GatewayThread;
   readonly #board: ClusterBoard;
   readonly #ports: Readonly<Record<PortName, SharedPort>>;
-  /** Thread 1 comes first. */
+  /** Element `i` is thread `i + 1`, because thread 0 is the main thread. */
   readonly #workers: readonly ServiceThread<ToGatewayThread, never>[];
   #isNatsConnected: boolean | undefined;
 
@@ -111,6 +111,7 @@ export class GatewayThreads implements ServingThreads {
     return bound;
   }
 
+  /** Makes the threads report not ready ahead of a shutdown. They keep serving requests. */
   leave(): void {
     for (const worker of this.#workers) worker.post({ kind: 'leave' });
   }
@@ -118,7 +119,8 @@ export class GatewayThreads implements ServingThreads {
   async close(): Promise<void> {
     for (const port of Object.values(this.#ports)) port.close();
     const stopped = await Promise.allSettled(this.#workers.map((worker) => worker.stop()));
-    // Ping first, because the threads' last messages, such as audit records, may still be queued.
+    // Wait for the stopped threads' last messages, such as audit records, which may still be
+    // queued. A ping resolves only after those messages are handled.
     await this.ping();
     for (const result of stopped) if (result.status === 'rejected') throw result.reason;
   }

@@ -44,7 +44,11 @@ export interface GatewayThreadData extends ThreadData<FeatureConfig> {
   readonly identityCalls: readonly (typeof IDENTITY_CALLS)[number][];
 }
 
-/** Messages to a gateway thread share a port with `stop`, so they keep their order. */
+/**
+ * Messages from the main thread to a gateway thread. They use the same `MessagePort` as the request
+ * to stop, so that request cannot overtake them. `leave` tells the thread to report not ready ahead
+ * of a shutdown.
+ */
 export type ToGatewayThread =
   | { readonly kind: 'connection'; readonly port: PortName; readonly socket: Socket }
   | { readonly kind: 'nats'; readonly nats: NatsAnswer | null }

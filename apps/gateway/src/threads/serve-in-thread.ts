@@ -32,8 +32,9 @@ import { ThreadConnections } from './thread-connections.ts';
 
 const MAIN = 0;
 /**
- * The lower bound for a thread's `busyReadsMin`. The node's threshold is divided among its threads,
- * but must stay high enough that a single client cannot make a thread count as busy.
+ * A gateway with `busyReadsMin` recent reads counts as busy, and its ReadIndex requests wait to be
+ * batched with others (ADR 33). That threshold is divided among the threads. This floor keeps a
+ * single client from making a thread count as busy.
  */
 const THREAD_BUSY_READS_MIN = 4;
 

@@ -22,13 +22,16 @@ const EVERY_THREAD = (): boolean => true;
 export class ServedLanes {
   readonly #data: ThreadLane;
   readonly #control: ThreadLane;
-  /** Undefined in a single node, whose read index needs no network round trip. */
+  /**
+   * Merges the threads' ReadIndex requests. Undefined in a standalone node, where they need no
+   * network round trip.
+   */
   readonly #rounds: SharedRounds | undefined;
   readonly #servers: PortServer[] = [];
 
   /**
-   * `onControlMessage` is called before forwarding a periodic status message: the leader's mark or a
-   * storage's beacon. The calls never stop, because the node's own storage always sends beacons.
+   * `onControlMessage` is called before each mark or beacon is forwarded. The caller can use it as
+   * a periodic tick, because the node's own storage always sends beacons.
    */
   constructor(options: ClusterClientOptions, board: ClusterBoard, onControlMessage: () => void) {
     const { lanes, diskTag } = options;
@@ -36,6 +39,8 @@ export class ServedLanes {
     const frames = gatewayFrames(options);
     this.#rounds = options.isAlone ? undefined : new SharedRounds(lanes.data, frames, options);
     this.#data = new ThreadLane(lanes.data, bySession(options, frames, board));
+    // Each control message also refreshes the threads' copies of the disk's cluster id (`diskTag`)
+    // and of the bus status.
     this.#control = new ThreadLane(lanes.control, () => {
       board.diskTag = diskTag?.();
       for (const server of this.#servers) server.publishStatus();
@@ -73,8 +78,8 @@ function bySession(
   return ({ subject, payload }) => {
     if (subject !== outcomes) return EVERY_THREAD;
     const session = frames.unwrap(payload, OUTCOMES)?.body.session;
-    // A registration has no session yet. Its thread recognizes the outcome by a random batch
-    // number.
+    // Session 0 marks the outcome of registering a new session. All threads get that outcome, and
+    // the registering thread recognizes it by its random batch number.
     return session === 0 ? EVERY_THREAD : (index) => board.sessionOf(index) === session;
   };
 }

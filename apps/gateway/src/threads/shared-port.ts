@@ -100,6 +100,7 @@ export class SharedPort {
 function transferOrClose(socket: Socket, transfer: () => void): void {
   const { _handle: handle } = socket as Socket & { _handle: { fd: number; close(): void } };
   transfer();
+  // A successful transfer has closed the handle.
   if (handle.fd < 0) return;
   handle.close();
   throw new Error('all file descriptors are in use');

@@ -1,9 +1,10 @@
 /**
- * Busy gateway threads share one ReadIndex request, as busy gateways share one ReadIndex round at
- * the leader (ADR 33).
+ * Merges the ReadIndex requests of busy gateway threads into one request to the leader. A thread is
+ * busy if it serves many concurrent reads. The leader merges the requests of gateways in the same
+ * way (ADR 33).
  *
- * Invariant: a thread gets the reply to a request that was sent after the thread's own request had
- * arrived here.
+ * Invariant: a thread never joins a request that is already in flight, because the reply could be
+ * stale.
  */
 import type { ClusterClientOptions } from '@kvstore/cluster-client';
 import {
@@ -44,6 +45,7 @@ export class SharedRounds {
    * forwarded immediately.
    */
   requestOf(index: number): Bus['request'] {
+    // The barrier groups requests from different gateways, so each thread acts as one gateway.
     const gateway = String(index);
     return (subject, payload, timeoutMs) => {
       const request =
@@ -62,6 +64,8 @@ export class SharedRounds {
     // After an election, threads may ask different leaders.
     for (const subject of new Set(group.map((request) => request.subject))) {
       const same = group.filter((request) => request.subject === subject);
+      // Forward one request for the group. Prefer a busy one, so that the leader sees this gateway
+      // as busy.
       const sent = same.reduce((chosen, request) => (request.isBusy ? request : chosen));
       const reply = this.#bus.request(subject, sent.payload, sent.timeoutMs);
       for (const { resolve } of same) resolve(reply);

@@ -29,6 +29,7 @@ export class ThreadConnections {
     // Configure the socket as each protocol's server would if it had accepted the connection
     // itself.
     socket.allowHalfOpen = port !== 'grpc';
+    // The socket was accepted paused. `read(0)` starts reading without consuming data.
     socket.setNoDelay(true).read(0);
     this.#acceptors[port](socket);
   }

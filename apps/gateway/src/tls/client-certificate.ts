@@ -1,7 +1,7 @@
 /**
- * Extracts the credentials of a request: its `Authorization`, or else a client certificate. The
- * certificate is either that of the connection, which the TLS listener reports once, or the one
- * that a trusted proxy has verified.
+ * Extracts the credentials of a request: its `Authorization`, or else a client certificate. The TLS
+ * listener records each connection's certificate with `recordCertificate`. A trusted proxy may
+ * instead forward the identity from its own client's certificate.
  */
 import type { X509Certificate } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
@@ -78,7 +78,7 @@ function usernameOf(certificate: X509Certificate): string {
   // Avoid `certificate.subject`, whose text is escaped, as in `CN=Doe\, Jane`.
   const name: unknown = certificate.toLegacyObject().subject?.CN;
   if (name !== undefined) return typeof name === 'string' ? name : '';
-  // Node.js escapes the commas within a name.
+  // Splitting at commas is safe, because Node.js escapes those within a name.
   const names = certificate.subjectAltName?.split(', ') ?? [];
   return spiffeIdOf(names.flatMap((each) => (each.startsWith('URI:') ? [each.slice(4)] : [])));
 }

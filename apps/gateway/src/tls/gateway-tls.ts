@@ -32,6 +32,7 @@ interface Parts {
   readonly log: EventLog;
   readonly shutdown: Shutdown;
   readonly thread?: GatewayThread | undefined;
+  /** The interval at which the certificate files are checked for changes. */
   readonly lookMs?: number;
   readonly audit?: RequestAudit | undefined;
 }
@@ -161,8 +162,8 @@ export class GatewayTls {
 }
 
 /**
- * Any TLS setting enables TLS. A setting without a certificate is a mistake, and must not leave the
- * ports unencrypted.
+ * Unless `tls.enabled` is set, any certificate file or client authentication setting enables TLS.
+ * An incomplete configuration then fails at startup, instead of leaving the ports unencrypted.
  */
 function isTlsEnabled(config: TlsConfig): boolean {
   const { tlsEnabled, tlsCertFile, tlsKeyFile, tlsCaFile, tlsClientAuth } = config;

@@ -3,8 +3,8 @@
 const SPIFFE_ID = /^spiffe:\/\/[a-z\d._-]+(?:\/[\w.-]+)+$/;
 
 /**
- * `uris` are all URIs of one certificate. The result is empty unless there is exactly one, as
- * X509-SVID requires.
+ * Returns the SPIFFE ID among a certificate's URIs, or an empty string if there is no valid one.
+ * The X509-SVID standard requires the ID to be the only URI.
  */
 export function spiffeIdOf(uris: readonly string[]): string {
   const [uri = ''] = uris;

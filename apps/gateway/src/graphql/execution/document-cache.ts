@@ -49,7 +49,8 @@ export class DocumentCache {
     const { bytes } = document;
     const prepared = document.prepare(operationName, variables);
     if (document.bytes > bytes) {
-      // The cache measures an entry only when it is added.
+      // `prepare` has added a plan, as it always does for a new document. Insert the document anew,
+      // because the cache measures an entry only on insertion.
       this.#documents.delete(text);
       this.#documents.set(text, document);
     }

@@ -29,7 +29,10 @@ export const DocumentLimits = {
   /** Limit for nested brackets, because the parser calls itself for each level. */
   nesting: 64,
   operations: 16,
-  /** Limit for fields and spreads as written, because GraphQL compares each one with the others. */
+  /**
+   * Limit for the fields and fragment spreads in the text, because validation compares them
+   * pairwise, in quadratic time.
+   */
   selections: 1_000,
   depth: 16,
   aliases: 100,
@@ -45,7 +48,7 @@ export interface ParsedDocument {
 interface Measure {
   readonly depth: number;
   readonly aliases: number;
-  /** The number of fields, if each root field has one entry. */
+  /** The number of fields in the answer, assuming that each root field returns a single entry. */
   readonly fields: number;
   /** For each root field, the number of fields that each further entry adds. */
   readonly fieldsPerEntry: ReadonlyMap<FieldNode, number>;
@@ -61,7 +64,10 @@ const EMPTY_MEASURE: Measure = { depth: 0, aliases: 0, fields: 0, fieldsPerEntry
 
 /** Number of entries in a listing without a limit. */
 export const PAGE_SIZE = 100;
-/** The estimated complexity of introspecting the schema, which has a few thousand fields. */
+/**
+ * An introspection field counts as a listing of this many entries. A full introspection returns a
+ * few thousand fields.
+ */
 const INTROSPECTION = 100;
 
 /** Throws `FailureException`, or `GraphQLError` if the text is not a valid document. */
@@ -230,7 +236,7 @@ function entriesOf({ name, arguments: given = [] }: FieldNode, variables: Variab
   };
   const first = argument('first');
   const keys = argument('keys');
-  // Each write in these lists may read back the entry that it wrote.
+  // A batch or a transaction may return one entry for each write in its input lists.
   const { entries, operations, success, failure } = (argument('input') ?? {}) as Variables;
   const writes = [entries, operations, success, failure].filter((each) => Array.isArray(each));
   if (writes.length > 0) return Math.max(1, ...writes.map(({ length }) => length));

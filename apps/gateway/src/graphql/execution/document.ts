@@ -1,4 +1,7 @@
-/** A document that is valid and within the limits, with the plans of its operations. */
+/**
+ * A GraphQL document that is valid and within the limits. Caches a plan (the compiled tree of
+ * fields to answer) for each operation that is run.
+ */
 import {
   type DocumentNode,
   getOperationAST,
@@ -19,7 +22,10 @@ import { repetitionCheck } from './repeated-variables.ts';
 /** Upper bounds for estimating a document's memory use. A test compares them with the actual heap usage. */
 const DOCUMENT_BYTES = 2_048;
 const CHARACTER_BYTES = 4;
-/** The lexer builds a string by concatenating the pieces between its escapes, and V8 keeps every piece. */
+/**
+ * The memory per backslash escape. The lexer builds a string by concatenating the pieces between
+ * its escapes, and V8 keeps every piece.
+ */
 const ESCAPE_BYTES = 128;
 const TOKEN_BYTES = 512;
 const PLANNED_FIELD_BYTES = 640;
@@ -93,8 +99,9 @@ export class Document {
 }
 
 /**
- * Ignores non-boolean values, because another operation may declare a variable of the same name
- * with any type.
+ * Formats a `@skip` or `@include` variable for the key of the plan cache. The variable names are
+ * collected from the whole document, so in this operation the same name may hold an unrelated,
+ * non-boolean value. Such a value is ignored.
  */
 function conditionText(value: unknown): string {
   return typeof value === 'boolean' ? String(value) : '';

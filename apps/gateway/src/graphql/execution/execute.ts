@@ -200,7 +200,11 @@ class Execution {
     }
   }
 
-  /** Encoding cannot pause, so the list must fit the rest of this turn. */
+  /**
+   * The fast path for a list that can encode itself. That encoding cannot pause, so it is used only
+   * if the list fits the field budget of this event loop turn. Returns undefined if the resolvers
+   * must run instead.
+   */
   #encoded(list: EncodableList, item: Shape): string | undefined {
     if (item.kind !== 'object') return undefined;
     const fieldCount = list.length * item.fields.length;
@@ -242,7 +246,10 @@ class Execution {
     }));
   }
 
-  /** Reports the error here, or throws it to the nearest position that may be null (6.4.4). */
+  /**
+   * Handles a field error (specification, 6.4.4). If the field is nullable, records the error and
+   * returns 'null'. Otherwise throws the error, for the nearest nullable ancestor to handle.
+   */
   #nullFor(cause: unknown, field: PlannedField, shape: Shape, position: Position): string {
     const path = pathTo(position);
     const keys = path.map(({ key }) => key);
@@ -278,7 +285,10 @@ function withCommas(parts: readonly Json[]): Json {
   return Promise.all(parts.map((part) => Promise.resolve(part))).then((texts) => texts.join(','));
 }
 
-/** Waits for the fields that have begun, because nothing else would handle their rejection. */
+/**
+ * Throws `error` once the fields already started (`begun`) have settled. Without that wait, a
+ * rejection among them would go unhandled.
+ */
 function failAfter(begun: Json, error: unknown): Json {
   const fail = (): never => {
     throw error;

@@ -64,8 +64,9 @@ export type Shape =
   | ObjectShape;
 
 /**
- * `invalid` means that a field's `@skip` or `@include` condition is null. The error is raised only
- * if the result contains such an object.
+ * The shape is `invalid` if the object's fields cannot be determined, because a `@skip` or
+ * `@include` condition is null. The error is stored, and raised only if execution reaches such an
+ * object.
  */
 type ObjectShape =
   | {

@@ -18,7 +18,10 @@ const REPEATED_BYTES_MAX = 8 * 1024 * 1024;
 /** The overhead counted for each field and list item, in addition to its text. */
 const ITEM_BYTES = 16;
 
-/** Returns the check of a request's coerced variables, which throws `FailureException`. */
+/**
+ * Returns a function that checks a request's coerced variables, and throws `FailureException` if
+ * their copies exceed the limit.
+ */
 export function repetitionCheck(
   schema: GraphQLSchema,
   syntax: DocumentNode,
@@ -40,6 +43,10 @@ export function repetitionCheck(
   };
 }
 
+/**
+ * Counts the uses of each variable per scope. Each root field of a mutation is a scope, and the
+ * rest of the document is another.
+ */
 function usesByScope(schema: GraphQLSchema, syntax: DocumentNode): ReadonlyMap<string, number>[] {
   const scopes = new Map<ASTNode, Map<string, number>>();
   const types = new TypeInfo(schema);

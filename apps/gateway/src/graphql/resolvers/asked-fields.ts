@@ -14,7 +14,10 @@ interface SelectedFields {
 
 const COUNT_ONLY_FIELDS = new Set(['totalCount', 'revision', '__typename']);
 
-/** Cached by `FieldInfo`, which is the same object in every request of a plan. */
+/**
+ * Compiled documents are reused, so a field gets the same `FieldInfo` object in every request. That
+ * makes the object a cache key.
+ */
 const cache = new WeakMap<FieldInfo, SelectedFields>();
 
 export function askedFields(info: FieldInfo): SelectedFields {

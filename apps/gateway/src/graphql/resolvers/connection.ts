@@ -13,8 +13,9 @@ export interface Page {
   readonly entries: () => readonly ListedEntry[];
   readonly next: string | null | undefined;
   /**
-   * Whether the next page must begin right after the last entry. `next` would skip keys that are
-   * created between the two pages.
+   * If true, `endCursor` points right after this page's last entry. Otherwise it is `next`, the
+   * store's cursor, which may point further ahead, and so would skip keys created in that gap
+   * later.
    */
   readonly endsAtLastEntry?: boolean;
 }
@@ -36,9 +37,9 @@ interface Edge {
 }
 
 /**
- * `request` is the request that produced the page. Entries without a value have no namespace of
- * their own, and get that of the request. `cursorAfter` returns the cursor of a page that begins
- * after an entry.
+ * `request` is the request that produced the page. A keys-only listing omits the namespace of its
+ * entries, so that is filled in from the request. `cursorAfter` returns the cursor of a page that
+ * begins after an entry.
  */
 export function connectionOf(
   { entries, next, endsAtLastEntry }: Page,

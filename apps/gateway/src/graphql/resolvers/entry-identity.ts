@@ -25,13 +25,19 @@ export function asPast<Entry extends object>(entry: Entry): Entry {
   return { ...entry, isPast: true };
 }
 
-/** `namespace/key`, or `namespace@revision/key`. A namespace has neither `/` nor `@`. */
+/**
+ * Returns `namespace/key` for the current version, and `namespace@revision/key` for a past one. The
+ * id is unambiguous, because a namespace contains neither `/` nor `@`.
+ */
 export function entryId({ namespace, key, mod_revision: revision, isPast }: Identified): string {
   const version = isPast === true ? `@${revision}` : '';
   return `${(namespace as string | undefined) || DEFAULT_NAMESPACE}${version}/${key as string}`;
 }
 
-/** The arguments of `key` that read the entry with this id. Throws `FailureException`. */
+/**
+ * Converts an entry id to the arguments of the `key` query. Revision 0 means the current version.
+ * Throws `FailureException`.
+ */
 export function parseEntryId(id: string): Readonly<Record<string, unknown>> {
   const [, namespace, revision = 0, key] =
     /^([^/@]+)(?:@([1-9]\d*))?\/(.+)$/s.exec(id) ??
@@ -39,7 +45,10 @@ export function parseEntryId(id: string): Readonly<Record<string, unknown>> {
   return { namespace, key, revision: Number(revision) };
 }
 
-/** Reads exactly what a mutation wrote, whatever was written since. The read does not need the leader. */
+/**
+ * Reads the entry that a mutation wrote at `revision`, even if the key has changed since. Returns
+ * null if nothing was written. Session consistency avoids a round trip to the leader.
+ */
 export function writtenEntry(
   { namespace, key }: KeyLocation,
   revision: number | undefined,

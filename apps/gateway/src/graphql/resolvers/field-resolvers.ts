@@ -9,7 +9,10 @@ import { tagsOf } from '../messages.ts';
 import type { ValueRoom } from '../value-room.ts';
 import { asPast, entryId, type KeyLocation, writtenEntry } from './entry-identity.ts';
 
-/** The part of a request's or subscription event's context that the value resolvers need. */
+/**
+ * The context that the value resolvers need. `countValue` enforces the limit on the total size of
+ * an answer's values. `text` builds the answer's JSON, and is absent for subscription events.
+ */
 type ValueContext = Pick<ValueRoom, 'countValue'> & Partial<Pick<GraphqlContext, 'text'>>;
 
 /** Longer values are parsed in their own event loop turn. */
@@ -53,6 +56,10 @@ const written =
 const errorOfItem = ({ status, code, detail, index }: ItemResult): object | null =>
   status === 'error' ? { code, detail, index } : null;
 
+/**
+ * Resolvers for a stored value as base64, text or JSON. To avoid copying a large value, `defer` may
+ * return a placeholder, which is expanded when the answer is sent.
+ */
 const valueFields = {
   value: ({ value }: StoredValue, _args: unknown, context: ValueContext) => {
     context.countValue(value?.length ?? 0);
@@ -78,6 +85,7 @@ const valueFields = {
     const stored = { value, chunks: undefined, contentEncoding: coding || undefined };
     const select = (): unknown => {
       const read = readStoredJson(stored, parseExactJson);
+      // A string is the reason why the value cannot be read as JSON.
       return typeof read === 'string' ? null : valueAt(read.json, names);
     };
     if (value.length <= QUICK_JSON_BYTES_MAX || context.text === undefined) return select();
@@ -87,8 +95,7 @@ const valueFields = {
 
 /** An estimate of the memory that parsing takes: the text, its strings, and its nodes. */
 function parsedBytesOf(json: Uint8Array): number {
-  // Do not count the nodes of an unchunked value: they fit within the memory budget's allowance for
-  // garbage.
+  // Skip counting the nodes of a small value, because the memory budget has enough slack for them.
   if (json.length <= Limits.inlineBytesMax) return 2 * json.length;
   let nodes = 0;
   for (let at = 0; at < json.length; at++) {

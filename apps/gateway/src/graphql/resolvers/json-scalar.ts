@@ -1,6 +1,7 @@
 /**
- * The scalar `JSON`. Numbers keep their digits in literals, variables and answers: those that a
- * double would change are `ExactNumber`s, which `JSON.stringify` writes verbatim.
+ * The GraphQL scalar `JSON`. Numbers keep their full precision in literals, variables and answers.
+ * A number that a double cannot represent is held as an `ExactNumber`, which `JSON.stringify`
+ * writes verbatim.
  */
 import { FieldError, JsonSource, levelsIn, NESTING_MAX, storedJson } from '@kvstore/api';
 import { refuse } from '@kvstore/contract';
@@ -39,14 +40,16 @@ export const JsonScalar = new GraphQLScalarType<JsonInput, unknown>({
   },
 });
 
+/** `jsonText` is undefined if the value is nested too deeply. */
 function inputOf(jsonText: string | undefined): JsonInput {
   if (jsonText !== undefined) return { jsonText };
   throw new GraphQLError(`A JSON value may have at most ${NESTING_MAX} levels.`);
 }
 
 /**
- * As in other inputs, a variable without a value leaves its member out, and is null in a list.
- * `repeated-variables.ts` bounds what the variables add.
+ * Converts a GraphQL literal to JSON text. Returns undefined for an unset variable, which is then
+ * omitted from an object and becomes null in a list. `repeated-variables.ts` limits how much text
+ * the variables can add.
  */
 function literalText(node: ValueNode, variables: Variables): string | undefined {
   switch (node.kind) {
@@ -91,9 +94,11 @@ function objectText(members: readonly (readonly [string, string | undefined])[])
 }
 
 /**
- * Variables are parsed before their types are known, so any number in them may be exact. Outside of
- * `JSON` inputs, this function converts such numbers to the plain numbers that the other scalars
- * expect, and parses any unparsed `JsonSource`.
+ * Prepares variables for scalars other than `JSON`, which expect plain values.
+ *
+ * A request is parsed before the types of its variables are known. So any variable may contain an
+ * `ExactNumber` or a `JsonSource` (JSON text that is not parsed yet). This function converts both
+ * to plain values, except in inputs of the type `JSON`.
  */
 export function withPlainNumbers(
   schema: GraphQLSchema,
@@ -131,6 +136,7 @@ function plain(value: unknown, type: GraphQLType | undefined, levels: number): u
   const named = getNamedType(type);
   const isJson = named?.name === JsonScalar.name;
   if (named === undefined || (isJson && !isListType(getNullableType(type)))) return value;
+  // The type is a list of `JSON`: parse the list, but leave its items unchanged.
   if (isJson) return opened(value);
   if (value instanceof JsonSource) return plain(opened(value), type, levels);
   if (isExactNumber(value)) return Number(value.rawJSON);

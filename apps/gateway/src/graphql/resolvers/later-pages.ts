@@ -2,8 +2,9 @@
  * Pages after the first are read at the first page's revision, so their entries may be outdated.
  * With the `present` argument, each page is read at the latest revision instead.
  *
- * Invariant: a possibly outdated entry gets the id of the key's current version only if a follow-up
- * read finds it unchanged. Otherwise it would replace a newer value in a normalised cache.
+ * Clients cache entries by id, so an outdated entry could overwrite a newer one. To prevent that,
+ * the keys of a later page are read again. An entry that has changed is marked as past, which gives
+ * it a separate id.
  */
 import { FailureException, Limits, refuse } from '@kvstore/contract';
 import type { GraphqlContext } from '../graphql-context.ts';
@@ -31,7 +32,7 @@ export function pageArguments(
 
 /**
  * Returns a function that marks an entry of the page as past, unless it is the current version of
- * its key.
+ * its key. `selected` lists the entry fields that the query selects.
  */
 export async function pastMarker(
   page: { readonly entries?: Entries | null | undefined },
@@ -77,7 +78,10 @@ export async function currentVersionsOfKeys(
   return (await context.run('BatchGet', { ...args, keys })).results ?? [];
 }
 
-/** A failed check is harmless: the page was already read, and a versioned id is correct for any entry. */
+/**
+ * Treats a failed read as finding no current versions. All entries are then marked as past, which
+ * is always safe.
+ */
 function noneIfRefused(error: unknown): Versions {
   if (error instanceof FailureException) return [];
   throw error;

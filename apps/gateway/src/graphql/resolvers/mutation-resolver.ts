@@ -125,7 +125,10 @@ export class MutationResolver {
   }
 }
 
-/** Gives each result the namespace and the revision of the reply, so that its entry can be read. */
+/**
+ * Copies the request's namespace and the reply's revision into each result. Field resolvers need
+ * both to read back the written entry.
+ */
 function withEntryLocations<Reply extends ReplyOf<'BatchPut' | 'BatchDelete' | 'Transaction'>>(
   reply: Reply,
   { namespace }: Input,
@@ -156,7 +159,11 @@ const CONDITION_NAMES: Readonly<Record<string, string>> = {
   if_revision_match: 'modRevision',
 };
 
-/** For a conflict, replaces the names of the failed conditions by those in the schema. */
+/**
+ * Renames the failed conditions in a transaction's error to the GraphQL input fields that the
+ * client used. A condition that is not in `CONDITION_NAMES` compares the value, and was given as
+ * `json`, `value` or `text`.
+ */
 function withSchemaConditionNames(
   exception: FailureException,
   { operations }: TransactionInput,
@@ -172,7 +179,10 @@ function withSchemaConditionNames(
   return new FailureException({ ...conflict, extra: { ...conflict.extra, failed: named } });
 }
 
-/** Refuses an empty list: in a message it is the same as no list, and every write would pass. */
+/**
+ * Refuses an empty `modRevisionIn`. A request message cannot distinguish an empty list from a
+ * missing one, so the write would become unconditional.
+ */
 function withConditions(input: Input): Input {
   const { modRevisionIn } = (input['conditions'] ?? {}) as { modRevisionIn?: unknown[] | null };
   if (modRevisionIn?.length === 0) refuse('The list modRevisionIn is empty: no key could match.');

@@ -50,6 +50,7 @@ export class QueryResolver {
   ): Promise<object> {
     const { own: pageFields, ofEntries } = askedFields(info);
     const pageArgs = pageArguments(args, (given) => unpinListCursor(requestOf('List', given)));
+    // Counts the entries of all pages. With `every: N`, the listing has only every Nth key.
     const countAt = async (revision: unknown): Promise<ReplyOf<'List'>> => {
       const { every } = requestOf('List', args);
       const all = await context.run('List', { ...args, revision, every: 0, countOnly: true });
@@ -66,12 +67,16 @@ export class QueryResolver {
     );
     const entries = () => page.entries?.map(markPast) ?? [];
     const request = requestOf('List', pageArgs);
+    // With `present`, each page is read at the latest revision. The next page must then start right
+    // after the last entry, or it would skip keys created in the meantime.
     const endsAtLastEntry = args['present'] === true && !page.prefixes?.length;
     const connection = connectionOf(
       { entries, next: page.next_cursor, endsAtLastEntry },
       request,
       ({ key }) => cursorAfterKey(request, page, key ?? ''),
     );
+    // `StoredNodes` is a fast path that encodes the stored records directly. It always writes the
+    // id of a key's current version, so it cannot serve a page that may contain past versions.
     const mayHavePastIds = ofEntries.includes('id') && Boolean(args['revision'] || args['after']);
     const stored = mayHavePastIds ? undefined : page.stored;
     return {
@@ -89,7 +94,7 @@ export class QueryResolver {
     return results?.map(({ status, code, detail, ...entry }) => {
       if (status !== 'error') return entry;
       if (code === 'KEY_NOT_FOUND') return null;
-      // In a list, an error takes the place of its item.
+      // Return the error instead of throwing it, so that only this list item fails.
       return new FailureException(failure(code as ErrorCode, detail ?? ''));
     });
   }

@@ -35,7 +35,10 @@ const BigInteger = new GraphQLScalarType<number, number>({
   },
 });
 
-/** No input has this type. A variable of this type can only be part of a JSON literal, so it stays text. */
+/**
+ * No argument in the schema has this type. A client can use a `DateTime` variable only inside a
+ * JSON literal, so `parseValue` returns the text unchanged.
+ */
 const DateTime = new GraphQLScalarType<number | string, string>({
   name: 'DateTime',
   description: 'A time in UTC with milliseconds, as ISO 8601 text.',

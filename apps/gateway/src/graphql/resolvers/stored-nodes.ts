@@ -12,11 +12,17 @@ import type { PlannedField } from '../execution/plan.ts';
 import type { GraphqlContext } from '../graphql-context.ts';
 import { entryId } from './entry-identity.ts';
 
-/** Returns the size of the stored value that was written, if any. */
+/**
+ * Appends one field of the current item to `json`. The writers of `text` and `value` return the
+ * size of the value; all others return undefined.
+ */
 type FieldWriter = (item: RangeItems, namespace: string) => number | undefined;
 type ValueCounter = Pick<GraphqlContext, 'valueBytes' | 'countValue'>;
 
-/** Values are copied here. Beyond this size of an answer, the resolvers defer them (`AnswerText`). */
+/**
+ * The answer size up to which this fast path is used, because it copies every value. Larger answers
+ * go through the resolvers, which avoid the copies (see `AnswerText`).
+ */
 const BYTES_MAX = 64 * 1024;
 const FIRST_OBJECT = literal('{');
 const NEXT_OBJECT = literal(',{');
@@ -47,7 +53,10 @@ export class StoredNodes extends EncodableList {
   readonly #stored: StoredEntries;
   readonly #counter: ValueCounter;
 
-  /** `items` returns the same entries as objects. An `id` is written as that of the current version. */
+  /**
+   * `items` returns the same entries as objects, for the fallback to the resolvers. If the query
+   * selects `id`, the entries must be the current versions of their keys.
+   */
   constructor(stored: StoredEntries, items: () => readonly unknown[], counter: ValueCounter) {
     super();
     this.length = stored.parts.reduce((sum, { count }) => sum + count, 0);
@@ -56,6 +65,7 @@ export class StoredNodes extends EncodableList {
     this.#counter = counter;
   }
 
+  /** Returns the list as JSON, or undefined to fall back to the resolvers. */
   encode(fields: readonly PlannedField[]): string | undefined {
     const { namespace, parts } = this.#stored;
     const storedBytes = parts.reduce((sum, { items }) => sum + items.length, 0);
@@ -86,6 +96,7 @@ export class StoredNodes extends EncodableList {
 }
 
 function writeKey(item: RangeItems): undefined {
+  // `utf8` writes nothing and returns false if the bytes are not valid UTF-8.
   if (!json.utf8(item.bytes, item.from, item.to)) json.text(keyOf(item));
 }
 

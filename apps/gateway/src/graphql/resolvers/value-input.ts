@@ -17,8 +17,8 @@ export function valueOf({ text, json, value }: ValueInput): Uint8Array | undefin
     refuse(`Give the value either as json or as ${hasText ? 'text' : 'value'}, not both.`);
   }
   if (json) return Buffer.from(json.jsonText);
-  // Reject `json: null`, because a condition on the JSON value null would silently become no
-  // condition.
+  // Reject a lone `json: null`. The client may mean the JSON value null, and treating the field as
+  // absent would silently drop a condition on that value.
   if (json === null && !hasText && !value) refuse(NULL_VALUE);
   if (!hasText) return value ?? undefined;
   if (value) refuse('Give the value either as text or as value, not both.');

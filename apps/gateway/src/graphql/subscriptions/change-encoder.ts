@@ -1,5 +1,6 @@
 /**
- * Executes and encodes a change once for all subscribers that select the same fields.
+ * Builds the GraphQL result for a change (the events of one revision). Subscribers that select the
+ * same fields share one encoded result.
  *
  * Invariants
  *   1. The result depends only on the change and the selection: its resolvers cannot reach the
@@ -73,8 +74,8 @@ export class ChangeEncoder {
 }
 
 /**
- * The fingerprint leaves out the arguments of the root field, so a client that has resumed shares
- * results, too.
+ * Hashes the fields that a subscription selects. The root field's arguments are left out, so that
+ * subscriptions with different starting revisions still share results.
  */
 export function fingerprintOf({ name, shape }: PlannedField, variables: Variables): string {
   return hash('sha256', JSON.stringify([name, outlineOf(shape, variables)]), 'base64');
@@ -97,7 +98,7 @@ function executeChange(change: WatchedRevision, selection: Selection): MaybeProm
   return execute(selection, new ValueRoom(), { watch });
 }
 
-/** The entry of an event is made when its field is requested. */
+/** Adds a lazy `entry` to each put event, so that the entry is built only if the subscription selects it. */
 function eventsWithEntries(watched: WatchedRevision): readonly object[] {
   const events = eventsOf(watched);
   return watched.changes.map(({ namespace, record }, at) => {

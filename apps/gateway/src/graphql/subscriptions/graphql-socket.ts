@@ -43,8 +43,8 @@ const UNRECOGNIZED_CREDENTIALS = failure(
 
 export class GraphqlSocket implements SocketHandler {
   /**
-   * The close code for a silent client. Not 1008, after which graphql-ws would not reconnect when a
-   * laptop wakes up.
+   * The close code for a client that answers no pings, such as a sleeping laptop. The default,
+   * 1008, would stop graphql-ws clients from reconnecting.
    */
   readonly silenceCode = TRY_AGAIN_LATER;
   readonly #socket: OpenSocket;
@@ -124,6 +124,8 @@ export class GraphqlSocket implements SocketHandler {
     const sender = withCredentials(this.#socket.sender, parameters);
     const admitted = await calls.authenticateWatcher(sender.credentials);
     const isGuest = admitted.kind === 'caller' && admitted.mapped?.auth_method === 'none';
+    // Refuse a client that sent credentials in an unknown form, instead of silently admitting it as
+    // a guest.
     const caller = isGuest && seemsToLogIn(parameters) ? UNRECOGNIZED_CREDENTIALS : admitted;
     if (caller.kind === 'caller') {
       this.#sender = sender;
@@ -200,8 +202,8 @@ export class GraphqlSocket implements SocketHandler {
   }
 
   #askToReconnect({ code }: Failure): void {
-    // Defer the close, because a stopping gateway first ends its watches, and then closes its
-    // sockets with 1001.
+    // A stopping gateway ends its watches, which calls this method, and then closes its sockets
+    // with 1001 (Going Away). Defer the close, so that the client gets 1001 in that case.
     queueMicrotask(() => this.#socket.close(TRY_AGAIN_LATER, `${code}: connect again`));
   }
 

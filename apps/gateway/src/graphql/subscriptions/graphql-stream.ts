@@ -36,6 +36,7 @@ export class GraphqlStream implements Subscriber {
     // store.
     this.#response.write(':\n\n');
     if (this.sender.hasLeft() || this.sender.method === 'HEAD') return this.#response.end();
+    // Only an outage is handled here. Starting the subscription reports invalid credentials.
     if (isFailure(caller) && isOutage(caller)) return this.askToReconnect(caller);
     this.sender.reply.raw
       .on('drain', () => this.outbox.flush())
@@ -49,6 +50,7 @@ export class GraphqlStream implements Subscriber {
     this.#response.write(Buffer.concat(parts));
   }
 
+  /** Sends a large result that other subscribers share, without copying it. */
   nextShared(result: Buffer): void {
     for (const part of [NEXT, result, EVENT_END]) this.#response.write(part);
   }

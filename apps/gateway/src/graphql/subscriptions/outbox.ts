@@ -1,7 +1,7 @@
 /**
  * Lets the subscriptions of one connection take turns in sending.
  *
- * Invariant: a change is executed only while the connection has buffer space, and one at a time. So
+ * Invariant: changes are encoded one at a time, and only while the connection has buffer space. So
  * a client that does not read ties up only its buffer, one encoded change, and one `ResultBatch`
  * for each subscription.
  */
@@ -9,7 +9,10 @@ import type { WatchConnection } from '@kvstore/service';
 import { crash } from '@kvstore/std';
 
 export interface Sending {
-  /** Sends one message, and calls `Outbox.add` again if it has more. Never throws or rejects. */
+  /**
+   * Sends one message, and calls `Outbox.add` again if it has more. Returns undefined if it
+   * finished synchronously. Never throws or rejects.
+   */
   sendNext(): Promise<void> | undefined;
 }
 
@@ -27,7 +30,8 @@ export class Outbox {
   }
 
   add(subscription: Sending): void {
-    // Bypass the set when possible, because it allocates a new table every few changes.
+    // Send directly when possible, because repeatedly adding to and deleting from a `Set`
+    // reallocates its hash table.
     if (this.#isFree && this.#waiting.size === 0) this.#send(subscription);
     else this.#waiting.add(subscription);
     this.flush();

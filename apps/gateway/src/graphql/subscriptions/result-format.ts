@@ -1,4 +1,9 @@
-/** Bounds the size of a subscription's results by its selection. With aliases, a result may repeat each key and value many times. */
+/**
+ * Computes an upper bound on the size of a subscription's results. With aliases, a query can select
+ * the same key or value many times. So the bound multiplies the JSON size of the events' names
+ * (`nameJson`), values (`valueJson`), and tags and content types (`attributeJson`) by how often
+ * each is selected.
+ */
 import { type MessageFormat, pointerOf } from '@kvstore/service';
 import { argumentsOf } from '../execution/execute.ts';
 import type { PlannedField, Shape, Variables } from '../execution/plan.ts';
@@ -7,12 +12,13 @@ import type { PlannedField, Shape, Variables } from '../execution/plan.ts';
 const SCALAR_BYTES = 26;
 /** The estimated size of an error with its stack. */
 const ERROR_BYTES = 2_000;
-/** `{"name":"a","value":""}`, the least that a tag adds to `attributeJson`. */
+/** The size of the smallest tag in JSON: `{"name":"a","value":""}`. */
 const TAG_BYTES_MIN = 23;
 const BASE64_GROWTH = 4 / 3;
 /**
- * With more copies of a value, a result may exceed the limit of `ValueRoom`, and a result with
- * errors cannot be shared.
+ * Subscribers share a result only if it has at most this many copies of a value. More copies could
+ * exceed the size limit of `ValueRoom`. That causes an error, and errors are specific to one
+ * subscriber.
  */
 const SHARED_COPIES_MAX = 2;
 /** The fields whose size `nameJson` bounds. */
@@ -52,6 +58,7 @@ export function resultFormat(
   const eventBytes = most('fixedBytes') + most('errors') * ERROR_BYTES;
   const [names, values, attributes] = [most('names'), most('values'), most('attributes')];
   return {
+    // Watches with the same format name share their results. Undefined disables sharing.
     name: most('errors') === 0 && values <= SHARED_COPIES_MAX ? fingerprint : undefined,
     // `rawBytes` is included, because previous values are held even if no field selects them.
     bytesOf: ({ events, rawBytes, nameJson, valueJson, attributeJson }) =>
@@ -70,6 +77,10 @@ function fieldsOf(shape: Shape): readonly PlannedField[] {
   return shape.kind === 'object' ? shape.fields : [];
 }
 
+/**
+ * Each selected subfield counts as one copy of the tags, plus its label's size relative to the
+ * smallest tag.
+ */
 function tagCopiesOf({ shape }: PlannedField): number {
   return fieldsOf(shape).reduce((sum, { label }) => sum + 1 + label.length / TAG_BYTES_MIN, 0);
 }

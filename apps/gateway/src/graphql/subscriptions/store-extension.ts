@@ -1,7 +1,7 @@
 /**
- * The `store` extension ties a subscription's resume position to the store that it came from. The
- * client sends the store id that it received with its `fromRevision`, or null. The first result
- * then carries this store's id.
+ * The GraphQL extension `store`. A revision is meaningful only in the store that issued it. So the
+ * first result of a subscription carries the store's id, and the client sends that id back when it
+ * resumes. A client that has no id yet sends null.
  *
  * This is an extension rather than an argument and a field, because a client can add it to any
  * document, and older gateways ignore it.
@@ -18,7 +18,7 @@ export function storeIn(extensions: unknown): string | null | undefined {
   );
 }
 
-/** `result` is a JSON object. */
+/** Adds `extensions.store` to `result`, which is an encoded JSON object. */
 export function withStore(result: Buffer, store: string): Buffer {
   const extensions = Buffer.from(`,"extensions":${JSON.stringify({ store })}}`);
   return Buffer.concat([result.subarray(0, -1), extensions]);

@@ -50,8 +50,8 @@ export interface Subscriber {
 }
 
 /**
- * The interval of progress results. History is kept for at least two minutes, so a client can
- * resume from its last revision.
+ * How often an idle subscription reports the current revision. History is kept for at least two
+ * minutes, so the last reported revision is recent enough to resume from.
  */
 const PROGRESS_MS = 30_000;
 
@@ -68,7 +68,10 @@ export class Subscription implements WatchOutput, Sending {
   #watching: Watching | undefined;
   #isClosed = false;
   #asksForStore = false;
-  /** Set until the first result is sent. */
+  /**
+   * The store id to attach to the first result, if the client asked for it in `extensions.store`.
+   * Cleared once sent.
+   */
   #storeToReport: string | undefined;
 
   /** Throws if the operation selects no watch. */
@@ -82,7 +85,7 @@ export class Subscription implements WatchOutput, Sending {
     this.#selection = { plan, variables, fingerprint, requestId: subscriber.sender.requestId };
   }
 
-  /** `extensions` are those of the request. */
+  /** Starts the watch. `extensions` is the `extensions` member of the GraphQL request. */
   start(extensions: unknown): void {
     try {
       const store = storeIn(extensions);
@@ -120,6 +123,10 @@ export class Subscription implements WatchOutput, Sending {
     if (this.#waiting.length === 0) this.changes(new WatchedRevision(revision, []));
   }
 
+  /**
+   * Queues a change, which the outbox may send synchronously. Returns false to pause the watch if
+   * the change is still queued.
+   */
   changes(watched: WatchedRevision): boolean {
     this.#waiting.push(watched);
     if (this.#waiting.length === 1) this.#subscriber.outbox.add(this);

@@ -35,13 +35,15 @@ export function declaredRoute<Name extends DeclaredName | 'List' | 'Transaction'
 }
 
 /**
- * Sends a problem document. A failed condition on a single key includes the current entity tag, as
- * it does on the key's value routes.
+ * Sends a problem document. If a condition on a single key failed, the response includes the key's
+ * current `ETag`, so that the client can retry.
  */
 export function answerProblem(call: HttpCall, why: Failure, { path, method }: Route): void {
   const { raw } = call.reply;
   if (raw.headersSent) return void raw.destroy();
   call.reply.hijack();
+  // `why.http` overrides the usual status 412, and so marks a failure that is not about a
+  // precondition.
   const isKeyConditionFailure =
     KEY_PATHS.has(path) && why.code === 'CONDITION_FAILED' && why.http === undefined;
   const etag = isKeyConditionFailure ? currentEntityTag(why) : undefined;

@@ -16,10 +16,16 @@ import { replySender } from './send-reply.ts';
 const OPERATIONS = ['Transaction', 'BatchPut', 'BatchGet', 'BatchDelete'] as const;
 const LIST = operationOf('List').routes[0] as Route;
 const INDEX_ROUTE = '/api/v1/indexes/:name';
-/** A name that needs decoding is left to the router. */
+/**
+ * Matches the URL of an index query. A percent-encoded index name does not match, and is left to
+ * Fastify's router.
+ */
 const INDEX_TARGET = /^\/api\/v1\/indexes\/([a-z0-9][a-z0-9._-]{0,62})(?:\?|$)/;
 
-/** `others` must have no POST routes, and their prefix must be longer than the listing path. */
+/**
+ * Adds the JSON routes to the hot routes `others`. The two must not overlap: `others` must have no
+ * POST routes, and `others.prefix` must not match the listing's path, `/api/v1/keys`.
+ */
 export function withJsonRoutes(others: HotRoutes, calls: Calls): HotRoutes {
   const posted = new Map(
     OPERATIONS.map((name) => [(operationOf(name).routes[0] as Route).path, hotRoute(calls, name)]),

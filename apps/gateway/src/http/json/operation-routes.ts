@@ -24,6 +24,7 @@ export function operationRoutes(calls: Calls): Type {
       const serve = endpointOf(calls, name, route);
       const value = (request: HttpRequest, reply: HttpReply) => serve(new HttpCall(request, reply));
       const [{ prototype }, key] = [Routes, `${name}${i}`];
+      // Add the handler as a controller method, and apply Nest's decorators to it by hand.
       Object.defineProperty(prototype, key, { value });
       METHODS[route.method](routerPath(route.path))(prototype, key, { value });
       Req()(prototype, key, 0);

@@ -10,6 +10,10 @@ export const MERGE_PATCH_TYPE = 'application/merge-patch+json';
 const PLACEHOLDER = /^\s*(\{\s*\}|null|"")?\s*$/;
 const PLACEHOLDER_BYTES_MAX = 16;
 
+/**
+ * Returns true for `Patch`, and false for `SetTtl`. An empty merge patch without `?ttl=` counts as
+ * `Patch`, so that `patchIn` reports the missing body.
+ */
 export function hasPatch(call: HttpCall): boolean {
   const { body } = call.request as { readonly body?: Buffer };
   if (body === undefined || body.length === 0) return isMergePatch(call) && !hasTtl(call);
@@ -18,8 +22,9 @@ export function hasPatch(call: HttpCall): boolean {
 }
 
 /**
- * Throws `FailureException`. Other content types are rejected, because a JSON Patch (RFC 6902) is a
- * list, which would replace the value.
+ * Returns the merge patch as text, or throws `FailureException`. The content type must be that of a
+ * merge patch. Otherwise a JSON Patch (RFC 6902), which is an array, could be mistaken for one and
+ * overwrite the whole value.
  */
 export function patchIn(call: HttpCall, body: Uint8Array): string {
   if (!isMergePatch(call)) {

@@ -35,6 +35,8 @@ export interface QueryFields {
 export function queryFields(request: MessageSchema, route: Route): QueryFields {
   const { fields } = request;
   const inPath = pathFields(route.path);
+  // `route.body` names the field that is sent as the body. `*` means that the body is the whole
+  // message.
   const isQueryField = ({ name }: FieldSchema): boolean =>
     !inPath.has(name) &&
     name !== route.body &&
@@ -93,6 +95,7 @@ function parseScalar(text: string, name: string, field: FieldSchema): unknown {
   }
   if (type === 'bool')
     return text === 'true' || (text === 'false' ? false : refuse(name, 'true or false'));
+  // The names differ only for a duration, whose parameter omits the suffix `_seconds`.
   if (name !== field.name) return parseSeconds(text, name);
   const { max, shown } = numberRange(type as 'uint64');
   const value = (type === 'double' ? DECIMAL : INTEGER).test(text) ? Number(text) : NaN;

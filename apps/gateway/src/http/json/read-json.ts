@@ -11,7 +11,7 @@ import { FieldError, levelsIn, NESTING_MAX, parseJson } from '@kvstore/api';
  */
 const UNCHECKED_BYTES_MAX = 64 * 1024;
 
-/** For `exactMember`, see `parseJson`. */
+/** Numbers inside members named `exactMember` keep their full precision (see `parseJson`). */
 export function readJson(bytes: Uint8Array, exactMember?: string): unknown {
   if (bytes.length > UNCHECKED_BYTES_MAX) {
     const levels = levelsIn(decodeAscii(bytes));

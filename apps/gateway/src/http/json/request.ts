@@ -94,8 +94,8 @@ export function hotRequestDecoder<Message>(
 }
 
 /**
- * `{key=**}` is cut from the raw target, so that nothing is normalised. `{node}` comes from the
- * router.
+ * Reads the path parameters. A trailing wildcard such as `{key=**}` is taken from the raw URL, so
+ * that it is not normalised. Ordinary parameters such as `{node}` come from the router.
  */
 function pathValues(
   request: HttpRequest,
@@ -133,8 +133,8 @@ function headerValues(fields: KeyFields, schema: MessageSchema, query: Query): F
   const values: Fields = {};
   const key = fields.field('idempotency-key');
   if (key !== undefined) {
-    // Check the key here, because in the message an empty key means "none", and a retry would be
-    // applied again.
+    // Reject an empty header here. Once in the message, it would look like a missing idempotency
+    // key, and a retried write would be applied twice.
     const refusal = checkIdempotencyKey(key);
     if (refusal !== undefined) throw new FailureException(refusal);
     values['idempotency_key'] = key;
@@ -162,6 +162,8 @@ function toConditionsMessage(conditions: readonly Condition[]): Conditions | und
   const exists = conditions.some((each) => each.kind === 'exists');
   return {
     exists: exists || (isAbsent ? false : undefined),
+    // A request may demand both that the key exists and that it is absent. Version 0 also means
+    // absent, so such a request still fails.
     version: exists && isAbsent ? 0 : version,
     mod_revision_in: within?.length === 0 ? [IMPOSSIBLE_REVISION] : (within ?? []),
     mod_revision_not_in: without ?? [],

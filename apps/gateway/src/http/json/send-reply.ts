@@ -32,6 +32,8 @@ type SendReply = (
 
 export function replySender(name: OperationName, route: Route): SendReply {
   const schema: MessageSchema = operationOf(name).reply;
+  // `BatchGet` and `Traverse` use POST, but only read. The reply to a write is never refused for
+  // lack of memory.
   const isWrite = route.method !== 'GET' && name !== 'BatchGet' && name !== 'Traverse';
   return (exchange, reply, context, form) => {
     const fields = `${JSON_HEADER_LINES}${revisionLines(reply, route)}${REQUEST_ID_HEADER}: ${exchange.requestId}\r\n`;
@@ -50,6 +52,7 @@ function piecesOfReply(
 ): Generator<Buffer> {
   if (reply instanceof TransactionAnswer || reply instanceof ListPage)
     return reply.jsonPieces(form);
+  // `answer` names the reply field that is sent as the body. Empty means the whole reply.
   if (answer === '') return piecesOf(jsonParts(schema, reply, form));
   const inner = schema.byName.get(answer)?.type as MessageSchema;
   return piecesOf(

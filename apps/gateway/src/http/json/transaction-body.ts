@@ -1,8 +1,8 @@
 /**
  * Converts the shorthand JSON form of a transaction to the declared fields. In that form, the outer
- * `transaction` may be left out, relations may be operator symbols, and `value` holds the operand
- * of a comparison, whatever its type. Throws `FieldError` for invalid input, such as a field given
- * both inside and outside `transaction`.
+ * `transaction` may be left out, a comparison's `op` may be a symbol such as `<`, and `value` holds
+ * the operand of a comparison, whatever its type. Throws `FieldError` for invalid input, such as a
+ * field given both inside and outside `transaction`.
  */
 import { FieldError } from '@kvstore/api';
 

@@ -1,6 +1,6 @@
 /**
- * The option `values=json` of the routes that answer with stored values. The option is specific to
- * JSON, so the proto does not declare it.
+ * The option `values=json`, which returns stored JSON values as JSON instead of as strings. The
+ * option does not apply to gRPC, so the proto file does not declare it.
  */
 import {
   type MessageSchema,

@@ -28,7 +28,7 @@ export function hotKeyRoutes(routes: KeyRoutes, calls: Calls): HotRoutes {
   };
 }
 
-/** The router decodes a whole path and refuses it if it is not percent-encoded UTF-8. */
+/** Whether Fastify's router would accept the path, which must be valid percent-encoded UTF-8. */
 function isRoutable(target: string): boolean {
   if (!target.includes('%')) return true;
   const question = target.indexOf('?');

@@ -171,15 +171,20 @@ export class HotExchange implements KeyExchange {
     return this.#forwarded?.address;
   }
 
-  /** Unlike node:http, the hot edge keeps a half-closed socket open until the answer is sent. */
+  /**
+   * Whether the client has disconnected. `readableEnded` is checked too, because the hot edge keeps
+   * a half-closed socket open until the answer is sent, unlike node:http.
+   */
   hasLeft(): boolean {
     return this.socket.destroyed || this.socket.readableEnded;
   }
 
+  /** Whether earlier responses on this connection are still waiting to be sent. */
   isBackedUp(): boolean {
     return this.#request.isBackedUp;
   }
 
+  /** For a retried write, the milliseconds since the client's first attempt. */
   get retryAge(): string | undefined {
     return this.field('kv-retry-age');
   }

@@ -54,8 +54,8 @@ export function answerPut(exchange: KeyExchange, done: PutOutcome, name: KeyName
   const fields =
     `content-type: application/json\r\netag: ${entityTag(done.revision)}\r\n` +
     `kv-revision: ${done.revision}\r\n${requestIdLine(exchange)}`;
-  // Invariant: a string has as many characters as UTF-8 bytes only if it is ASCII. The rest of the
-  // body is ASCII.
+  // `respond` writes a string as one byte per character, so only an ASCII body can be passed as a
+  // string. Only the key can be non-ASCII, in which case it has more bytes than characters.
   const isAscii = key.length === name.key.length;
   exchange.respond(done.version === 1 ? 201 : 200, fields, isAscii ? body : Buffer.from(body));
 }
@@ -162,7 +162,10 @@ function entryLines(
   return entry.tags.length === 0 ? lines : withTags(lines, entry.tags);
 }
 
-/** Adds the tags that fit, and the number of those that do not. The entry view has all of them. */
+/**
+ * Adds a header for each tag that fits, and reports the number of omitted tags. A client can get
+ * all tags by requesting the entry as JSON.
+ */
 function withTags(lines: string, tags: readonly Tag[]): string {
   let all = lines;
   let omitted = 0;
@@ -179,8 +182,8 @@ function requestIdLine({ requestId }: KeyExchange): string {
 }
 
 /**
- * Throws instead of asserting, because the key may come from another region or a backup, and must
- * fail only its own request.
+ * Throws if a stored attribute is invalid in a header. Such data may come from another region or a
+ * backup. It should fail only this request, whereas an assertion would stop the process.
  */
 function expectSendable(isValid: boolean, attribute: string): void {
   if (!isValid) throw new Error(`the stored ${attribute} of this key cannot be sent in a header`);

@@ -98,6 +98,8 @@ export class KeyRoutes {
     const get = { decode: decodeGet, encode: encodeGet, fail };
     this.put = calls.endpoint('rest', 'Put', { decode: decodePut, encode: answerPut, fail });
     this.#get = calls.endpoint('rest', 'Get', get);
+    // Long polls (`?wait=`) get their own metric label, so that they do not distort the latency of
+    // reads.
     this.#wait = calls.endpoint('rest', 'Get', get, WAIT);
     const remove = { decode: decodeDelete, encode: answerDeleted, fail };
     this.delete = calls.endpoint('rest', 'Delete', remove);
@@ -118,8 +120,8 @@ function decodeTarget(
   parameters: ParameterTable,
 ): { readonly key: Uint8Array; readonly query: Query } {
   const target = orThrow(parseKeyTarget(exchange.target));
-  // Check this before the query: the request was probably meant for the listing, and its error must
-  // name the extra slash.
+  // A GET or DELETE with an empty key probably meant `/api/v1/keys`, without the trailing slash.
+  // Say so before parsing the query, which would fail with a less helpful error.
   if (target.key.length === 0 && parameters !== PUT_PARAMETERS) refuse(NO_KEY);
   const query = orThrow(parseQuery(target.query, parameters));
   exchange.timeoutMs = timeoutOf(query);
@@ -147,8 +149,8 @@ function decodePut(exchange: KeyExchange, principal: string): PutInput | Promise
 const NO_VALUE = new Uint8Array(0);
 
 /**
- * The value field is created now and set once the body is read, because adding it later with a
- * spread is slow.
+ * Builds a put request with an empty `value`, which the caller sets once the body is read.
+ * Assigning to an existing field is faster than copying the object with a spread.
  */
 function putAttributesOf(
   fields: KeyFields,
@@ -179,6 +181,7 @@ function putAttributesOf(
 
 interface HttpGet extends GetInput {
   readonly conditions: ReturnType<typeof readConditions>;
+  /** Whether the client wants the value and its metadata as JSON, instead of the raw value. */
   readonly isEntryView: boolean;
 }
 
@@ -233,6 +236,7 @@ async function answerDecompressed(
     ? orThrow(await valueInOnePiece(found, context))
     : found.entry.value;
   const time = new TimeLeft(timeoutMs);
+  // Give up if the timeout has expired while waiting for the semaphore.
   const decompress = async () =>
     time.ms < 1
       ? DECODERS_BUSY

@@ -3,9 +3,11 @@
  * from the tables that the routes use, so it describes what is really served.
  *
  * Invariant: an operation's id is the name of its gRPC method, and a component's name is that of
- * its message. Generated clients use these names. OpenAPI allows one operation per route, so the
- * route that `Patch` and `SetTtl` share keeps its already released id, `SetTtl`. The id `Patch`
- * goes to the second route of `Patch`.
+ * its message. Generated clients use these names.
+ *
+ * `Patch` has two routes, and shares the first with `SetTtl`. OpenAPI allows only one operation per
+ * route. So the shared route keeps the id `SetTtl`, which earlier releases published, and the
+ * second route has the id `Patch`.
  *
  * Invariant: a response has one media type. Given several, generated clients put all of them into
  * `Accept`, or choose one, and their types become unions. Other representations are named in the
@@ -98,6 +100,7 @@ export function openApiDocument(version: string): Schema {
   };
 }
 
+/** Returns the operation whose declaration documents `name`. The shared route is documented as `Patch`. */
 const describedAs = (name: OperationName): OperationName => (name === 'SetTtl' ? 'Patch' : name);
 
 function routesOf(name: OperationName): readonly Route[] {
@@ -182,6 +185,7 @@ function textsOf(name: OperationName): Schema {
   return { summary, ...(rest.length > 0 && { description: rest.join(' ') }) };
 }
 
+/** Returns the example values for query parameters: none if the body holds the whole request (`*`). */
 const inQuery = ({ body }: Route, example: Fields): Fields => (body === '*' ? {} : example);
 
 function headersOf({ byName }: MessageSchema, { body }: Route): readonly HeaderName[] {
@@ -209,6 +213,7 @@ function bodyOf(name: OperationName, route: Route, schemas: Schemas): Schema {
 
 function successOf(name: OperationName, { path, answer }: Route, schemas: Schemas): Schema {
   const { reply } = operationOf(name);
+  // `answer` names the reply field that is sent as the body. Empty means the whole reply.
   const inner = reply.byName.get(answer)?.type as MessageSchema | undefined;
   const hasRevision = answer === '' && reply.byName.get('revision')?.rule === 'one';
   const isSingleKey = KEY_PATHS.has(path);
@@ -231,7 +236,8 @@ function problemsOf(
   { path, body, method }: Route,
   { byName }: MessageSchema,
 ): readonly ProblemStatus[] {
-  // A write may name a lease that does not exist.
+  // A transaction can return 404 too, because one of its writes may name a lease that does not
+  // exist.
   const canBeNotFound = /\{(key|lease|name)\b/.test(path) || name === 'Transaction';
   const hasConditions = body !== '*' && (byName.has('conditions') || name === 'Get');
   const changesMembers = path.startsWith('/api/v1/admin/') && method !== 'GET';

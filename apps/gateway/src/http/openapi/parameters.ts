@@ -22,7 +22,7 @@ const DURATION: Schema = { type: 'string', pattern: '^[0-9]{1,16}(ms|s|m|h|d)?$'
 const seconds = (ms: number): string => `\`${ms / 1_000}s\``;
 const COUNT: Schema = { type: 'integer', minimum: 0 };
 
-/** Parameters whose description must say more than that of the declared field. */
+/** Documentation of query parameters by name. It overrides the field's comment in the proto file. */
 const DOCS_BY_NAME: Readonly<Record<string, ParameterDoc>> = {
   namespace: {
     description: 'The namespace (a separate key space) to operate on. Default: `default`.',
@@ -60,6 +60,7 @@ const DOCS_BY_NAME: Readonly<Record<string, ParameterDoc>> = {
   },
 };
 
+/** Documentation of a parameter in one request message. It overrides `DOCS_BY_NAME`. */
 const DOCS_BY_MESSAGE: Readonly<Record<string, ParameterDoc>> = {
   'ChangesRequest.wait': {
     description:
@@ -93,6 +94,8 @@ export function queryParameters(
       ...(field?.rule === 'required' && { required: true }),
       ...queryParameterDoc(schemas, request, name, field),
       ...(given !== undefined && {
+        // The names differ for a `_seconds` field, whose example is shown as a duration such as
+        // `30s`.
         example: typeof given === 'number' && field?.name !== name ? `${given}s` : given,
       }),
     };

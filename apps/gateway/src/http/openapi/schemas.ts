@@ -22,7 +22,7 @@ type Side = 'request' | 'answer';
  * below are exceptions: only the listed fields are required.
  */
 const REQUIRED_OVERRIDES: Readonly<Record<string, readonly string[]>> = {
-  // With `keys_only` an entry has only these fields; in a history it may be a removal.
+  // An entry has no value in a `keys_only` listing, or if it records a removal in a key's history.
   Entry: ['key', 'mod_revision'],
   // A removal has only these fields.
   Change: ['type', 'namespace', 'key', 'mod_revision'],
@@ -44,7 +44,10 @@ const WITH_NULLS: ReadonlySet<string> = new Set([
 /** Fields of `WITH_NULLS` responses that are still omitted instead of null. */
 const OMITTED_FIELDS: ReadonlySet<string> = new Set(['Members.warning']);
 
-/** Additional JSON forms of a comparison. */
+/**
+ * Overrides two properties of `Compare`, because REST also accepts operator symbols, and numbers or
+ * booleans in `value`.
+ */
 const COMPARISON: Readonly<Record<string, Schema>> = {
   op: {
     type: 'string',
@@ -171,6 +174,7 @@ const ENCODING: Schema = {
 };
 
 function isRequired(message: MessageSchema, { name, rule }: FieldSchema, side: Side): boolean {
+  // A lease grant may give `ttl` instead of `ttl_seconds`, so neither is required.
   if (side === 'request') return rule === 'required' && message.name !== 'LeaseGrantRequest';
   if (WITH_NULLS.has(message.name)) return !OMITTED_FIELDS.has(`${message.name}.${name}`);
   return (

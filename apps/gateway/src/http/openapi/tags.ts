@@ -24,7 +24,10 @@ const CORE_TAGS = {
   Health: 'Liveness and readiness checks for load balancers and supervisors.',
 } as const;
 
-/** `Changes` is handled by a feature, but readers look for it next to `Watch`. */
+/**
+ * The operations in `TAG_OF`. The operation `Changes` belongs to a feature, but is listed so that
+ * it appears next to `Watch`.
+ */
 type Listed = Extract<OperationName, CoreHandlerName> | 'Watch' | 'Changes';
 
 /** There is no default: the build fails until a new operation of the core is listed here. */
@@ -97,6 +100,8 @@ const TAG_OF: Readonly<Record<Listed, keyof typeof CORE_TAGS>> = {
 };
 
 export function allTags(): readonly { readonly name: string; readonly description: string }[] {
+  // A feature either names an existing group, or defines a new one that follows the core group
+  // `after`.
   const added = API_FEATURES.map(({ docs }) => docs.group).filter(
     (group) => typeof group !== 'string',
   );

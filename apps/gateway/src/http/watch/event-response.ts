@@ -29,6 +29,7 @@ export class EventResponse implements WatchConnection {
     return this.#response.headersSent;
   }
 
+  /** True for a TLS socket, which copies each message to encrypt it. */
   get copiesMessages(): boolean {
     return 'encrypted' in this.#response.req.socket;
   }
@@ -45,8 +46,8 @@ export class EventResponse implements WatchConnection {
   write(events: string | Buffer): void {
     if (!this.hasBegun) this.#begin();
     this.#response.write(events);
-    // Uncork now, because Node buffers writes until the end of the event loop turn, and a large
-    // value would count as unread for every client.
+    // Node holds writes back until the end of the event loop turn. Flush now, or one large event
+    // would make even a fast client look slow.
     if (this.isFull) this.#response.socket?.uncork();
   }
 

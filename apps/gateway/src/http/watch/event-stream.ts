@@ -53,6 +53,10 @@ export class EventStream implements WatchOutput {
     this.#onOpened(undefined);
   }
 
+  /**
+   * Returns false to pause the watch until the connection drains. `watched.as` caches an encoding
+   * for all watchers.
+   */
   changes(watched: WatchedRevision): boolean {
     const json = watched.as(JSON_FORMS[this.#valueForm].encode);
     if (this.#idSuffix === '' && this.#valueForm === 'text' && json.length <= SMALL_MESSAGE_BYTES)
@@ -71,8 +75,9 @@ export class EventStream implements WatchOutput {
   }
 
   /**
-   * Browsers reconnect by themselves. If history is missing, the event says so, and the browser
-   * continues after the gap.
+   * Ends the stream with a `failed` or `compacted` event. The id of a `compacted` event is the
+   * oldest retained revision, so a reconnecting browser resumes after the gap. Any other failure
+   * before the stream has begun goes to `onOpened` instead.
    */
   end(why: Failure, deliveredRevision: Revision | undefined): void {
     const oldest = why.code === 'REVISION_COMPACTED' ? why.extra?.['oldest'] : undefined;

@@ -63,6 +63,7 @@ export class Subscription implements WatchOutput {
     this.#sendMessage('subscribed', { revision, store });
   }
 
+  /** Returns false to pause the watch until `tryResume` succeeds. */
   changes(revision: WatchedRevision): boolean {
     if (this.connection.isFull) this.#pending = revision;
     else this.#sendChange(revision);
@@ -80,6 +81,8 @@ export class Subscription implements WatchOutput {
   end(why: Failure, deliveredRevision: Revision | undefined): void {
     this.#owner.ended(this);
     const op = why.code === 'REVISION_COMPACTED' ? 'compacted' : 'error';
+    // Tell the client where to resume. The watch counts a pending revision as delivered, although
+    // it was never sent.
     const revision = this.#pending === undefined ? deliveredRevision : this.#lastSentRevision;
     this.#sendMessage(op, { revision, ...problemOf(why, this.connection.requestId) });
   }
@@ -95,7 +98,10 @@ export class Subscription implements WatchOutput {
   }
 }
 
-/** The rest of a message, after the members that differ between subscriptions. */
+/**
+ * Encodes a change as JSON without its opening brace. All subscriptions share these bytes, and each
+ * prepends its own `op` and `id`.
+ */
 const REST_OF_CHANGE: Readonly<Record<ValueForm, (watched: WatchedRevision) => Buffer>> = {
   text: (watched) => watched.as(JSON_FORMS.text.encode).subarray(1),
   json: (watched) => watched.as(JSON_FORMS.json.encode).subarray(1),

@@ -61,6 +61,7 @@ export class WatchSocket implements SocketHandler {
     this.#waiting.clear();
   }
 
+  /** Called by a subscription that has paused because the socket is full. */
   waits(subscription: Subscription): void {
     this.#waiting.add(subscription);
   }
@@ -78,6 +79,7 @@ export class WatchSocket implements SocketHandler {
       const { size } = this.#subscriptions;
       if (size >= SUBSCRIPTIONS_MAX) throw new FailureException(tooMany());
       const subscription = new Subscription(id, this.#socket, this, valueFormOf(values));
+      // After decoding, an empty key cannot be told from a missing one.
       const hasEmptyKey = fields['key'] === '';
       const request = { ...decodeJson(requestSchema, fields), hasEmptyKey };
       const { sender } = this.#socket;

@@ -37,6 +37,7 @@ export class WatchController {
       );
     }
     const call = new HttpCall(request, reply);
+    // After decoding, an empty key cannot be told from a missing one.
     const hasEmptyKey = new URLSearchParams(queryOf(call.target)).get('key') === '';
     const watchRequest = { ...withLastEvent(await decode(call), request), hasEmptyKey };
     const opened = Promise.withResolvers<Failure | undefined>();
@@ -59,10 +60,12 @@ export class WatchController {
     }
     const refusal = await opened.promise;
     if (refusal === undefined) return;
-    // Only resuming clients and `current` watches get a refusal as an event. Other clients rely on
-    // the HTTP status, for example to try another gateway.
+    // An EventSource stops reconnecting after an HTTP error. So an outage is sent as an event if
+    // the client is resuming or asked for a snapshot (`current`). Other clients need the HTTP
+    // status, for example to try another gateway.
     const resumes = 'last-event-id' in request.raw.headers;
-    // The watch of the lost connection may still count toward the user's limit.
+    // A resuming client should also retry after RATE_LIMITED, because its previous watch may still
+    // count toward the user's limit.
     const reconnects = isOutage(refusal)
       ? resumes || watchRequest.current
       : resumes && refusal.code === 'RATE_LIMITED';

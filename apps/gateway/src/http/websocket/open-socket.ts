@@ -2,8 +2,8 @@
  * One WebSocket, for any protocol. If the peer stops reading, the gateway stops reading from it, so
  * that answers do not pile up.
  *
- * Invariant: a peer counts as gone if it has neither sent nor received anything for
- * `SILENT_TICKS_MAX` ticks.
+ * The owner calls `tick` every 20 s. A peer counts as gone if it has neither sent nor received
+ * anything for `SILENT_TICKS_MAX` ticks.
  */
 import type { Duplex } from 'node:stream';
 import type { Sender, WatchConnection } from '@kvstore/service';
@@ -34,6 +34,7 @@ const POLICY_VIOLATION = 1008;
 const INTERNAL_ERROR = 1011;
 
 const SILENT_TICKS_MAX = 3;
+/** A socket without subscriptions is closed after this many ticks. */
 const IDLE_TICKS_MAX = 15;
 
 export class OpenSocket implements WatchConnection {
@@ -95,6 +96,7 @@ export class OpenSocket implements WatchConnection {
     return this.#socket.bufferedAmount > UNREAD_BYTES_MAX;
   }
 
+  /** True for a TLS socket, which copies each message to encrypt it. */
   get copiesMessages(): boolean {
     return 'encrypted' in this.connection;
   }

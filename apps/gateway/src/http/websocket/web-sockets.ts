@@ -37,6 +37,7 @@ export class WebSockets {
     return this.#open.size;
   }
 
+  /** Upgrades an HTTP request to a WebSocket, and attaches a handler from `handlerFactory`. */
   async take(
     request: IncomingMessage,
     connection: Duplex,

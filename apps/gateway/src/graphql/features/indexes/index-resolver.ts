@@ -19,6 +19,8 @@ export class IndexResolver {
     @Context() context: GraphqlContext,
     @Info() info: FieldInfo,
   ): Promise<object> {
+    // A cursor is pinned to the revision of the first page. With the argument `present`, it is
+    // unpinned, so that the page shows current data.
     const pageArgs = pageArguments(args, (given) =>
       unpinIndexCursor(requestOf('IndexQuery', given)),
     );
@@ -30,6 +32,8 @@ export class IndexResolver {
       return { totalCount: count, revision };
     }
     const page = (await context.run('IndexQuery', pageArgs)) as IndexPage;
+    // A page read at an earlier revision may hold outdated entries. `markPast` marks them, so that
+    // a client's cache does not take them for the current versions.
     const markPast = await pastMarker(page, args, ofEntries, (keys) =>
       currentVersionsOfKeys(keys, args, context),
     );
