@@ -139,7 +139,8 @@ function report(error: unknown, command: string | undefined, isJson: boolean): v
       `kvstore ${command} --help shows how it is used`,
     error instanceof KvError &&
       exitCode === ExitCode.noServer &&
-      // A request id means that a gateway has answered, and its message names the cause.
+      // Give this hint only if no gateway has answered. An error from a gateway has a request id,
+      // and names the cause itself.
       error.requestId === undefined &&
       `--endpoints or KVSTORE_ENDPOINTS name the gateways${RESET.test(error.message) ? ', with https:// where the store has TLS' : ''}`,
     KvError.is(error, 'ROUTE_NOT_FOUND') &&

@@ -38,7 +38,7 @@ export const commands: readonly Command[] = [
   },
 ];
 
-/** Each service has its own bundle. */
+/** A command that runs a service in this process, by importing the bundle `dist/<app>`. */
 function service(name: string, app: string): Command {
   return {
     name,

@@ -1,6 +1,7 @@
 /**
- * npm and npx run a program under a shell that forwards no signals: the signal that ends npm would leave the program
- * running, with its ports and its data. So the program shuts down when that shell exits.
+ * npm and npx run a program under a shell that forwards no signals. Killing npm would therefore
+ * leave the program running, holding its ports and its data. To prevent that, the program watches
+ * the shell, and shuts down when the shell exits.
  */
 const POLL_MS = 250;
 

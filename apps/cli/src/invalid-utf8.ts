@@ -7,7 +7,10 @@ import { UsageError } from '@kvstore/config';
 import { readProc } from '@kvstore/system';
 import { notice } from './terminal.ts';
 
-/** Only Linux exposes the original bytes. */
+/**
+ * Throws if an argument was not valid UTF-8. A U+FFFD may also be intended, so the original bytes
+ * decide. Only Linux exposes them, so nothing is refused elsewhere.
+ */
 export function refuseInvalidUtf8(line: readonly string[]): void {
   const word = line.find((each) => each.includes('\ufffd'));
   if (word === undefined || !hasInvalidBytes('cmdline')) return;

@@ -14,8 +14,9 @@ export function exitOnOutputError(onFailure: (error: Error) => void): void {
 }
 
 /**
- * Node.js treats a partial write to a file as complete, so the end of an export would be lost
- * without an error.
+ * Replaces Node's write to standard output (descriptor 1) when that is a file. Node.js treats a
+ * partial write as complete, so a full disk could truncate an export silently. `writeFileSync`
+ * writes everything or throws.
  */
 function writeWhole(chunk: Uint8Array, _encoding: string, done: (error?: Error) => void): void {
   try {

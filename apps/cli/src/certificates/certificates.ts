@@ -71,7 +71,10 @@ function parseSubject(word: string): Subject {
   );
 }
 
-/** A certificate cannot hold the zone of an IPv6 address. */
+/**
+ * Whether the text is a host name or an IP address. An IPv6 address with a zone (`%eth0`) is
+ * refused, because a certificate cannot hold the zone.
+ */
 export function isHost(text: string): boolean {
   return HOST.test(text) || (isIP(text) !== 0 && !text.includes('%'));
 }

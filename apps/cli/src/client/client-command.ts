@@ -34,6 +34,7 @@ export interface ClientCommand {
   run(session: Session, given: Arguments): Promise<void>;
 }
 
+/** The summary defaults to the first sentence of the first operation's comment, without the full stop. */
 export function summaryOf({ summary, operations: [first] }: ClientCommand): string {
   return summary ?? /^.*?[.](?= |$)/.exec(commentOf(first))?.[0].slice(0, -1) ?? '';
 }
@@ -46,7 +47,10 @@ export function commentOf(name = ''): string {
   return texts.comments[name] ?? '';
 }
 
-/** A command that declares no operations works on keys, so it has a namespace. */
+/**
+ * Whether `--namespace` applies to the command. Commands with an empty `operations` list all work
+ * on keys, so the option applies to them, too.
+ */
 function hasNamespace({ operations }: ClientCommand): boolean {
   return operations.length === 0 || operations.some(takesNamespace);
 }
@@ -112,5 +116,6 @@ export async function runClientCommand(
   if (process.listenerCount('SIGUSR1') === 0) process.on('SIGUSR1', () => undefined);
   const security = await securityOf(given);
   const session = new Session(given, security, await webSocketWith(security));
+  // `session.noServer` rejects if no server can be reached, which ends the command.
   await Promise.race([command.run(session, given), session.noServer]);
 }

@@ -68,6 +68,8 @@ export function allClientCommands(): readonly ClientCommand[] {
 export function clientCommandOf(words: readonly string[]): ClientCommand | undefined {
   const [name = '', second = ''] = words;
   const single = dedicatedCommands.find((each) => each.name === name);
+  // `lock` is both a command (`lock NAME -- COMMAND`) and the first word of two-word commands. Only
+  // `--` tells them apart.
   const isSingle = single !== undefined && (name !== 'lock' || words.includes('--'));
   if (isSingle) return single;
   const all = allClientCommands();

@@ -1,7 +1,7 @@
 /**
- * Completion of command lines: a script for each shell, which asks `kvstore completion words --
- * WORDS…` for candidates. That command is always silent and fast, because completing a key is not
- * worth a wait.
+ * Shell completion. Each shell gets a script, which asks `kvstore completion words -- WORDS…` for
+ * candidates. That command prints no errors, and gives up quickly if the store does not answer, so
+ * that typing is not held up.
  */
 import { KvClient } from '@kvstore/client';
 import { checkWords, type Options, UsageError } from '@kvstore/config';

@@ -20,7 +20,7 @@ export class JsonError extends Error {
 }
 
 export interface ScanOptions {
-  /** Also reject input that `JSON.parse` would not preserve exactly. */
+  /** Also reject what `JSON.parse` would lose: duplicate member names, and numbers that it would round. */
   readonly refusesLoss?: boolean;
   /** Accept integers of any length, because the receiver keeps all their digits. */
   readonly keepsIntegers?: boolean;
@@ -30,7 +30,10 @@ export class JsonScanner {
   readonly #text: string;
   readonly #refusesLoss: boolean;
   readonly #keepsIntegers: boolean;
-  /** Whether the scanner is inside a `json` member, whose numbers are sent with all their digits. */
+  /**
+   * Whether the scanner is inside a member named `json`. In an API request, that member holds a
+   * value to store. Its numbers are sent with all their digits, so they need no check for rounding.
+   */
   #isExact = false;
   at = 0;
 

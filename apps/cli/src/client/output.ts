@@ -10,7 +10,10 @@ export type Row = Readonly<Record<string, unknown>>;
 
 export class Output {
   readonly isJson: boolean;
-  /** A character may be split between two parts of a value. */
+  /**
+   * One streaming decoder serves all writes, because a multi-byte character may be split between
+   * two of them.
+   */
   readonly #decoder = new TextDecoder('utf-8', { ignoreBOM: true });
   #widths: number[] = [];
   #columns: readonly string[] = [];
@@ -22,7 +25,7 @@ export class Output {
     this.isJson = form === 'json';
   }
 
-  /** Prints a value. On a terminal, adds a trailing line break if the value has none. */
+  /** Prints a value. On a terminal, adds a trailing line feed (byte 10) if the value has none. */
   async value(bytes: Uint8Array): Promise<void> {
     const needsNewline = process.stdout.isTTY && bytes.at(-1) !== 10;
     await this.write(needsNewline ? Buffer.concat([bytes, Buffer.from('\n')]) : bytes);

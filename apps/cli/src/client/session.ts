@@ -82,8 +82,9 @@ export class Session {
   }
 
   /**
-   * Rejects endpoints that belong to different stores. Only commands that bypass `kv` need this,
-   * since `kv` checks it itself. Other failures are left to the command's own requests.
+   * Throws if the endpoints belong to different stores. `kv` checks that on any call, so this
+   * method makes a trivial one, and ignores all other errors. Only commands that bypass `kv` need
+   * it.
    */
   async refuseUnrelatedEndpoints(): Promise<void> {
     if (this.#endpoints.length === 1) return;
@@ -187,7 +188,8 @@ export function secondsOf(text: string, what: string): number {
 
 /** Parses a duration such as `30s`, or a plain number of seconds. */
 export function durationOf(text: string): Duration {
-  // Why: a time to live that is rounded to 0 would never expire.
+  // Reject fractions of a millisecond. Such a time to live could be rounded to 0, which means
+  // "never expires".
   if (/^\d+\.\d{3,}[1-9]0*$/.test(text)) {
     throw new UsageError(`${text} seconds is not a whole number of milliseconds`);
   }

@@ -78,7 +78,7 @@ export function validatedJson(
   }
 }
 
-/** A small value can decompress to any size. */
+/** Limits the decompressed size, because a small value can expand enormously. */
 const PLAIN_BYTES_MAX = 64 * 1024 * 1024;
 
 /** The whole value, decompressed if it has a content encoding. Throws `CommandError`. */
@@ -91,8 +91,8 @@ export async function plainBytes(entry: Entry): Promise<Uint8Array> {
 }
 
 /**
- * Like `plainBytes`, but streams a value of any size in parts. Also reads a value that was left out
- * of its entry.
+ * Like `plainBytes`, but streams a value of any size in parts. If the reply omitted the value as
+ * too large, it is fetched from the store.
  */
 export async function* plainParts(entry: Entry): AsyncGenerator<Uint8Array, void> {
   const stream = entry.stream() as unknown as AsyncIterable<Buffer, void>;
@@ -101,7 +101,8 @@ export async function* plainParts(entry: Entry): AsyncGenerator<Uint8Array, void
 }
 
 async function* decompressed(entry: Entry, coding: string, stored: Uint8Array) {
-  // A gzip stream may be padded with zeros.
+  // Rejects bytes after the compressed data, except for the zeros with which a gzip stream may be
+  // padded.
   const afterFrame = (rest: Uint8Array): void => {
     if (rest.some((byte) => byte !== 0 || coding !== 'gzip'))
       throw new Error('bytes after its end');

@@ -181,6 +181,8 @@ function readMachines(to: string): Machines | SecurePlan | undefined {
 function write(to: string, machines: Machines): string {
   const secrets = join(to, 'secrets');
   const clusterSecret = secret(join(secrets, 'cluster-secret'));
+  // A second secret that processes also accept, while the cluster secret is being rotated. The file
+  // is empty otherwise.
   const also = contentOf(join(secrets, 'cluster-secret-also'));
   if (also === undefined) replace(join(secrets, 'cluster-secret-also'), '');
   const password = (user: string): string => secret(join(secrets, 'nats', user));

@@ -1,6 +1,6 @@
 /**
- * The note that `kvstore configure` prints about the layout. The note is empty unless the current
- * or previous layout differs from `services`.
+ * The note that `kvstore configure` prints about the layout: how to switch the systemd units after
+ * a change, or a reminder that the layout is `nodes`.
  */
 import type { Layout } from './machines.ts';
 

@@ -12,7 +12,10 @@ import { type Machine, type Machines, machinesOf } from './machines.ts';
 
 const GROUP = 'g0';
 const ROUTE_USER = 'route';
-/** Twice the default `event_log_size`, which the processes use. */
+/**
+ * JetStream's storage limit: twice the default `event_log_size`, which the generated files do not
+ * override.
+ */
 const FILE_STORE_BYTES = 1024 ** 3;
 const WRITTEN_BY = '`kvstore configure`, which overwrites it';
 

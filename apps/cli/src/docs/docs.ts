@@ -48,7 +48,10 @@ function contents(folder: string): string {
   return `The manual is in ${folder}. kvstore docs PAGE prints a page.\n\n${lines.join('')}`;
 }
 
-/** The folder of a page may be left out. Also accepts the links of alerts, such as `docs/operate/runbook.md#kvstorenoleader`. */
+/**
+ * Resolves the user's input to a page name. Accepts a full name (`operate/runbook`), a name without
+ * its folder (`runbook`), or a link from an alert (`docs/operate/runbook.md#kvstorenoleader`).
+ */
 function findPage(folder: string, given: string): string {
   const name = given.replace(/^docs\//, '').replace(/(\.md)?(#.*)?$/, '');
   const names = pageNames(folder);

@@ -1,4 +1,4 @@
-/** `du`, `aggregate` and `top`. Notes on the scope of a table go to standard error. */
+/** The commands `du`, `aggregate` and `top`. Notes on what a result covers or omits go to standard error. */
 import type { ReplyOf } from '@kvstore/client';
 import { sizeText } from '@kvstore/std';
 import { notice } from '../../terminal.ts';

@@ -13,7 +13,10 @@ import { escapeControls, notice } from '../../terminal.ts';
 import type { ClientCommand } from '../client-command.ts';
 import type { Session } from '../session.ts';
 
-/** No valid record is this long, so a line that is truncated here is a fault anyway. */
+/**
+ * Limits the memory for a single line. No valid record is this long, so truncation affects only
+ * lines that are already invalid.
+ */
 const LINE_BYTES_MAX = 64 * 1024;
 
 export const auditVerify: ClientCommand = {
@@ -97,7 +100,8 @@ function formerSecretsOf(path: string): readonly string[] {
     const names = readdirSync(folder).filter((name) => name.startsWith(prefix));
     return names.map((name) => join(folder, name));
   } catch {
-    // A key may be readable in a folder that cannot be listed.
+    // The key file may be readable although its folder cannot be listed. Continue without former
+    // secrets.
     return [];
   }
 }
@@ -124,6 +128,7 @@ async function* linesOf(name: string, file: FileHandle): AsyncGenerator<string> 
   let rest = '';
   try {
     for await (const part of file.createReadStream({ encoding: 'latin1', autoClose: false })) {
+      // 1f 8b is the magic number of gzip.
       if (rest === '' && (part as string).startsWith('\x1f\x8b')) {
         throw new CommandError(`${name} is compressed: unpack it with gunzip first`);
       }

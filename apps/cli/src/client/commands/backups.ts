@@ -66,7 +66,8 @@ const now: ClientCommand = {
       before = await fetchBackups(session);
     }
     if (before.entries.length === 0 && before.trouble?.code === 'TARGET_UNREACHABLE') {
-      // Why: without the list, an old backup would be mistaken for the new one.
+      // The new backup is recognised by an id that was not listed before. The listing has failed,
+      // so an old backup would be mistaken for the new one.
       throw errorOf(before.trouble);
     }
     const known = new Set(before.entries.map(({ id }) => id));
@@ -103,7 +104,10 @@ const verify: ClientCommand = {
 
 export const backupCommands: readonly ClientCommand[] = [list, now, verify];
 
-/** Fails if the ranges of a destination are unknown, because empty output would suggest that it has none. */
+/**
+ * Prints the restorable time ranges. Fails if the ranges of a destination are unknown, because
+ * empty output would suggest that it has none.
+ */
 async function listRanges({ output }: Session, backups: Backups): Promise<void> {
   await output.rows(periodsOf(backups));
   for (const each of destinationsOf(backups)) if (each.trouble) notice(formatHealth(each));
@@ -144,7 +148,10 @@ function formatPeriod({ destination, state, from, to, backup }: Period): string 
   return `${destination}: can restore from ${from} to ${to}`;
 }
 
-/** Fails unless every destination was read after the request, and is restorable. */
+/**
+ * Asks the service to verify all destinations, and prints the result. Fails unless each destination
+ * was verified anew and is restorable.
+ */
 async function verifyAll(session: Session): Promise<void> {
   const before = destinationsOf(await fetchBackups(session));
   if (before.length === 0) {
@@ -184,8 +191,9 @@ async function verifyAll(session: Session): Promise<void> {
 }
 
 /**
- * Reports the damage if a repair ran between the two health readings. A failed verification starts
- * a repair, and the repair clears the verification's error.
+ * A failed verification starts a repair, which clears the error, possibly before a poll has seen
+ * it. So if a repair ran between the two health readings, this function returns the repaired damage
+ * as the error.
  */
 function repairSince(before: Backups['health'], after: Backups['health']): Backups['trouble'] {
   if (!after?.repaired || after.repaired_at === before?.repaired_at) return undefined;
@@ -207,8 +215,8 @@ function formatHealth({ target, restorable_to: time, backup, trouble }: Destinat
 }
 
 /**
- * `find` returns the result once the work is done. `explain` can supply an error that has already
- * been cleared.
+ * Polls until `find` returns the backup that the job has made or verified. If the job ends with
+ * neither a result nor an error, `explain` may derive the error from the destination's health.
  */
 async function untilDone(
   session: Session,
@@ -220,7 +228,8 @@ async function untilDone(
     const done = find(entries);
     if (done !== undefined) return done;
     if (!running && trouble) throw errorOf(trouble);
-    // The error may have been cleared before it was seen.
+    // A job may fail and have its error cleared between two polls. Count the idle polls, so as not
+    // to wait forever.
     idlePolls = running ? 0 : idlePolls + 1;
     if (idlePolls === IDLE_POLLS_MAX) throw errorOf(explain(health) ?? UNKNOWN_FAILURE);
     await sleep(POLL_MS);

@@ -100,7 +100,11 @@ function warnOfEmptyPuts(request: object): void {
   }
 }
 
-/** The store validates a JSON body. Fields that go into a URL are validated here, because a URL cannot carry invalid ones. */
+/**
+ * Rejects a misplaced `--namespace` and invalid fields. A request that travels wholly as a JSON
+ * body (`body` is `*`, and the path has no parameters) is left for the store to validate. Other
+ * requests are validated here, because invalid fields cannot be encoded in a URL.
+ */
 function checkRequest(name: Declared, request: object, given: Arguments): void {
   const namespace = given.text('namespace');
   if (namespace !== undefined && (!takesNamespace(name) || name === 'Restore')) {

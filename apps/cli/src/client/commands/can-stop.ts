@@ -58,6 +58,10 @@ async function fetchVerdict(kv: KvClient, node: string): Promise<StopVerdict> {
   }
 }
 
+/**
+ * An old gateway lacks `MemberCanStop`, so the verdict is computed here, from the member list and
+ * the status.
+ */
 async function verdictWithOldGateway(kv: KvClient, node: string): Promise<StopVerdict> {
   const listed = await kv.call('MemberList', {}).catch((error: unknown) => {
     if (KvError.is(error, 'NO_LEADER')) return undefined;

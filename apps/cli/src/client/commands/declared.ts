@@ -71,6 +71,8 @@ export function declaredCommand(name: OperationName): ClientCommand {
         if (given.has(option))
           Object.assign(requestFields, await fieldsOf(field, given.all(option)));
       }
+      // Membership operations nest their result in `members`. Flatten it for printing, and show its
+      // warning separately.
       const { members, ...reply } = (await session.kv.call(name, requestFields)) as Row;
       const { warning, ...listed } = (members ?? {}) as Row;
       await session.output.document({ ...listed, ...reply });

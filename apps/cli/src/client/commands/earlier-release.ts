@@ -8,7 +8,10 @@ export function lacksField(error: unknown, field: string): boolean {
   return KvError.is(error, 'INVALID_ARGUMENT') && error.message.includes(`"${field}"`);
 }
 
-/** Whether the gateway has refused a merge patch because its PATCH only sets a time to live. */
+/**
+ * Whether the gateway has refused a merge patch because it is of an earlier release, in which PATCH
+ * can only set a time to live.
+ */
 export function lacksMergePatch(error: unknown): boolean {
   return KvError.is(error, 'INVALID_ARGUMENT') && error.message.includes('ttl is missing');
 }

@@ -86,6 +86,7 @@ async function show({ output }: Session, state: Encryption): Promise<void> {
 
 function verdictOf({ enabled, complete, processes }: Encryption): string {
   if (enabled !== true) return 'Encryption at rest is off.';
+  // A process that did not answer is listed without `plaintext_bytes`.
   const answered = processes.filter(({ plaintext_bytes }) => plaintext_bytes !== undefined);
   if (answered.some(({ master_key }) => master_key === undefined)) {
     return 'A member has no master key, and stores data in plain text: restart it with the key, then run `kvstore encryption reseal`.';

@@ -41,6 +41,7 @@ const add: ClientCommand = {
     const { index = {} } = given.has('no-wait')
       ? await kv.call('IndexAdd', { name, ...settings })
       : await build(session, name, settings);
+    // `detail` explains why the index has failed.
     if (index.detail) throw new CommandError(index.detail, ExitCode.unmet, 'CONDITION_FAILED');
     await show(session, [index]);
   },
@@ -109,7 +110,8 @@ const watch: ClientCommand = {
     const after = given.number('from-revision');
     const match = matchOf(given);
     const deliver = deliveryOf(session, given);
-    // This query also fails early if no server is running.
+    // Fetch the current revision, where the watch starts by default. The query also makes the
+    // command fail early if no server is running.
     const { revision = 0 } = await session.kv.call('IndexQuery', {
       name: index,
       ...match,

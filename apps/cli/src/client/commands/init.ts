@@ -40,7 +40,8 @@ async function countVoters(kv: KvClient): Promise<number> {
     const { members } = await kv.call('MemberList', {});
     return members?.members?.filter(({ role }) => role === 'voter').length ?? 0;
   } catch (error) {
-    // The first node restarts when the second one joins.
+    // Errors are expected while the cluster forms, because the first node restarts when the second
+    // one joins. Returning 0 keeps the caller polling.
     if (error instanceof KvError) return 0;
     throw error;
   }

@@ -65,6 +65,8 @@ const get: ClientCommand = {
     const found = entries.filter((entry) => entry !== undefined);
     const [first] = found;
     if (given.words.length === 1 && first && !output.isJson) {
+      // A large value was omitted from the reply, and a compressed one must be decoded. Both are
+      // streamed.
       const isPlain = first.hasValue && first.contentEncoding === undefined;
       await (isPlain ? output.value(first.bytes()) : output.valueInParts(plainParts(first)));
     } else await output.rows(found.map((entry) => rowOf(entry, output)));
@@ -158,11 +160,12 @@ const put: ClientCommand = {
 };
 
 /**
- * Warns if a write has changed the content type, and returns whether it warned. Programs decode a
- * value by its type: `false` stored as text instead of JSON is truthy.
+ * Warns if a write has changed the content type, and returns whether it warned. The change matters
+ * because programs decode a value by its type: `false` stored as text instead of JSON is truthy.
  *
- * The check runs after the write, so a new key costs no extra request, and exactly the replaced
- * version is compared. A user who may not read that version gets no warning.
+ * The old type is read from history after the write. That way a new key needs no extra request, and
+ * a concurrent write cannot distort the comparison. A user who may not read the old version gets no
+ * warning.
  */
 async function warnOfNewType(
   kv: KvClient,
@@ -185,7 +188,10 @@ async function warnOfNewType(
   return true;
 }
 
-/** Numbers do not count as JSON here, because counters and settings are usually stored as text. */
+/**
+ * Whether the value is a JSON array, object, `true`, `false` or `null`. Numbers do not count,
+ * because counters and settings are usually stored as text.
+ */
 function looksLikeJson(value: string | Uint8Array): boolean {
   try {
     return /^[[{tfn]/.test(validatedJson(value, 'the value'));

@@ -74,7 +74,7 @@ const ls: ClientCommand = {
   },
 };
 
-/** Yields keys and folders in order. A folder name ends with `/`. */
+/** Lists one folder: yields its keys and subfolders in order. A subfolder's name ends with `/`. */
 export async function* folder(
   kv: KvClient,
   { limit = Infinity, ...request }: RequestOf<'List'>,

@@ -1,6 +1,6 @@
 /**
- * Produces the lines of `mirror export`. All reads are at past revisions, which a region still
- * serves after it has been fenced (demoted).
+ * Produces the lines of `mirror export`, which prints the last writes of a demoted region. Such a
+ * region serves only past revisions, so every read here names one.
  */
 import { type KvClient, KvError, type ReplyOf } from '@kvstore/client';
 import { CommandError } from '../../command-error.ts';
@@ -24,12 +24,15 @@ export async function* changesFrom(kv: KvClient, from: number): AsyncGenerator<R
   }
 }
 
-/** Fetches the value of a change if it was omitted. `after` is the cursor before the change. */
+/**
+ * The change feed omits large values. This function fetches the value if it was omitted. `after` is
+ * the feed's cursor just before the change.
+ */
 async function withValue(kv: KvClient, change: Change, after: string): Promise<Row> {
   const { omitted_bytes: omitted, ...others } = change;
   if (!omitted) return others;
-  // Use the feed only for binary keys, because a gateway of an earlier release cannot serve large
-  // values from it.
+  // Prefer a listing, because older gateways cannot serve large values from the change feed. A
+  // binary key cannot be named in a listing, so it needs the feed.
   const whole = await (change.key_base64 ? fromFeed(kv, change, after) : fromListing(kv, change));
   if (whole === undefined) {
     throw new CommandError(
@@ -57,7 +60,10 @@ async function fromFeed(kv: KvClient, { id }: Change, after: string) {
   return changes.find((change) => change.id === id && !change.omitted_bytes);
 }
 
-/** Uses a listing, because a 0.2.0 gateway cannot `get` the keys `.` and `..` at a revision. */
+/**
+ * Reads one key at the revision of the change. Uses `list` because `get` at a revision fails for
+ * the keys `.` and `..` on a 0.2.0 gateway.
+ */
 async function fromListing(kv: KvClient, change: Change) {
   const { namespace = '', key = '', mod_revision: revision = 0 } = change;
   const [entry] = await Array.fromAsync(kv.namespace(namespace).list(key, { revision, limit: 1 }));

@@ -52,6 +52,7 @@ const follow: ClientCommand = {
         ...(isDryRun && { dry_run: true }),
       })
       .catch(explainVersion);
+    // A mirror reports `age_ms`, the age of its data, only once it has copied all keys.
     while (given.has('wait') && reply.mirror?.state && typeof reply.mirror.age_ms !== 'number') {
       const { state, detail } = reply.mirror;
       if (state === 'failing') throw new CommandError(`${detail} The mirror retries automatically`);
@@ -146,8 +147,8 @@ export function mirrorLine({ role, state, lag, age_ms: ageMs, detail }: Mirror):
 }
 
 /**
- * Retries the call while indexes are being built, which may take longer than one request. The
- * primary accepts writes meanwhile.
+ * A promotion is refused while indexes are being built, which may take longer than one request. So
+ * this function retries the call until the builds are done. The primary accepts writes meanwhile.
  */
 async function afterIndexBuilds<Reply>(call: () => Promise<Reply>): Promise<Reply> {
   for (let tries = 1; ; tries++) {
@@ -183,6 +184,10 @@ function explainVersion(error: unknown): never {
   );
 }
 
+/**
+ * A new mirror takes over the users of its primary, which can invalidate this command's credentials
+ * while it waits.
+ */
 function explainLogin(error: unknown): never {
   if (!KvError.is(error, 'UNAUTHENTICATED') && !KvError.is(error, 'PERMISSION_DENIED')) throw error;
   throw new CommandError(

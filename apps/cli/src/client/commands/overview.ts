@@ -180,7 +180,10 @@ function healthOf(member: Member): string {
   return faultLineOf(member) ?? 'ok';
 }
 
-/** The address stands in for a member that has reported no host name. */
+/**
+ * The host names of a member's consensus and storage, or the member's address if neither has
+ * reported one.
+ */
 function machineOf({ host, address, storage }: Member): string | undefined {
   const hosts = new Set([host, storage?.host].filter(Boolean));
   return [...hosts].join(', ') || (address ?? undefined);

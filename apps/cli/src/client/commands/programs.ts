@@ -47,7 +47,10 @@ const env: ClientCommand = {
   },
 };
 
-/** Warns of keys that were probably not intended. */
+/**
+ * Returns warnings if the prefix matches no keys, a key that yields no variable name, or keys
+ * outside the intended folder.
+ */
 export function warningsOf(prefix: string, entries: readonly Entry[]): readonly string[] {
   const suffixes = entries
     .map(({ key }) => key.slice(prefix.length))
@@ -61,6 +64,8 @@ export function warningsOf(prefix: string, entries: readonly Entry[]): readonly 
     warnings.push(`${prefix}${nameless} is left out: it does not map to a variable name`);
   }
   const hasFolder = suffixes.some((suffix) => suffix.startsWith('/'));
+  // A neighbour is a key that probably matches by accident: the prefix `app` is meant for
+  // `app/url`, but also matches `apple`.
   const neighbour = suffixes.find((suffix) =>
     (hasFolder ? /^[^/]/ : /^[\p{L}\p{N}]/u).test(suffix),
   );
@@ -95,6 +100,7 @@ export async function variablesOf(
     const text = decodeValue(await plainBytes(entry));
     if (text === undefined)
       throw new CommandError(`${entry.key} is binary, and a variable has to be text`);
+    // Two bytes go to the `=` and the terminating NUL.
     const [bytes, bytesMax] = [Buffer.byteLength(text), VARIABLE_BYTES_MAX - name.length - 2];
     if (bytes > bytesMax) {
       throw new CommandError(
@@ -167,8 +173,8 @@ const lock: ClientCommand = {
     const held = await kv
       .lock(name, {
         ttl,
-        // The margin ensures that the program has exited before another process can acquire the
-        // lock.
+        // Treat the lock as lost one grace period before its lease can expire, so that the program
+        // has exited before another process acquires the lock.
         margin: graceMs / 1_000,
         ...(waitMs !== undefined && { wait: waitMs / 1_000 }),
         ...(value !== undefined && { value }),
@@ -206,8 +212,8 @@ const lock: ClientCommand = {
 };
 
 /**
- * Returns the grace period in milliseconds. It may use at most half of the time to live, because
- * renewals need the other half.
+ * Returns the delay between SIGTERM and SIGKILL in milliseconds. The delay may be at most half of
+ * the lock's time to live, which leaves the other half for renewing the lease.
  */
 function graceOf(given: Arguments, ttlSeconds: number): number {
   const ttlMs = ttlSeconds * 1_000;

@@ -77,8 +77,8 @@ function rethrowRefusal(error: unknown): never {
 function requestOf(given: Arguments) {
   const prefix = given.text('prefix') ?? '';
   const variable = process.env['KVSTORE_NAMESPACE'] ?? '';
-  // KVSTORE_NAMESPACE applies only with a prefix. On its own, it would silently exclude all other
-  // namespaces.
+  // KVSTORE_NAMESPACE is used only together with --prefix. Otherwise a variable left in the
+  // environment would silently reduce a full restore to one namespace.
   const defaultNamespace = prefix === '' ? '' : variable;
   if (variable !== defaultNamespace && !given.has('namespace')) {
     warn(
@@ -102,13 +102,14 @@ async function waitForRestore(
   initialState: State,
   progress: Progress,
 ): Promise<State> {
-  // Poll with a ticket, because the restore may bring users back, and then the credentials of this
-  // command are no longer valid.
+  // A restore may replace the users, and so invalidate this command's credentials. Polls therefore
+  // carry a ticket, which the service issued to give access to this restore's progress.
   const pollRequest = { restore_ticket: initialState.ticket ?? '' };
   let state = initialState;
   let lastReplyMs = performance.now();
   let phase = { name: '', sinceMs: 0 };
   for (;;) {
+    // A restore is identified by its start time, `since`.
     if (state.since !== initialState.since) {
       throw new CommandError(
         'the backup service does not know this restore any more, or has started another restore',

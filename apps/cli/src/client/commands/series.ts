@@ -123,8 +123,8 @@ const importFile: ClientCommand = {
     let done = { samples: 0, revision: 0 };
     await withSource(file, async (source) => {
       for await (const { series, samples: part } of appendsIn(source, fileName, options)) {
-        // Pass `Date` objects, or the client would repeat the warning about numbers that look like
-        // seconds.
+        // The client warns about numeric times that look like seconds. The file reader has already
+        // given that warning, so pass `Date` objects.
         const samples = part.map(({ time, value }) => ({ time: new Date(time), value }));
         const { revision } = await kv.series(series).append(samples, retention);
         done = { samples: done.samples + samples.length, revision };
@@ -225,7 +225,10 @@ async function showFirst(appends: AsyncIterable<Append>, output: Output): Promis
   notice(`dry run: nothing was written; samples to import: ${count}, in ${names.size} series`);
 }
 
-/** `onWarning` receives the warning about a number that does not look like milliseconds. */
+/**
+ * Parses the values of the named options as times, with undefined for an absent option. `onWarning`
+ * is called if a numeric time does not look like milliseconds.
+ */
 function parseTimes(
   given: Arguments,
   options: readonly string[],
@@ -236,6 +239,7 @@ function parseTimes(
     const text = given.text(option);
     return text === undefined ? undefined : new Date(reader.read(text, `--${option}`));
   });
+  // `unused` is the error message for a time option that had no effect.
   if (reader.unused !== undefined) refuse(reader.unused);
   if (reader.doubt !== undefined) onWarning(reader.doubt);
   if (reader.hasTruncated) notice('times are truncated to whole milliseconds');

@@ -112,6 +112,7 @@ const changes: ClientCommand = {
       ...(seconds > 0 && { wait_seconds: seconds }),
       ...(given.has('large-value') && { large_value: true }),
     };
+    // The request's timeout must outlast the wait on the server, so add a margin.
     const options = seconds > 0 ? { timeout: `${seconds + 10}s` as const } : {};
     await session.output.json(await session.kv.call('Changes', request, options));
   },

@@ -51,8 +51,9 @@ const exportKeys: ClientCommand = {
     let hasExpiredKey = false;
     const readOptions = revision === undefined ? {} : { revision };
     const checkedKeys = new Set<string>();
-    // A listing shows invalid UTF-8 as U+FFFD. Such a name is not the real key if it cannot be read
-    // back, or if it is listed twice.
+    // Throws if the stored key is not valid UTF-8. A listing replaces invalid bytes with U+FFFD,
+    // but a valid key may contain that character too. Bytes were replaced if no key of the listed
+    // name exists, or if the name is listed twice.
     const checkName = async (key: string): Promise<void> => {
       if (checkedKeys.has(key) || (await kv.get(key, readOptions)) === undefined)
         throw invalidUtf8Error(key);
@@ -203,6 +204,7 @@ async function addKeys(
   writer: Destination,
 ): Promise<void> {
   const isNamedEnv = /[.]env([.][\w-]+)*$/.test(path);
+  // Unlike a pipe, a file can be read twice. Validate all of it before the first write.
   if (await isRegularFile(path)) {
     const firstPass = new ImportFile(bytesOf(path), { format, isNamedEnv, warn: () => undefined });
     for await (const _ of checked(firstPass.records(), target));
@@ -211,6 +213,7 @@ async function addKeys(
   try {
     for await (const record of checked(file.records(), target)) await writer.add(record);
   } catch (error) {
+    // In a line-based format, the lines before the bad one are still written.
     if (file.hasLines) await writer.flush?.();
     throw error;
   }
@@ -224,6 +227,7 @@ function addRecords(
 ): Promise<void> {
   return withSource(path, async (source) => {
     const records = await keyedRecords(source, options);
+    // The first pass only validates, so that a bad record stops the import before any write.
     for await (const _ of checked(records(), target));
     for await (const record of checked(records(), target)) await writer.add(record);
   });

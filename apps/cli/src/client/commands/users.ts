@@ -1,6 +1,6 @@
 /**
- * User commands. A password is never passed as an argument, because every process on the machine
- * could read it.
+ * Commands for users, roles and rate limits. A password is never passed as an argument, because
+ * every process on the machine could read it.
  */
 import { conflict, UsageError } from '@kvstore/config';
 import { DecodeError, decodeLine } from '@kvstore/std';

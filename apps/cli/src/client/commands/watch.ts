@@ -39,7 +39,8 @@ export const watch: ClientCommand = {
     const from = given.number('from');
     const current = given.has('current');
     const deliver = deliveryOf(session, given);
-    // This request also fails early if no server is running.
+    // Fetch the current revision, where the watch starts by default. The request also makes the
+    // command fail early if no server is running.
     const { revision = 0 } = await session.kv.call('List', { prefix, limit: 1, keys_only: true });
     await deliver(range, current ? { current } : { fromRevision: from ?? revision });
   },
@@ -67,19 +68,28 @@ const COLUMNS = ['revision', 'type', 'key', 'value'];
 function rowOf(event: WatchEvent, isJson: boolean): Row {
   const { revision, type, key } = event;
   if (event.type !== 'put') {
+    // In a watch on an index, `left` means that the key still exists but no longer matches the
+    // query.
     const why = isJson ? { left: true } : { value: '(left the result)' };
     return { revision, type, key, ...(event.left && why) };
   }
-  // Omit the index `order`, because `import` reads these lines and has no use for it.
+  // Omit `order`, the entry's sort position in an index. These lines can be fed to `kvstore
+  // import`, which has no use for that field.
   return isJson
     ? { ...event.entry.toJSON(), revision, type, order: undefined }
     : { revision, type, key, value: shownValue(event.entry) };
 }
 
-/** Linux limits an environment variable, including its name, to 128 KiB. */
+/**
+ * The largest value that is passed in KVSTORE_VALUE, in bytes. Stays well below Linux's limit of
+ * 128 KiB for a variable and its name.
+ */
 const VARIABLE_MAX = 65_536;
 
-/** Runs the program for one event. Returns whether this process must exit too. */
+/**
+ * Runs the program for one event. Returns true if this process was told to stop meanwhile, which
+ * ends the watch.
+ */
 async function runFor(event: WatchEvent, program: readonly string[]): Promise<boolean> {
   const { key, type, revision } = event;
   const input = event.type === 'put' ? await plainBytes(event.entry) : new Uint8Array();

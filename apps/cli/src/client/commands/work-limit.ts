@@ -1,4 +1,7 @@
-/** The commands that show and set the work limit. */
+/**
+ * Commands that show and set the work limit: the most work, measured in bytes, that applying one
+ * command may take.
+ */
 import type { ReplyOf } from '@kvstore/client';
 import { sizeText } from '@kvstore/std';
 import { notice } from '../../terminal.ts';

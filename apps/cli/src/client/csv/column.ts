@@ -32,13 +32,21 @@ interface Example {
 
 export type ColumnType = 'text' | 'number' | 'boolean';
 
-/** Numbers in other forms may be codes: `007`, `+4930123`, `555 123 456`, `12e3`, or an id of 16 digits. */
+/**
+ * Matches cells that are certainly numbers. Other numeric-looking cells may be codes that must stay
+ * text: `007`, `+4930123`, `555 123 456`, `12e3`, or an id of 16 digits.
+ */
 const PLAIN_NUMBER = /^[−-]?(?:0|[1-9]\d{0,14})(?:[.,]\d+)?(?:e[+-]\d+)?$/i;
+/**
+ * Matches a cell that ends in a fraction, and may have thousands separators before it, such as
+ * `1,234.5`.
+ */
 const GROUPED_FRACTION = /^[^.]*[.]\d+$|^[^,]*,\d+$/;
 /** Distinguishes `5 kg` and `$5` from codes such as `12a`. */
 const UNIT_SIGN = /[\p{Sc}%°\s]/u;
 const NULL_MARKER = /^(?:NULL|null|NA|#N\/A|\\N)$/;
 const ESCAPE = /\\[nrt\\']/;
+/** The longest text that may be a marker for a missing value, such as `unavailable`. */
 const MARKER_CHARS_MAX = 30;
 
 export class Column {
@@ -56,6 +64,7 @@ export class Column {
   #firstText: Example | undefined;
   #firstEscape: Example | undefined;
   #firstNull: Example | undefined;
+  /** The first number that may stand for a missing value, such as -999. */
   #firstSentinel: Example | undefined;
   #firstRounded: Example | undefined;
   #firstComma: Example | undefined;
@@ -140,15 +149,19 @@ export class Column {
     return `${describeCell(this.#firstQuoted)} is stored without its quotes: --quote none keeps them, and --quote double confirms it`;
   }
 
-  /** The first cell that loses its quotes because the column was found to have this type. */
+  /**
+   * Describes the first needlessly quoted cell, such as `"12"`, whose quotes suggest that it was
+   * meant as text. Returns undefined unless the column was detected to be of `type`.
+   */
   quotedCell(type: ColumnType): string | undefined {
     if (this.#isTypeGiven || this.#type !== type) return undefined;
     return this.#firstQuoted && describeCell(this.#firstQuoted);
   }
 
   /**
-   * Checks decimal commas, since `1,2` may also be a list. Throws `Unreadable` if another column
-   * has decimal points, and returns a warning if commas also separate the cells.
+   * A cell such as `1,2` may be a list rather than a number with a decimal comma. `withPoints` is
+   * another column that uses decimal points. If there is one, the file is inconsistent, and this
+   * method throws `Unreadable`. Otherwise it returns a warning if commas also separate the cells.
    */
   checkCommas(withPoints: Column | undefined): string | undefined {
     if (this.#firstComma === undefined || !this.hasMark('comma')) return undefined;

@@ -71,7 +71,8 @@ export class CsvFile {
       try {
         const lenient = { relax_quotes: true };
         for await (const part of this.#parse(separator, skipLines + 1, lenient)) {
-          // With a wrong separator, a huge row is one cell. The preview would only keep it in memory.
+          // With the wrong separator, a very wide row parses as one huge cell. End the preview
+          // rather than keep that cell in memory.
           if (
             part[0]?.cells.length === 1 &&
             (part[0].cells[0] ?? '').length > cellsMax &&
@@ -85,7 +86,8 @@ export class CsvFile {
           if (size > cellsMax && rows.length > 1) break;
         }
       } catch (error) {
-        // Either the separator is wrong, or `rows` will report the error.
+        // Ignore parse errors in a preview. If this separator is chosen anyway, `rows()` hits the
+        // same error and reports it.
         if (!(error instanceof Unreadable)) throw error;
       }
       previews.push({ separator, rows });
@@ -114,6 +116,7 @@ export class CsvFile {
   ): AsyncGenerator<readonly Row[], void> {
     const { quote, cellsMax, skipFooter = 0 } = this.#options;
     const rows: Row[] = [];
+    // Holds back the last `skipFooter` rows, which may turn out to be the footer.
     const takeRows = () => rows.splice(0, rows.length - skipFooter);
     let line = firstLine;
     const parser = parse({
@@ -125,8 +128,9 @@ export class CsvFile {
       relax_column_count: true,
       trim: true,
       max_record_size: Limits.valueBytesMax,
-      // The parser does not count empty cells toward the row size limit. Separators beyond this
-      // number become the text of one last cell.
+      // `max_record_size` ignores empty cells, so a line of nothing but separators could exhaust
+      // memory. This option caps the number of cells: the rest of the line becomes one extra cell,
+      // which `on_record` checks.
       ignore_last_delimiters: cellsMax + 1,
       on_record(cells) {
         const quotes = tracker?.takeRow();
@@ -139,7 +143,8 @@ export class CsvFile {
         return undefined;
       },
     });
-    // The callbacks below get the same error.
+    // Errors are handled through the callbacks of `write` and `end`. This listener only prevents an
+    // unhandled error event.
     parser.on('error', () => undefined);
     let error: unknown;
     const texts = decoded(inPieces(this.#source()), this.#encoding);
@@ -253,7 +258,10 @@ export function isHorizontalRule(row: Row): boolean {
   return widthOf(row) > 1 && row.cells.every((cell) => /^(?::?-+:?)?$/.test(cell));
 }
 
-/** Also true for the rule below the header, and for repeated headers in concatenated files. */
+/**
+ * Whether the row is not data: the header itself, the rule below it, a table border, or a repeated
+ * header in concatenated files.
+ */
 export function isHeader(row: Row, header: Row): boolean {
   if (row.line === header.line) return true;
   if (row.line === header.line + 1 && isHorizontalRule(row)) return true;

@@ -6,7 +6,7 @@ import { quoted } from '../json-scanner.ts';
 import type { CsvOptions } from './options.ts';
 
 const WESTERN = 'windows-1252';
-/** Matches other alphabets and UTF-8 when they are misread as Windows-1252. */
+/** Matches the garbage that results when UTF-8 or a non-Western encoding is decoded as Windows-1252. */
 const NOT_WESTERN = /\P{ASCII}{4}|[\x80-\x9f]|[ÂÃ][\xa0-\xbf]|â€|ï»¿/u;
 const NON_ASCII_WORD = /\w{0,20}\P{ASCII}[\p{L}\d]{0,20}/u;
 /** Non-CSV file types, recognized by their first bytes in hexadecimal. */
@@ -52,12 +52,19 @@ async function firstBytes(source: Source): Promise<string> {
   return start.toString('hex', 0, 4);
 }
 
+/**
+ * Recognizes UTF-16 by its byte order mark, or by the zero bytes of ASCII characters. `start` is
+ * the first four bytes in hexadecimal.
+ */
 function unicodeOf(start: string): string {
   if (/^(fffe|..00..00)/.test(start)) return 'utf-16le';
   return /^(feff|00..00..)/.test(start) ? 'utf-16be' : 'utf-8';
 }
 
-/** Returns the first non-ASCII word, or undefined if the file is probably in another encoding. */
+/**
+ * Decodes the file as Windows-1252, and returns its first non-ASCII word for the user to check.
+ * Returns undefined if the file is probably in another encoding.
+ */
 async function westernWord(source: Source): Promise<string | undefined> {
   const decoder = new TextDecoder(WESTERN);
   let word: string | undefined;

@@ -37,7 +37,11 @@ const SPACE_SEPARATOR_HINT = "if spaces separate the cells, add --separator ' '"
 const WORDS_MAX = 1_000;
 const DATE_OR_ADDRESS = /^\d{4}-\d\d-\d\d|^[\w.+-]+@[\w-]+\.\w|^https?:\/\//;
 
-/** The header is the first row that has the key column, with the separator that gives it the most cells. */
+/**
+ * Each preview holds the first rows of the file, split at a different separator. In each, the first
+ * row that names the key column is a candidate for the header. The candidate with the most cells
+ * wins.
+ */
 export function findHeader(previews: readonly Preview[], options: HeaderOptions): Heading {
   if (options.header !== undefined) return givenHeader(previews, options.header, options);
   const { keyColumn, firstColumn } = options;
@@ -84,7 +88,8 @@ function givenHeader(
 function isMissingFirstCell(header: Row, { rows }: Preview): boolean {
   const body = rows.filter((row) => row.line > header.line && !isHeader(row, header));
   const width = header.cells.length + 1;
-  // A preview wrongly splits a cell after `\"`. The parser reports that problem later.
+  // A cell with a backslash-escaped quote may have been split in two, so the extra cell proves
+  // nothing. The full parse reports such quotes later.
   if (body.some(({ cells }) => cells.some((cell) => cell.endsWith('\\') || cell.includes('\\"'))))
     return false;
   return (
@@ -109,8 +114,8 @@ function withFirstColumn(written: Row, preview: Preview, name: string | undefine
 }
 
 /**
- * Warns if the chosen header may be a record whose value equals the key column's name: `id` is also
- * the code of Indonesia.
+ * The header is found by the key column's name, but a data row may contain the same text: `id` is
+ * also the country code of Indonesia. This function warns if the chosen row may be such a data row.
  */
 function warnOfRecord(header: Row, preview: Preview, options: HeaderOptions): void {
   const { line, cells } = header;
@@ -144,7 +149,8 @@ function noHeaderError(previews: readonly Preview[], keyColumn: string): Unreada
   const spaced = spacedHeaderError(previews, keyColumn);
   if (spaced !== undefined) return spaced;
   const [widest] = previews.flatMap(({ rows }) => rows).toSorted((a, b) => widthOf(b) - widthOf(a));
-  // No preview has a row if the first line is like `"id" "name"`, as R's `write.table` writes it.
+  // A first line such as `"id" "name"`, from R's `write.table`, fails to parse with every candidate
+  // separator. All previews are then empty.
   if (widest === undefined) {
     return new Unreadable(
       'line 1',

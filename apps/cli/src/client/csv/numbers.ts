@@ -39,7 +39,10 @@ export const NO_VALUE = /^(?:|-|nan|null|none|#?n\/?a|\\n)$/i;
  */
 const SENTINEL = /^-9{3,5}(?:[.,](?:0+|9{1,2}))?$/;
 
-/** Whether the cell looks like a missing-value sentinel that is not listed in `markers`. */
+/**
+ * Whether the cell looks like a sentinel that the user has not declared. `markers` are the texts
+ * declared as missing values with `--missing`.
+ */
 export function isUnmarkedSentinel(cell: string, markers: readonly string[] | undefined): boolean {
   return (
     SENTINEL.test(cell) && !isMarkedNumber(cell, cell.includes(',') ? 'comma' : 'point', markers)
@@ -96,14 +99,15 @@ export function numberForm(decimal: Decimal): string {
 
 export class DecimalMarkDetector {
   /**
-   * Locales with a decimal comma separate cells with semicolons. In such a file, the point in 1.234
-   * may separate thousands.
+   * Whether the point in 1.234 may be a thousands separator. True if the file seems to come from a
+   * locale with decimal commas: semicolons separate its cells, or another column has decimal
+   * commas.
    */
   #pointMayGroupThousands: boolean;
   #decimal: Decimal | undefined;
   #hasCommas = false;
   #otherColumnsUsePoints = false;
-  /** The first ambiguous cell. */
+  /** The first cell that is a valid number with either decimal mark, such as `1,234`. */
   #firstAmbiguous: { readonly cell: string; readonly line: number } | undefined;
 
   constructor(separator: string, given: Decimal | undefined) {
@@ -135,7 +139,10 @@ export class DecimalMarkDetector {
     this.#otherColumnsUsePoints = others.hasPoints;
   }
 
-  /** Warns if `result` assumes a decimal point, although every point could be a thousands separator. */
+  /**
+   * A warning for a column whose fractions all look like `1.234`, so that `result()` only assumes a
+   * decimal point. Undefined otherwise.
+   */
   get warning(): string | undefined {
     if (
       this.#firstAmbiguous === undefined ||

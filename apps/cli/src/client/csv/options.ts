@@ -8,7 +8,10 @@ export type Decimal = 'point' | 'comma';
 
 const QUOTE_STYLES = ['double', 'backslash', 'none', 'escapes'] as const;
 const FOOTER_ROWS_MAX = 100;
-/** A cell is in memory several times: in a preview, in the parser, and as garbage. */
+/**
+ * The memory to allow for one cell, which exists in several copies: in a preview, in the parser,
+ * and as garbage not yet collected.
+ */
 const MEMORY_BYTES_PER_CELL = 256;
 /** V8 aborts when an array grows much longer. */
 const ARRAY_LENGTH_MAX = 100_000_000;

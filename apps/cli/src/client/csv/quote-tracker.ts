@@ -1,9 +1,10 @@
 /**
- * Finds which cells are in quotes. The tracker reads each piece of text before the parser does, and agrees
- * with it on every row that the parser accepts.
+ * Finds which CSV cells are in quotes. The caller feeds each piece of text first to this tracker,
+ * then to the CSV parser, and calls `takeRow` for each parsed row. Both split valid input in the
+ * same way.
  *
- * The parser's own options are too costly: `cast` builds several objects for every cell, and `raw`
- * copies each row twice.
+ * The parser could report quotes itself, but too slowly: its option `cast` builds several objects
+ * for every cell, and `raw` copies each row twice.
  */
 import type { CsvOptions } from './options.ts';
 
@@ -34,7 +35,10 @@ export class QuoteTracker {
     }
   }
 
-  /** Returns the next row, with 1 at the position of each cell in quotes. */
+  /**
+   * Returns the flags of the next row: 1 for each cell in quotes. If no row is complete, returns
+   * the row in progress, because the last row of a file may have no line break.
+   */
   takeRow(): Uint8Array {
     return this.#rows.shift() ?? this.#flags;
   }

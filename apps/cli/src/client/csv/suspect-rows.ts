@@ -27,7 +27,10 @@ export class SuspectRows {
     return [this.#otherHeaderWarning, this.#roundedKeyWarning].filter((each) => each !== undefined);
   }
 
-  /** Throws `Unreadable` at a header that has the same columns in another order. */
+  /**
+   * Examines one data row. Throws `Unreadable` if the row contains all column names, because it is
+   * then the header of a table with another column order or spelling.
+   */
   note({ cells, line }: Row): void {
     const key = cells[this.#keyIndex] ?? '';
     if (isRoundedCode(key)) {
@@ -41,7 +44,8 @@ export class SuspectRows {
         `this header differs from that of ${rowLocation(this.#header)} in order or spelling: import each table separately`,
       );
     }
-    // Only warn, because the row may be a record: `id` is also the code of Indonesia.
+    // The row contains the key column's name, but may still be data, so only warn. For example,
+    // `id` is also the country code of Indonesia.
     this.#otherHeaderWarning ??= `line ${line} may be the header of another table, and is imported as a record: if it is a header, import each table separately`;
   }
 }

@@ -8,6 +8,7 @@ import type { Marker } from './marker.ts';
 const BATCH = { keys: 500, bytes: 256 * 1024 } as const;
 
 export class BatchWriter {
+  /** The key that marks an import as unfinished. Every transaction is committed through it. */
   readonly #marker: Marker;
   readonly #leases: LeaseCopies;
   readonly #batch = new Map<string, Change>();
@@ -23,8 +24,9 @@ export class BatchWriter {
     if (problem !== undefined) throw limitExceededError(problem);
     const bytes = key.length + (entry?.value.length ?? 0);
     const isFull = this.#batch.size === BATCH.keys || this.#bytes + bytes > BATCH.bytes;
-    // A lock contender's put must not replace its pending delete, or the contender would keep its
-    // old position in the queue.
+    // A contender is a key that queues for an etcd lock or election, ordered by create revision.
+    // The batch keeps only the last change of each key, so flush a pending delete first. Otherwise
+    // the key would not be recreated, and would keep its old place in the queue.
     const contends = entry !== undefined && isContender(entry);
     if (isFull || (contends && this.#batch.has(key))) await this.flush();
     // Copy the value, because it is a view that would keep a whole response in memory.
@@ -40,11 +42,15 @@ export class BatchWriter {
     if (changes.length === 0) return;
     this.#batch.clear();
     this.#bytes = 0;
+    // Create the leases that the keys refer to. The id 0 means no lease.
     await this.#leases.hold(changes.map(({ entry }) => entry?.lease ?? 0n));
     await this.#commit(changes);
   }
 
-  /** Index rows can push a batch over the store's work limit. Such a batch is split in halves. */
+  /**
+   * Updating indexes counts toward the store's work limit, so even a small batch may be refused as
+   * too large. Such a batch is split in half and retried.
+   */
   async #commit(changes: readonly Change[]): Promise<void> {
     try {
       await this.#marker.commit(changes.map(operationOf));

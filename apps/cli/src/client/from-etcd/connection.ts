@@ -153,6 +153,8 @@ export class Connection {
         return result;
       } catch (error) {
         if (!isStatus(error)) throw error;
+        // If this side has never answered, its address may be wrong, so try each endpoint only
+        // once. Otherwise retry until the timeout.
         const mayRetry = this.#hasAnswered
           ? performance.now() - progressAt < this.#options.timeoutMs
           : failures < this.#clients.length;
@@ -195,7 +197,8 @@ export class Connection {
     const { name, urls, remedy } = this.#options;
     const [detail = details] = metadata.get('kv-detail');
     const cause = String(detail)
-      // "Nothing was changed" is true of one request, but not of the whole import.
+      // Remove the server's "Nothing was changed": that is true of the failed request, but not of
+      // the whole import.
       .replace(/Nothing was changed[.:] ?/, '')
       .replace(/[.\s]*(Resolution note:\s*)?$/, '');
     const where = `${name} (${urls[this.#current]?.origin})`;
@@ -230,7 +233,8 @@ function clientOf(
   const tls = credentials.createFromSecureContext(createSecureContext(security), {
     checkServerIdentity: (_, certificate) => checkServerIdentity(host, certificate),
   });
-  // grpc-js always sends a server name, and TLS allows no IP address there.
+  // grpc-js always sends a server name (SNI), which must not be an IP address, so send a
+  // placeholder. The certificate is still checked against the real host above.
   const serverName = isIP(host) === 0 ? {} : { 'grpc.ssl_target_name_override': 'etcd.invalid' };
   return new Client(`dns:${hostname}:${port || 443}`, tls, { ...channel, ...serverName });
 }

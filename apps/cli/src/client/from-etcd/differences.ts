@@ -1,4 +1,7 @@
-/** Compares the keys, values and leases of two snapshots. A copy applies the differences, and a check expects none. */
+/**
+ * Compares the keys, values and leases of two snapshots: the source in etcd, and the target in this
+ * store. The import uses the differences to copy the keys, and later to verify the copy.
+ */
 import type { Change, Entry } from './keys.ts';
 import { inGroups, type Snapshot } from './snapshot.ts';
 
@@ -11,7 +14,10 @@ interface Pair extends Partial<Sides<Entry>> {
   readonly key: string;
 }
 
-/** Up to this many unchanged keys between two changed ones are read as well, which saves a request. */
+/**
+ * The values of nearby changed keys are read in one range request. Such a range may span up to this
+ * many unchanged keys in a row.
+ */
 const GAP_KEYS_MAX = 8;
 
 /**
@@ -62,7 +68,10 @@ async function* differencesIn(
   }
 }
 
-/** Advances to the entry of a key that the same snapshot has listed. */
+/**
+ * Advances the iterator to the entry of `key`. The entry is expected to exist, because the key was
+ * listed from the same snapshot.
+ */
 async function seek(
   entries: AsyncIterator<Entry, undefined>,
   key: string,

@@ -21,17 +21,22 @@ import { currentSnapshot, currentState, Snapshot } from './snapshot.ts';
 
 export class EtcdCopy {
   readonly leases: LeaseCopies;
+  /** The etcd revision that the copy reflects. */
   revision = 0;
   readonly #source: Connection;
   readonly #target: Connection;
   readonly #marker: Marker;
   readonly #writer: BatchWriter;
   readonly #report: Report;
+  /**
+   * The last snapshots that `compare` found equal. Values that are unchanged since then are not
+   * read again.
+   */
   #verified: Sides<Snapshot> | undefined;
 
   /**
-   * Checks both sides, and only then raises the revision and writes the marker key, which flags the
-   * import as unfinished.
+   * Checks that both sides allow an import, before anything is changed. Then raises the store's
+   * revision above etcd's, and writes the marker key, which flags the import as unfinished.
    */
   static async begin(
     sides: Sides<Connection>,
@@ -139,13 +144,17 @@ export class EtcdCopy {
   async finish(): Promise<number> {
     const { revision } = await currentState(this.#target);
     await this.#target.call('Compact', { revision }).catch((error: unknown) => {
-      // An earlier attempt of this call has succeeded.
+      // "Already compacted" is not a failure: the connection has retried a call that had succeeded.
       if (!(error instanceof CompactedError)) throw error;
     });
     await this.#marker.remove();
     return (await currentState(this.#target)).revision;
   }
 
+  /**
+   * Contenders are keys that queue for a lock or an election, ordered by create revision.
+   * Recreating them in etcd's order preserves the queue.
+   */
   async #recreateInOrder(contenders: readonly Entry[], source: Snapshot): Promise<void> {
     for (const { key } of contenders) await this.#writer.add({ key, entry: undefined });
     for (const { key } of contenders.toSorted((a, b) => a.create_revision - b.create_revision)) {

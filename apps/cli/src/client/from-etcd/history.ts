@@ -1,4 +1,7 @@
-/** Reads etcd's changes up to its current revision. Every etcd revision has at least one change. */
+/**
+ * Replays etcd's changes through a watch, up to its current revision. Every etcd revision has at
+ * least one change, so the events themselves show when the replay is complete.
+ */
 import { EventType } from '@kvstore/features/etcd/api';
 import type { Connection } from './connection.ts';
 import { type Change, entryOf, keyBytes } from './keys.ts';
@@ -8,7 +11,10 @@ import { currentState } from './snapshot.ts';
 interface Replay {
   /** The replay starts after this revision. */
   readonly after: number;
-  /** If false, `previousLease` is always 0. */
+  /**
+   * Whether to fetch each key's state before the change. If false, `onChange` always gets 0 as
+   * `previousLease`.
+   */
   readonly withPrevious: boolean;
   /** After a reconnect, this callback may receive the first changes of a revision again. */
   onChange(change: Change, previousLease: bigint): Promise<void>;
@@ -38,6 +44,8 @@ export async function replayChanges(source: Connection, replay: Replay): Promise
       const change = { key: entry.key, entry: type === EventType.DELETE ? undefined : entry };
       await replay.onChange(change, previous?.lease ?? 0n);
     }
+    // etcd splits a large response into fragments. Unless more fragments follow, the revision is
+    // complete.
     if (events.length > 0 && !fragment) next++;
     return next > currentRevision ? 'done' : 'more';
   });

@@ -1,7 +1,9 @@
 /**
- * Copies of etcd's leases. Until clients switch to KVStore, holders renew their leases at etcd, and
- * watches do not show renewals. So each copy is held: it does not expire, and its keys are deleted
- * when etcd deletes them. The final hand-over gives each copy its remaining and granted TTL from
+ * Copies etcd's leases into the store.
+ *
+ * Until clients switch to KVStore, they renew their leases at etcd, where the import cannot see the
+ * renewals. So each copy is "held": it gets a TTL of ten years, and its keys are deleted only when
+ * etcd deletes them. At the end of the import, `handOver` replaces that TTL with the real one from
  * etcd.
  */
 import { CommandError } from '../../command-error.ts';
@@ -69,11 +71,15 @@ export async function listLeases(connection: Connection): Promise<readonly bigin
   return leases.map(({ ID }) => ID);
 }
 
-/** Returns undefined if the lease has expired or was revoked. */
+/**
+ * Returns the remaining and the granted TTL of a lease in seconds, or undefined if the lease has
+ * expired or was revoked.
+ */
 export async function timesOf(source: Connection, ID: bigint) {
   const { TTL = 0, grantedTTL = 0 } = await source.call('LeaseTimeToLive', { ID });
   if (grantedTTL === 0) return undefined;
-  // etcd rounds the remaining time down, and a copy must not expire before its holder expects it.
+  // Add a second, because etcd rounds the remaining time down, and the copy must not expire before
+  // the original.
   return { TTL: Math.min(Math.max(TTL, 0) + 1, grantedTTL), grantedTTL };
 }
 

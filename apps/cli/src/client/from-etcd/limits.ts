@@ -6,6 +6,7 @@ import { type Entry, MARKER_KEY, quoteKey } from './keys.ts';
 import type { Report } from './report.ts';
 import { inGroups, type Snapshot } from './snapshot.ts';
 
+/** The maximum size of the marker: an extra key that the import writes to flag itself as unfinished. */
 const MARKER_BYTES_MAX = 64;
 /** The request size limit, minus room for the marker key, which every write of the import includes. */
 const ENTRY_BYTES_MAX = 1.5 * 1024 * 1024 - MARKER_BYTES_MAX;

@@ -23,7 +23,7 @@ export class Marker {
   readonly #cluster: string;
   #revision = 0;
 
-  /** `cluster` identifies the source. */
+  /** `target` connects to this store. `cluster` is the id of the etcd cluster that is imported. */
   constructor(target: Connection, cluster: string) {
     this.#target = target;
     this.#cluster = cluster;
@@ -31,7 +31,8 @@ export class Marker {
 
   /** Throws `CommandError`, unless the namespace is empty or has only an unfinished import of this source. */
   async checkTarget(): Promise<void> {
-    // Fail early if the user may not read all values, which the comparison needs.
+    // This read only tests permissions, to fail early: the import must later read all values to
+    // compare them with etcd's.
     await this.#target.call('Range', { key: keyBytes('\0'), range_end: keyBytes('\0'), limit: 1 });
     const { revision, marker } = await currentState(this.#target);
     if (
@@ -63,7 +64,13 @@ export class Marker {
     return this.#transact([{ request_delete_range: { key: KEY } }], Buffer.alloc(0));
   }
 
-  /** If the marker has `valueAfter` already, an earlier attempt of this call has succeeded. */
+  /**
+   * Runs the `success` operations if the marker is unchanged since this import last wrote it.
+   * `valueAfter` is the marker's value after those operations.
+   *
+   * The connection retries calls, so the check may fail only because an earlier attempt was
+   * applied. The marker then already holds `valueAfter`, which counts as success.
+   */
   async #transact(success: readonly Sparse<RequestOp>[], valueAfter: Buffer): Promise<void> {
     const { header, succeeded, responses } = await this.#target.call('Txn', {
       compare: [{ key: KEY, target: CompareTarget.MOD, mod_revision: this.#revision }],

@@ -13,8 +13,9 @@ const POLL_MS = 200;
 /** etcd counts as unused when no program has written for this time. */
 const QUIET_MS = 2_000;
 /**
- * Periodic comparisons while following shorten the final comparison, during which the programs are
- * stopped.
+ * How often both sides are compared while changes are being followed. A comparison reads only the
+ * values changed since the previous one. So this shortens the final comparison, which is downtime
+ * for etcd's clients.
  */
 const COMPARE_EVERY_MS = 300_000;
 const COMPACTIONS_IN_A_ROW_MAX = 5;
@@ -94,8 +95,8 @@ export class Migration {
   }
 
   /**
-   * Runs `work` on a complete copy. If a compaction removes a needed revision, the copy and `work`
-   * are retried at a new revision.
+   * Copies all keys if that is still needed, then runs `work`. If either fails because a revision
+   * has been compacted, both are repeated at a newer revision.
    */
   async #step<Result>(work: () => Promise<Result>): Promise<Result> {
     for (let compactions = 1; ; compactions++) {

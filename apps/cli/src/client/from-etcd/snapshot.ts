@@ -8,10 +8,14 @@ import { type Entry, entryOf, keyBytes, MARKER_KEY } from './keys.ts';
 
 const KEYS_PER_PAGE = 5_000;
 const KEYS_PER_GROUP = 1_024;
-/** etcd builds a whole page in memory, even one that we refuse as too large. */
+/**
+ * Pages start small, because etcd builds a whole page in memory even if this client then rejects it
+ * as too large.
+ */
 const VALUES_PER_PAGE = { first: 16, max: 256 } as const;
 /** After a full page smaller than this, the next page requests twice as many values. */
 const SMALL_PAGE_BYTES = 2 * 1024 * 1024;
+/** In etcd's API, this range end means "up to the last key". */
 const NO_END = keyBytes('\0');
 
 export class Snapshot {

@@ -31,10 +31,17 @@ export interface RecordOptions extends HeaderOptions, Pick<CellOptions, 'missing
 }
 
 const TOTAL = /^(?:(?:grand |sub)?totals?|sum|summe|gesamt):?$/i;
-/** A stored column needs as much memory as this many cells. */
+/**
+ * The memory cost of one `Column`, measured in cells. Converts the limit on cells per row into a
+ * limit on columns.
+ */
 const CELLS_PER_COLUMN = 8;
 const COLUMNS_NAMED_MAX = 50;
 
+/**
+ * Makes the first pass, and returns a function that reads the records. Each key is noted in
+ * `repeats`, which detects duplicates.
+ */
 export async function scanCsv(
   source: Source,
   options: RecordOptions,
@@ -92,7 +99,10 @@ export async function scanCsv(
   };
 }
 
-/** Compares the columns after the first pass. Throws `Unreadable`. */
+/**
+ * Yields the warnings about the columns after the first pass, and undefined for each check that
+ * found nothing. Throws `Unreadable` if the decimal marks of two columns conflict.
+ */
 function* warningsOf(
   columns: readonly Column[],
   keyIndex: number,

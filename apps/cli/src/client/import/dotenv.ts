@@ -14,8 +14,8 @@ const QUOTES = new Set(['"', "'", '`']);
 export interface DotenvOptions {
   readonly firstLine: number;
   /**
-   * Whether the file is declared to be a `.env` file. Only then is `NAME: value` an assignment;
-   * otherwise YAML would be read as `.env` and lose its structure.
+   * Whether the file name or `--format` says that this is a `.env` file. Only then is `NAME: value`
+   * accepted as an assignment, so that a YAML file is not mistaken for `.env`.
    */
   readonly isDeclared: boolean;
   readonly warn: (message: string) => void;
@@ -80,8 +80,9 @@ function matchAt(pattern: RegExp, text: string, at: number): RegExpExecArray | n
 }
 
 /**
- * Returns the longest quoted value that is followed by at most a comment on its line. Inside the
- * value, the quote character must be escaped with a backslash.
+ * Returns the quoted value at `start`, with its quotes, or undefined if there is none. A closing
+ * quote may be followed only by spaces and a comment. A quote after a backslash may either close
+ * the value or belong to it, and the longest reading wins.
  */
 function quotedAt(text: string, start: number): string | undefined {
   const quote = text.charAt(start);

@@ -31,7 +31,10 @@ const NAMES_MAX = 1_000_000;
 /** An etcd dump that begins with this many empty values is treated as a keys-only dump. */
 const EMPTY_VALUES_MAX = 100_000;
 
-/** A member of the outermost object. The array `kvs` has no `source`, because it is streamed later. */
+/**
+ * A member of the outermost object. `source` is the JSON text of its value. For `kvs`, the array of
+ * keys in an etcd dump, `source` is undefined, because that array may be huge and is streamed.
+ */
 interface TopMember {
   readonly name: string;
   readonly source: string | undefined;
@@ -155,7 +158,8 @@ export class ImportFile {
 
   /**
    * Distinguishes an export line from an object of keys: `{"key": "a", "value": "1"}` is the single
-   * key `a`, but `{"host": "db", "key": "secret"}` is two keys.
+   * key `a`, but `{"host": "db", "key": "secret"}` is two keys. `isComplete` says whether `members`
+   * covers the whole object. Throws `Unreadable` if both readings are plausible.
    */
   async #isExport(members: readonly Member[], line: number, isComplete: boolean): Promise<boolean> {
     const isOneLine = this.#input.line === line;
@@ -202,8 +206,10 @@ export class ImportFile {
   }
 
   /**
-   * Returns the number of records. Empty values are buffered until a non-empty value appears,
-   * because `--keys-only` prints every value as empty.
+   * Yields the records of `kvs`, and returns their number.
+   *
+   * In a dump made with `--keys-only`, every value is empty, and such a dump must not be imported.
+   * So records are held back until a non-empty value appears.
    */
   async *#etcdRecords(): AsyncGenerator<Imported, number> {
     const buffered: Imported[] = [];
@@ -242,7 +248,10 @@ function isEmptyEtcd(members: readonly Member[]): boolean {
   return hasRevision && members.every(([name]) => ETCD_FIELDS.some((each) => each === name));
 }
 
-/** A string is stored as it is. Anything else is stored as JSON, with its numbers as they are written. */
+/**
+ * Turns each member into a key. A string value is stored as plain text. Any other value is stored
+ * as JSON, without rounding its numbers.
+ */
 async function* objectRecords(members: AsyncIterable<TopMember>): AsyncGenerator<Imported, void> {
   const names = new Set<string>();
   for await (const { name: key, source, line } of members) {

@@ -7,9 +7,15 @@ import { Limits } from '@kvstore/contract';
 import { JsonError, JsonScanner, type Position, positionAfter } from '../json-scanner.ts';
 import { Unreadable } from './imported.ts';
 
-/** An export escapes a control character as six characters. The extra room is for the other fields. */
+/**
+ * The maximum length of one record's JSON text. In the worst case, each byte of the value is a
+ * six-character escape such as `\u0000`. The extra room is for the other fields.
+ */
 export const RECORD_CHARS_MAX = 6 * Limits.valueBytesMax + 65_536;
-/** The record limit when each escape counts as one character: the largest value in base64, plus some room. */
+/**
+ * A second, tighter limit on a record, which counts each escape as one character. Fits the largest
+ * value in base64, with room to spare.
+ */
 const CONTENT_CHARS_MAX = 1.5 * Limits.valueBytesMax;
 /** The length of the longest incomplete token: `\u000`. */
 const PARTIAL_TOKEN_MAX = 5;
@@ -76,6 +82,8 @@ export class Input {
     for (;;) {
       const { end, error } = scanned(this.#text);
       const rest = this.#text.slice(end, end + PARTIAL_TOKEN_MAX + 1);
+      // The buffer may end in the middle of the value: a number may have more digits, and an error
+      // near the end may be only a cut-off token. In both cases, read more and scan again.
       const isClosed = error === undefined && !/\d/.test(this.#text.charAt(end - 1));
       const mayContinue = !isClosed && rest.length <= PARTIAL_TOKEN_MAX && !rest.includes('\n');
       if (mayContinue && (await this.#readMore())) continue;
@@ -103,13 +111,15 @@ export class Input {
   }
 
   /**
-   * Returns false at the end of the input. Grows the buffer severalfold, because the caller rescans
-   * its value from the start.
+   * Reads more text into the buffer, and returns false at the end of the input. The buffer grows up
+   * to eightfold each time, because `value()` rescans it from the start after every call.
    */
   async #readMore(): Promise<boolean> {
     const before = this.#text.length;
     const content = contentChars(this.#text);
     if (before >= RECORD_CHARS_MAX || content >= CONTENT_CHARS_MAX) throw tooLarge(this.line);
+    // The buffer length at which the content limit would be reached, if escapes stay as frequent as
+    // so far.
     const untilTooLarge = CONTENT_CHARS_MAX * (before / content || 1);
     const wanted = Math.min(8 * before, untilTooLarge, RECORD_CHARS_MAX) + 1;
     try {

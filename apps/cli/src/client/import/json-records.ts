@@ -50,8 +50,8 @@ async function nextRecord(input: Input, item: number): Promise<JsonRecord> {
 }
 
 /**
- * Returns the JSON of the member with this name, or else at this pointer. Returns undefined unless
- * exactly one member matches.
+ * Returns the JSON text of one member of `record`. `name` is tried as a member name first, and then
+ * as a JSON pointer. Returns undefined if the member is missing or duplicated.
  */
 export function memberAt(record: string, name: string): string | undefined {
   const named = onlyChild(record, name);

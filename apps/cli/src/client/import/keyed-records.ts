@@ -1,7 +1,7 @@
 /**
  * Records with a key column: the rows of CSV, or the objects of a JSON array or of JSON lines. Each
- * record becomes a JSON value. A first pass finds the types of columns, and the keys that may be
- * repeated.
+ * record becomes a JSON value. A first pass detects the column types, and hashes the keys, so that
+ * duplicates can be rejected.
  */
 import { UsageError } from '@kvstore/config';
 import { formatOption } from '../csv/options.ts';
@@ -38,6 +38,8 @@ export async function keyedRecords(source: Source, options: RecordOptions): Prom
           place,
           `the key ${quoted(options.keyColumn)} is empty: complete or remove the record; in CSV, --skip-footer 1 leaves out totals, and --skip-lines with --header skips a row of units`,
         );
+      // The records may be read more than once, so an earlier occurrence at the same place is not a
+      // duplicate.
       const earlier = repeats.earlier(key, place) ?? place;
       if (earlier !== place) {
         throw new Unreadable(

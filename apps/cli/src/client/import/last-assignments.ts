@@ -1,6 +1,7 @@
 /**
- * The offset of the last assignment of each name in a text: a hash table with linear probing.
- * A `Map` of three million names would not fit a small container, so the names stay in the text.
+ * Maps each name in a `.env` file to the offset of its last assignment. A file may have three
+ * million names, and a `Map` of them would not fit the memory of a small container. So this hash
+ * table, with linear probing, stores only offsets, and reads the names from the file's text.
  */
 import { crc32 } from 'node:zlib';
 

@@ -41,6 +41,7 @@ export function kvstoreRecord(members: Iterable<Member>, place: string): Importe
   const fields: KvstoreFields = new Fields(members, KVSTORE_FIELDS, place);
   const key = fields.text('key') ?? fields.missing('key');
   refuseWithoutValue(fields, key);
+  // The counters and times are read here only to validate them.
   for (const name of COUNTERS) fields.integer(name);
   for (const name of TIMES) timeOf(fields, name);
   const [contentType, contentEncoding] = [

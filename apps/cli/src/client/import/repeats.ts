@@ -20,7 +20,7 @@ export class Repeats<Place> {
   readonly #places = new Map<string, Place>();
   #suspects = new Set<number>();
 
-  /** `hashes` is a multiple of 8. */
+  /** `hashes` is the number of possible hash values, and must be a multiple of 8. */
   constructor(hashes = HASHES, suspectsMax = SUSPECTS_MAX) {
     this.#hashes = hashes;
     this.#suspectsMax = suspectsMax;
@@ -35,7 +35,11 @@ export class Repeats<Place> {
     else this.#seen.add(hash);
   }
 
-  /** Chooses the suspects of the last pass: the first batch with a repeat, or else the last batch. */
+  /**
+   * Limits the suspects of the last pass to one batch, which fits in memory. Rereads the file for
+   * one batch after another, and keeps the first batch that contains a real duplicate. The final
+   * batch is kept unchecked, because the last pass checks it.
+   */
   async narrow(readTexts: () => AsyncIterable<string>): Promise<void> {
     for (const hash of this.#seenTwice) {
       if (this.#suspects.size === this.#suspectsMax) {

@@ -10,6 +10,7 @@ import type { Imported } from './imported.ts';
 /** The number of keys written concurrently, across several requests. */
 const BATCH_KEYS = 4_000;
 const BATCH_BYTES = 8_388_608;
+/** After a timeout, the batch size is divided by this number. */
 const RETRY_DIVISOR = 16;
 const LISTED_FAILURES_MAX = 10;
 
@@ -62,8 +63,8 @@ export class ImportWriter {
   }
 
   /**
-   * Keys with many index rows can exceed the timeout. Writes that time out are retried in smaller
-   * batches.
+   * Returns one result per record. A large batch can time out if its keys update many indexes, so
+   * writes that time out are retried in smaller batches.
    */
   async #writeAll(records: readonly Imported[]): Promise<readonly Written[]> {
     const results: Written[] = [];

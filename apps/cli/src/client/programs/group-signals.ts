@@ -13,7 +13,11 @@ import { createInterface } from 'node:readline';
 
 const TERMINAL_SIGNALS = ['INT', 'QUIT', 'TSTP', 'TTIN', 'TTOU', 'WINCH'];
 
-/** Prints the name of each signal, and answers each line with an empty one. Exits when its input closes. */
+/**
+ * The helper shell's script. The shell prints the name of each terminal signal, and answers each
+ * input line with an empty line. A signal makes `read` fail, so `interrupted` tells that case from
+ * the end of the input, at which the shell exits.
+ */
 const SCRIPT = `
 for name; do trap "echo SIG$name; interrupted=1" "$name"; done
 trap '' HUP TERM USR1 USR2 ALRM

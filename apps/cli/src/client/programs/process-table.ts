@@ -24,11 +24,13 @@ function tableOfProc(names: readonly string[]): readonly ProcessRow[] {
   return names.flatMap((name) => {
     const pid = Number(name);
     const stat = Number.isInteger(pid) ? readProcFile(pid, 'stat') : '';
-    // The name of the program comes first, in parentheses, and may contain anything.
+    // Skip the pid and the program name. The name is in parentheses, and may itself contain spaces
+    // and parentheses.
     const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
     const [state, parent, group] = fields;
     const [threads, start] = [fields[17], fields[19]];
-    // A process whose first thread has ended is shown as a zombie while the others run.
+    // Skip zombies (state Z), unless they have further threads: a live process also shows as Z once
+    // its main thread has ended.
     if (start === undefined || (state === 'Z' && threads === '1')) return [];
     return { pid, parent: Number(parent), group: Number(group), start };
   });

@@ -1,11 +1,12 @@
 /**
- * A program and all its descendants, whatever their process group or session.
+ * A program and all its descendants, so that `kvstore lock` can end them together.
  *
- * The program gets no process group of its own, because it would lose the terminal, and a
- * descendant could leave the group anyway. Descendants are found through their chain of parents.
- * The chain breaks when a parent exits, so descendants are remembered once seen, and on Linux
+ * A separate process group would not do: the program would lose the terminal, and a descendant
+ * could leave the group. Instead, descendants are found through their chain of parents.
+ *
+ * That chain breaks when a parent exits. So descendants are remembered once seen, and on Linux
  * orphans are also found by an inherited environment variable. An orphan that was never seen and
- * has dropped its environment is missed.
+ * has cleared its environment is missed.
  */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';

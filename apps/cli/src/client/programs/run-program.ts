@@ -15,8 +15,8 @@ import { ProcessTree } from './process-tree.ts';
 /** Signals that also ask this process to exit. */
 const TERMINATING: readonly NodeJS.Signals[] = ['SIGTERM', 'SIGINT', 'SIGHUP', 'SIGQUIT'];
 /**
- * Signals that also suspend this process if they come from the terminal, because the shell waits
- * for that.
+ * Job-control signals, such as Ctrl-Z. When the terminal sends one, this process must suspend
+ * itself too, or the user's shell would not get control back.
  */
 const SUSPENDING: readonly NodeJS.Signals[] = ['SIGTSTP', 'SIGTTIN', 'SIGTTOU'];
 /** All signals except the uncatchable ones, and those about this process's own children, pipes and faults. */
@@ -80,9 +80,10 @@ export async function runProgram(
     const wasSentToGroup = (await groupSignals?.includes(signal)) === true;
     if (!wasSentToGroup || !isInOurGroup(child?.pid)) child?.kill(signal);
     if (!wasSentToGroup || !SUSPENDING.includes(signal)) return;
+    // The listener is gone if the program has exited during the `await` above.
     if (!process.listeners(signal).includes(listener)) return;
-    // Without a listener the signal has its default action. The call returns when the process is
-    // continued.
+    // Suspend this process: remove the listener, and raise the signal again for its default action.
+    // `kill` returns once the process is continued.
     process.off(signal, listener).kill(process.pid, signal);
     process.on(signal, listener);
   };
@@ -97,7 +98,7 @@ export async function runProgram(
     const exited = new Promise<readonly [number | null, NodeJS.Signals | null]>(
       (resolve, reject) => {
         child = spawn(command, words, {
-          // The launcher sets KV_SHELL for this process only.
+          // KV_SHELL is internal to the `kvstore` launcher, so the program must not inherit it.
           env: {
             ...process.env,
             KV_SHELL: undefined,

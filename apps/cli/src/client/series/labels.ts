@@ -1,6 +1,7 @@
 /**
- * A file may have the samples of several sensors. Label columns then filter the rows, or name the
- * series of each row.
+ * Assigns the rows of a file to time series. A label is a cell that tells where a sample comes
+ * from, such as a sensor's name. The labels in the `--series-column` columns form the name of the
+ * series. The other columns are checked for labels that the user may have overlooked.
  */
 import { crc32 } from 'node:zlib';
 import { UsageError } from '@kvstore/config';
@@ -22,7 +23,7 @@ export interface LabelOptions {
 
 const SERIES_MAX = 100_000;
 const NAME_BYTES_MAX = 256;
-/** The maximum number of columns, and of series, that the search for unused labels compares. */
+/** The search for overlooked labels covers at most this many columns, and this many series. */
 const COMPARED_MAX = 500;
 const LABEL_CHARS_MAX = 256;
 /** Names of columns in which integers also count as labels. */
@@ -35,7 +36,10 @@ export class Labels {
   readonly #layout: Layout;
   readonly #name: string;
   readonly #unused: readonly number[];
-  /** The label lengths of each series, which distinguish `a/b,c` from `a,b/c`. */
+  /**
+   * Maps each series name to the lengths of its labels. The labels `a/b`, `c` and the labels `a`,
+   * `b/c` both give the name `a/b/c`, and the lengths reveal that collision.
+   */
   readonly #names = new Map<string, string>();
   /** Maps each series to the checksum of the first label in each unused column. */
   readonly #firstLabels = new Map<string, number[]>();

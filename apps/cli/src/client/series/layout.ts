@@ -1,7 +1,8 @@
 /**
- * Finds the table in a file of samples, and its columns of times and values.
+ * Finds the table in a file of time-series samples, and its columns of times and values.
  *
- * Invariant: a row that may be a sample is left out only if it is above a header.
+ * Invariant: only rows above the header are ignored. Without a header, every row that may be a
+ * sample is kept.
  */
 import {
   columnNamed,
@@ -33,7 +34,10 @@ export interface Layout {
   /** The header, or else the first sample. */
   readonly first: Row;
   readonly hasHeader: boolean;
-  /** The cells of these columns are joined with spaces. */
+  /**
+   * The columns that make up the time, such as a date and a time of day. Their cells are joined
+   * with spaces.
+   */
   readonly time: readonly number[];
   readonly value: number;
   /** The cells of these columns name the series of a row. */
@@ -46,7 +50,10 @@ const TIME_NAME = /^_?(?:time|timestamp|date|datetime|ts|epoch)(?:[ _].*)?$/i;
 const VALUE_NAME = /^_?value$/i;
 const POSITION = /^\d+$/;
 
-/** Returns undefined if no row looks like a sample. Throws `Unreadable`. */
+/**
+ * `all` holds one preview per candidate separator: the first rows of the file, split at that
+ * separator. Returns undefined if no row looks like a sample. Throws `Unreadable`.
+ */
 export function layoutOf(all: readonly Preview[], options: LayoutOptions): Layout | undefined {
   const previews = all.length === 1 ? all : all.filter((each) => !isAlignedByTabs(each));
   const preview =
@@ -123,7 +130,10 @@ function isAlignedByTabs({ separator, rows }: Preview): boolean {
   return separator === '\t' && rows.every(isPair) && new Set(rows.map(shapeOf)).size > 1;
 }
 
-/** A cell that ends with a comma comes from a line such as `1,<tab>2`. */
+/**
+ * Whether the cell is a number or a date. A trailing comma rules that out: it shows that a line
+ * such as `1,<tab>2` was split at the wrong separator.
+ */
 function isData(cell: string): boolean {
   return (isNumber(cell) || isDate(normalizeTimestamp(cell))) && !cell.endsWith(',');
 }
@@ -142,7 +152,8 @@ function tableOf(rows: readonly Row[], options: LayoutOptions): Table | undefine
   );
   const hasNames = (row: Row): boolean =>
     names.length > 0 && names.every((name) => columnNamed(row, name) >= 0);
-  // A heading may contain numbers, because sensors may have numeric names.
+  // A heading is a row that could be the header. A row such as `time,101,102` qualifies despite its
+  // numbers, which may be the names of sensors.
   const isHeading = (row: Row): boolean =>
     !hasData(row) || (TIME_NAME.test(row.cells[0] ?? '') && !row.cells.some(isDate));
   const followsTimeName = ({ cells }: Row, i: number): boolean =>
@@ -159,7 +170,10 @@ function tableOf(rows: readonly Row[], options: LayoutOptions): Table | undefine
   return { first, hasHeader: false, body: rows.slice(rows.indexOf(first)) };
 }
 
-/** Prefers a row that names a column of times or values, because the rows below it may be bad samples. */
+/**
+ * Chooses the header among the rows above the first sample. The last row may be only a malformed
+ * sample, so a row with a known column name, such as `time` or `value`, is preferred.
+ */
 function headerAmong(headings: readonly Row[], sample: Row): Row | undefined {
   const candidates = headings.filter(
     (row) => widthOf(row) > 1 && !isFailedSample(row) && !isHorizontalRule(row),
@@ -229,7 +243,10 @@ function valueColumn(table: Table, taken: readonly number[]): number {
   return onlyColumn(table, rules, 'value');
 }
 
-/** Uses the first rule that matches any columns. Throws unless it matches exactly one. */
+/**
+ * `rules` holds lists of candidate columns, from the strongest evidence to the weakest. The first
+ * non-empty list decides. Throws unless that list has exactly one column.
+ */
 function onlyColumn({ first }: Table, rules: readonly (readonly number[])[], role: string): number {
   const [column, other] = rules.find(({ length }) => length > 0) ?? [];
   if (column !== undefined && other === undefined) return column;
@@ -240,8 +257,8 @@ function onlyColumn({ first }: Table, rules: readonly (readonly number[])[], rol
 }
 
 /**
- * Returns the candidate columns. With a header, they need a name or must hold dates, because pandas
- * writes its index as an unnamed column.
+ * Returns the columns that may hold the time or the value. Under a header, an unnamed column counts
+ * only if it holds dates, because pandas writes row numbers in such a column.
  */
 function columnsOf(table: Table): readonly number[] {
   const all = Array.from({ length: Math.max(widthOf(table.first), 2) }, (_, column) => column);

@@ -1,6 +1,7 @@
 /**
- * When summer time ends, an hour of local times occurs twice. If the rows are in chronological
- * order, the clock jumps back once within that hour, and the jump separates the two occurrences.
+ * When summer time ends, an hour of local times occurs twice. This file uses the order of the rows
+ * to tell which occurrence a row belongs to. In chronological rows, the time jumps back once within
+ * that hour: rows before the jump belong to the first occurrence, and the others to the second.
  *
  * Invariant: an hour is resolved only if its rows are consecutive within their series, and have
  * exactly one jump.
@@ -59,6 +60,10 @@ class Hour {
   #timesEntered = 0;
   #mayAscend = true;
   #mayDescend = true;
+  /**
+   * For each direction of a step within the hour: how often it occurred, and the row position of
+   * its last occurrence.
+   */
   readonly #back = { count: 0, position: 0 };
   readonly #forward = { count: 0, position: 0 };
   readonly #equal = { count: 0, position: 0 };
@@ -81,9 +86,13 @@ class Hour {
     steps.position = position;
   }
 
+  /**
+   * Whether the row belongs to the second occurrence of the hour. Undefined if the order of the
+   * rows does not tell.
+   */
   isSecond(position: number): boolean | undefined {
     if (this.#timesEntered > 1) return undefined;
-    // Hourly samples show the same time twice.
+    // With one sample per hour, the jump shows as two equal times: 02:00, 02:00.
     const isHourly = this.#back.count + this.#forward.count === 0;
     const ascending = isHourly ? this.#equal : this.#back;
     const descending = isHourly ? this.#equal : this.#forward;

@@ -54,7 +54,10 @@ type SeriesSample = Sample & { readonly series: string };
 /** Excludes headings and footers such as `UTC`, `Total` or `(3 rows)`. */
 const MAY_BE_TIME = /^[^(]*\d/;
 const HOUR_MS = 3_600_000;
-/** The number of samples sorted together, so that an unsorted file still produces large blocks. */
+/**
+ * Samples are sorted in batches of this size. The store packs samples that are close in time into
+ * blocks, and unsorted appends would make those blocks small.
+ */
 const SORTED_MAX = 100_000;
 
 /** Checks the whole file before the first append. `name` is for messages. Throws `UsageError`. */
@@ -131,8 +134,8 @@ class SampleFile {
         if (isUnmarkedSentinel(value, missing))
           sentinel ??= describeSentinel({ cell: value, line: row.line });
         this.#labels.note(series, row);
-        // The time may still be ambiguous. Recording both instants at worst adds a suspected
-        // repeat.
+        // When summer time ends, a local time stands for two instants, and the right one is not
+        // known yet. Note both: the second pass rules out false duplicates.
         for (const time of instants)
           if (time !== undefined) this.#repeats.note(identityOf({ series, time }));
       }
@@ -146,7 +149,10 @@ class SampleFile {
     return { decimal: decimals.result(), rowCount: position };
   }
 
-  /** Returns the number of samples. */
+  /**
+   * The second pass: validates the values, and reports the first duplicate time. Returns the number
+   * of samples.
+   */
   async #check(decimal: Decimal): Promise<number> {
     let count = 0;
     let isRepeatKnown = this.#options.keepsLast === true;
@@ -178,8 +184,9 @@ class SampleFile {
   }
 
   /**
-   * A repeated time in plain TIME,VALUE pairs is a correction. Otherwise the rows may belong to
-   * different sensors or instants.
+   * Reports two rows with the same time. In a plain TIME,VALUE file, the later row is taken as a
+   * correction, with a warning. If the file has more columns, or its times were truncated, the rows
+   * may be distinct samples, so the import fails.
    */
   #reportRepeat(line: number, earlier: number): void {
     const cause = `line ${line} has the same millisecond as line ${earlier}`;

@@ -47,7 +47,8 @@ export async function sampleRows(
   try {
     preview = await firstRecords(source);
   } catch (error) {
-    // A logger may write its settings as JSON above a table.
+    // The file starts like JSON but does not parse. Try CSV, because a data logger may write its
+    // settings as JSON above a table. If that fails too, report the JSON error.
     const rows = await csvRows(source, options).catch(() => undefined);
     if (rows === undefined || /^[[{]/.test(rows.layout.first.cells[0] ?? '')) throw error;
     return rows;

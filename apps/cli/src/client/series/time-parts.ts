@@ -25,7 +25,10 @@ const DAY_NUMBER = /^(?:\d{8}|\d{5})$/;
 const CLOCK_NAME = /^(?:time(?:[ _]of[ _]day)?|hour|hh:?mm|(?:uhr)?zeit|heure|hora)(?: ?\(.*)?$/i;
 const DETAIL_NAME = /^(?:second|ms|millis(?:econds?)?|tz|time[ _]?zone|utc[ _]?offset)$/i;
 
-/** Returns `start` and the columns that complete its times, in the order in which they are joined. */
+/**
+ * Returns the columns that make up the time, in order: the column `start`, then those with the time
+ * of day and with AM or PM, if there are any.
+ */
 export function timeParts(
   table: Table,
   start: number,
@@ -40,7 +43,11 @@ export function timeParts(
   return amPmColumn === undefined ? parts : [...parts, amPmColumn];
 }
 
-/** Throws `Unreadable` if a part seems to be left out. If the user has chosen the columns, warns instead. */
+/**
+ * Looks for an unread column that seems to hold a part of the time. If there is one, throws
+ * `Unreadable`, or only warns if the user gave `--time-column`. `time` and `value` are the columns
+ * that are read.
+ */
 export function checkTimeParts(
   table: Table,
   time: readonly number[],

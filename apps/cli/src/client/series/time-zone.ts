@@ -31,7 +31,11 @@ export class TimeZone {
     }
   }
 
-  /** `local` is the wall-clock time, read as UTC. At a clock change, it maps to zero or two instants. */
+  /**
+   * Returns the instants at which the zone's clocks show `local`, a wall-clock time encoded as if
+   * it were UTC. Normally there is one. There is none if a clock change skips that time, and there
+   * are two if a change repeats it.
+   */
   instantsOf(local: number): readonly number[] {
     const instants = this.#offsetsAround(Math.floor(local / DAY_MS)).map(
       (offset) => local - offset,
@@ -47,6 +51,10 @@ export class TimeZone {
     return (offset < 0 ? '-' : '+') + new Date(Math.abs(offset)).toISOString().slice(11, 16);
   }
 
+  /**
+   * Samples the offset a day before this day begins and a day after it ends. Two results mean that
+   * the clocks change in between.
+   */
   #offsetsAround(day: number): readonly number[] {
     let offsets = this.#offsets.get(day);
     if (offsets === undefined) {

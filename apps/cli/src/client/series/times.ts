@@ -44,7 +44,7 @@ const CLOCK =
 const OFFSET = /^(?:Z|UTC|GMT|(?:UTC|GMT)?[+-](?:[01]\d|2[0-3])(?::?[0-5]\d)?)$/i;
 const SHORT_YEAR = /^\d\d?([-/. ])(?:\d\d?|[a-z]{3,9})\1\d\d(?!\d)/i;
 const EXPONENT = /^\d(?:[.,]\d+)?e\+?\d+$/i;
-/** Milliseconds have this many digits from 2001 to 2286. */
+/** A Unix time in milliseconds has this many digits for dates from 2001 to 2286. */
 const MILLISECOND_DIGITS = 13;
 const FORMAT_HINT =
   'write milliseconds since 1970, above 0, or a time such as 2026-12-27T12:00:00Z';
@@ -146,7 +146,10 @@ export class TimeReader {
     return this.#parseDate(`${year}-${month}-${day} ${hour}:${minute}:${second}`);
   }
 
-  /** Shifts the digits as text, because a nanosecond timestamp does not fit a float. */
+  /**
+   * Multiplies `whole.fraction` by 10 to the power of `shift`, and truncates. Works on the digits
+   * as text, because a float cannot hold a nanosecond timestamp exactly.
+   */
   #shifted(whole: string, fraction: string, shift: number): number {
     const digits = whole + fraction.padEnd(shift, '0');
     const end = Math.max(whole.length + shift, 0);
@@ -179,7 +182,10 @@ export class TimeReader {
     );
   }
 
-  /** Returns the date in ISO 8601. */
+  /**
+   * Returns the date as YYYY-MM-DD. `mark` is the separator, and is set only for dates such as
+   * 01/02/2026, in which `day` and `month` may be swapped. With dots, the day is first by default.
+   */
   #day({ year = '', month = '', day = '', mark }: Readonly<Record<string, string>>): string {
     if (mark !== undefined) {
       const order = this.#option('dateOrder') ?? (mark === '.' ? 'dmy' : undefined);
@@ -225,7 +231,10 @@ function isoOf(time: number): string {
   return new Date(time).toISOString();
 }
 
-/** Returns the unit that makes the number a present-day time, with a leading space. */
+/**
+ * Guesses the unit of a present-day timestamp from its number of digits. Returns the unit after a
+ * space, for appending to a message, or ''.
+ */
 function likelyUnitOf({ length }: string): string {
   const unit = ({ 5: 'excel', 10: 's', 13: 'ms', 16: 'us', 19: 'ns' } as const)[length];
   return unit === undefined ? '' : ` ${unit}`;

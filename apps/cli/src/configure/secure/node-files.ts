@@ -14,7 +14,8 @@ export const ADMIN = 'admin';
  * the cluster secret, which does not expire.
  */
 export function nodeOptions(host: string, plan: SecurePlan, passwordHash: string): string {
-  // Do not bind to a host name, because many systems resolve their own name to a loopback address.
+  // Bind to `host` only if it is an IP address or a loopback name. Many systems resolve their own
+  // host name to a loopback address, which other machines could not reach.
   const isBound = isIP(host) !== 0 || isLoopback(host);
   return yamlOf({
     cluster: plan.cluster,
@@ -35,8 +36,8 @@ export function nodeOptions(host: string, plan: SecurePlan, passwordHash: string
 }
 
 /**
- * A systemd drop-in for kvstore.service, whose default dynamic user could neither read the secrets
- * nor share a backup folder.
+ * A systemd drop-in that runs kvstore.service as the fixed user `kvstore`. The unit's default, a
+ * dynamic user, could neither read the secrets nor share a backup folder.
  */
 export function serviceDropIn({ storage: { folder } }: SecurePlan): string {
   // The leading `-` lets the node start while the folder is missing.

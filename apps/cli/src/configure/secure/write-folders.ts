@@ -23,7 +23,10 @@ const SHARED_SECRETS = {
   'backup-key': 'base64',
 } as const;
 const PASSWORD = 'admin-password';
-/** X.509 limits the length of a common name. Clients check the alternative names. */
+/**
+ * X.509 limits the length of a certificate's common name. Truncating the host name there is
+ * harmless, because clients check the subject alternative names.
+ */
 const COMMON_NAME_LENGTH_MAX = 64;
 
 /** Returns the text to print. Throws `CommandError`. */
