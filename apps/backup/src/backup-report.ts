@@ -18,8 +18,8 @@ import { crash } from '@kvstore/std';
 import type { OpenedService } from './open-service.ts';
 
 /**
- * Errors that may be specific to this node. A full destination is not listed, because it is full
- * for all nodes.
+ * Errors of the backup destination that may affect only this node, so that another node could still
+ * make backups. A full destination is not listed, because it is full for all nodes.
  */
 const NODE_SPECIFIC_CODES = new Set<string | undefined>([
   'TARGET_INVALID',
@@ -43,8 +43,8 @@ export async function answerBackupRequest(
     request.kind === 'restore'
       ? await restores.restore(request).then(() => undefined, toErrorReport)
       : undefined;
-  // Read the state first: a job that finishes while the list is read may be missing from the list,
-  // and must not be reported as finished.
+  // A job may finish while the backups are being listed, and its result may then be missing from
+  // the list. So note the running job beforehand, and still report it as running.
   const { running: runningBefore } = service.state;
   const isRestoreRequest = request.kind === 'restore' || request.kind === 'restore-state';
   const listed = isRestoreRequest ? EMPTY_LIST : await service.list().catch(toErrorReport);
@@ -90,8 +90,8 @@ export async function answerBackupRequest(
 }
 
 /**
- * The destination error to report to the node that runs the service, which passes it on to the
- * cluster status.
+ * Returns the current error of the backup destination or its copy. The node that runs the service
+ * shows that error in the cluster status.
  */
 export function destinationTrouble({
   archiveError,

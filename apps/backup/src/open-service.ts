@@ -79,6 +79,7 @@ export interface OpenedService {
 
 /** Timeout of status requests. An unresponsive member delays a backup by this long. */
 const STATUS_TIMEOUT_MS = 2_000;
+/** A read of an arbitrary key ("."). Only its success matters, not the value. */
 const PROBE_READ: GetRequest = {
   namespace: 'default',
   key: Uint8Array.of(0x2e),
@@ -88,8 +89,8 @@ const PROBE_READ: GetRequest = {
 };
 
 /**
- * If the target cannot be opened, the service still starts, and each job fails. Registers its
- * cleanup with `shutdown`.
+ * Opens the service, and registers its cleanup with `shutdown`. If the target (the backup
+ * destination) cannot be opened, the service still starts, and each job fails.
  */
 export async function openService(
   settings: BackupSettings,
@@ -173,7 +174,10 @@ export async function openService(
   return { service, restores, target: target.name, clusterTag };
 }
 
-/** `mountFile` is the name of the file in the data directory that records the mount of a backup folder. */
+/**
+ * Opens a backup destination. For a folder, the file `mountFile` in the data directory records the
+ * mount on which the folder lies.
+ */
 async function open(
   settings: TargetSettings,
   mountFile: string,
@@ -187,6 +191,10 @@ async function open(
   return new MonitoredTarget(target, clock);
 }
 
+/**
+ * Starts the clock by which backups age. Forward jumps of the time are left out, so that they do
+ * not expire backups early.
+ */
 function startRetentionClock(
   { client, dataPath, timers, log, shutdown, onFatal }: ServiceContext,
   service: () => BackupService,
@@ -207,8 +215,9 @@ function startRetentionClock(
 }
 
 /**
- * A linearizable read proves that the leader is current, and has committed all entries from before
- * its term.
+ * Returns the cluster's commit index, or undefined if no leader can confirm it. The probe read
+ * comes first: its success proves that the leader is current, and has committed all entries from
+ * before its term.
  */
 async function confirmedCommit(client: ServiceContext['client']): Promise<number | undefined> {
   const read = await client.get(PROBE_READ, STATUS_TIMEOUT_MS);

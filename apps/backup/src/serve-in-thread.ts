@@ -30,6 +30,7 @@ export async function serveInThread(): Promise<void> {
   const { cluster, backupName: name } = start.config;
   const metrics = new MetricRegistry();
   observeThread(metrics, { thread: 'backup' });
+  // Resolved when the main thread allows the service to start its jobs.
   const beginSignal = Promise.withResolvers<void>();
   let service: BackupService | undefined;
   main.on('message', (message: ToBackupThread | ToEveryThread) => {

@@ -102,8 +102,8 @@ interface BackupOptions {
   /** If absent, the cluster id is requested from `nodes`. */
   readonly clusterId?: string | undefined;
   /**
-   * Set when running alongside a storage service, so that only the cluster that owns the storage's
-   * data is backed up.
+   * The tag (a number derived from the cluster id) of the cluster to back up. Set when the service
+   * runs next to a storage, whose data determines the cluster.
    */
   readonly clusterTag?: number | undefined;
   /** Called once the service accepts requests. Its jobs start when the returned promise resolves. */
@@ -190,10 +190,14 @@ export async function serveBackup(start: ServiceStart, options: BackupOptions): 
 }
 
 /**
- * Polls the members until one knows the cluster id, which is assigned when the cluster is founded.
- * Members are discovered from marks (the leader's periodic announcements), because all founding
- * members may be gone. A store that has a leader is preferred, because a member of a former store
- * may still answer.
+ * Polls the members until one reports the cluster id, which is assigned when the cluster is
+ * founded.
+ *
+ * The founders may all be gone, so the current members are taken from marks (the leader's periodic
+ * announcements).
+ *
+ * A member of a replaced cluster may still answer. So unless `ownTag` identifies the cluster, this
+ * function first waits up to `MARK_LISTEN_MS` for a mark, and prefers the cluster that sent it.
  */
 async function clusterIdFrom(
   { lanes, subjects }: Pick<BackupOptions['connection'], 'lanes' | 'subjects'>,

@@ -32,6 +32,7 @@ export interface StoreMonitorOptions {
 export function monitorStore(options: StoreMonitorOptions): BusSubscription {
   const { bus, frames, subjects, clock, clusterTag, members, onReplaced, onOtherStore } = options;
   const choice = new ClusterChoice({ onOtherStore }, clock);
+  // Make the backed-up store the initial choice, as if its mark had just arrived.
   choice.hear({ clusterTag, members });
   return bus.subscribe(subjects.mark, ({ payload }) => {
     const mark = frames.receive(payload, FrameKind.mark, decodeMark)?.body;

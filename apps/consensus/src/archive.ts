@@ -41,7 +41,8 @@ export function startArchiver(options: ArchiveOptions): void {
     clock,
     timers,
     random,
-    // The archive keeps two streams: a full one, and the one being written.
+    // Each stream gets half of the size, because the archive keeps two: a full one, and the one
+    // being written.
     config: { streamBytesMax: eventLogSize / 2 },
     onEvent: (event) => {
       logArchiveEvent(log, event);

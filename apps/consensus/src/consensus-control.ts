@@ -36,6 +36,11 @@ export class ConsensusControl {
     this.self = selfOf(context, consensus, link);
   }
 
+  /**
+   * Reports this member's identity. A starting member also announces its start here. `forgotten` in
+   * the reply is an earlier start that the caller's disk no longer records, which shows that the
+   * disk is an older copy.
+   */
   async hello(request: HelloRequest): Promise<Hello | undefined> {
     const hello = this.self.hello(request);
     if (hello?.member === undefined || request.start === undefined) return hello;
@@ -43,6 +48,11 @@ export class ConsensusControl {
     return { ...hello, member: { ...hello.member, ...(forgotten && { forgotten }) } };
   }
 
+  /**
+   * Returns the member's status. Optional fields of the request carry further operations: flushing
+   * the storages, encryption commands, clock synchronization, commit times, and the gateways'
+   * reports on whether they require credentials (`protection`).
+   */
   status(request: StatusRequest): ConsensusStatus {
     const { sequencer, usage, onFeatureLevel, plainTraffic } = this.consensus;
     const { timesOf, encryption, protection, flushTo, featureLevel, init } = request;

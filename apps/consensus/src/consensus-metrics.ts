@@ -14,7 +14,7 @@ const SYNC_SECONDS = [
   0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10,
 ];
 
-/** Returns a function that reports the last minute's usage. */
+/** Registers the metrics. Returns a function that reports the load and the latencies of the last minute. */
 export function observeConsensus(
   metrics: MetricRegistry,
   sequencer: Sequencer,
@@ -224,6 +224,7 @@ function observeDurations(
     () => hour.tick(Date.now()),
   );
   return () => {
+    // `of` holds the increase of the counters above during the last minute.
     const { of, process } = window.growth();
     return { process, ...of, ...latencies(), minutes: hour.minutes };
   };

@@ -2,10 +2,9 @@
  * The consensus service of this process. Its files are opened at startup, and its sequencer is
  * created once the member belongs to a cluster.
  *
- * Invariant: the Raft core is created only after the cluster's founding members are stored durably,
- * and they alone form its initial configuration. A replica votes in the configuration with which
- * its log begins. So a member that is not a founder starts without a configuration, and takes part
- * only once the log admits it.
+ * Invariant: the Raft core is created only after the list of the cluster's founders is stored
+ * durably. On a founder, that list is the initial set of voters. Any other member starts with no
+ * voters, and takes part only once a log entry admits it.
  */
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
@@ -57,7 +56,10 @@ interface Stores {
 }
 
 const TOKEN_BYTES = 8;
-/** Files that a running consensus never replaces. */
+/**
+ * A running consensus never replaces these files, so the directory check can pin them, and detect a
+ * replacement from outside.
+ */
 const PINNED_FILES = ['hard-state', 'log/durable-mark'];
 
 export class Consensus {
@@ -72,11 +74,16 @@ export class Consensus {
   plainTraffic: (() => readonly string[]) | undefined;
   /** Called for each frame of a member of another store. */
   onOtherStore: ((sender: string) => void) | undefined;
-  /** True until a member has answered. Until then, this member's master key is unverified. */
+  /**
+   * True until another member has answered at startup. Until then, this member's master key has not
+   * been checked against the cluster's.
+   */
   isAskingMembers = true;
   /** Set until this member belongs to a cluster. */
   founding: FoundingStatus | undefined;
+  /** The nodes with which this node would found a new cluster if it lost its disk. */
   foundsWith: readonly string[] | undefined;
+  /** The id of the `kvstore init` request that made this member found the cluster. */
   foundedBy: string | undefined;
   alarm: Pick<OtherStoreAlarm, 'detail'> | undefined;
   /** Asks the other members whether this member was removed. Set once the sequencer runs. */
@@ -157,20 +164,22 @@ export class Consensus {
   }
 
   /**
-   * Answers another member that is starting. Returns an earlier start of that member which its disk
-   * no longer records, if any.
+   * Answers another member that announces its start. Members remember each other's starts. If the
+   * caller's disk lacks a start that is remembered here, the disk is an older copy, and that start
+   * is returned.
    */
   async answerStart(start: DiskStart): Promise<StartMark | undefined> {
     const { clusterId } = this.#context.directory.identity;
     if (start.clusterId === clusterId) return answerStart(this.#stores.starts, start);
-    // Without a sequencer yet, the notice can be dropped, because the other member asks again.
+    // The caller belongs to another cluster. If there is no sequencer yet to report that, the
+    // caller's next request will be reported.
     if (clusterId !== undefined) this.#sequencer?.reportForeign(start.node);
     return undefined;
   }
 
   /**
-   * A removed member gets no messages from the others, so check for removal before reporting a lost
-   * majority.
+   * To a removed member, the silence of the others looks like a lost majority. So a lost majority
+   * is logged only after asking whether this member was removed.
    */
   #logNotice(notice: SequencerNotice): void {
     const log = (): void => logSequencerNotice(this.#logger, notice, this.#context);
@@ -183,8 +192,8 @@ export class Consensus {
   }
 
   /**
-   * If the data has turned out to be an older copy, records that, so that the next start repairs
-   * it.
+   * Handles a fatal error of the sequencer. If the error shows that the data directory is an older
+   * copy, that fact is saved first, so that the next start repairs the log.
    */
   async #stop(error: unknown): Promise<void> {
     const { onFatal } = this.#context;
@@ -276,8 +285,12 @@ async function openStores(context: NodeContext, logger: KvLogger): Promise<Store
       await context.directoryCheck?.pin(join(context.dataPath, directory, file));
     }
     const hold = await openBackupHold(disk, directory);
-    // A backup service in this process leaves its folder behind. A backup service in another
-    // process leaves no trace here.
+    // The backup hold keeps log entries until a backup service has archived them. `wasHeld` is
+    // undefined if no hold state was ever saved. Treat that as "not held" if the log is empty, or
+    // if no backup service can exist.
+    //
+    // A service can be ruled out only on a single node without NATS, where it would have left a
+    // `backup` folder.
     const mayHaveService =
       !isAlone || context.hasNats === true || existsSync(`${context.dataPath}/backup`);
     const mayBeHeld = log.recovered.last.index > 0 && mayHaveService;

@@ -1,15 +1,16 @@
 /**
- * Decides whether this member may take part in the cluster. It may if an earlier start has decided
- * so, if it founds the cluster now with all other initial members, or if the log of an existing
- * cluster has admitted it. Otherwise it waits and reports why.
+ * Decides whether this member may take part in the cluster. It may in three cases: an earlier start
+ * has decided so, it founds the cluster now with all other initial members, or an existing cluster
+ * has admitted it.
  *
- * The wait never times out. A member that votes too early could contradict the votes and
- * acknowledgements given under the same name from another disk. Founders also wait for the other
- * known nodes, which may already form a cluster. If no node has reported a cluster after
- * `PEERS_WAIT_MS`, unresponsive nodes count as not started yet.
+ * Otherwise the member waits without a timeout, and reports why. Its name may have been used with
+ * another disk, and voting too early could contradict that disk's votes and acknowledgements.
  *
- * With `wait_for_init`, unresponsive nodes are waited for indefinitely, and nodes with empty disks
- * found a cluster only while `kvstore init` requests it.
+ * Before founding, a member also asks the other known nodes, which may already form a cluster. If
+ * none has reported a cluster after `PEERS_WAIT_MS`, only the initial members still have to answer.
+ *
+ * With `wait_for_init`, all known nodes must answer, and a cluster is founded only while `kvstore
+ * init` requests it.
  */
 import {
   type Bus,
@@ -58,11 +59,14 @@ const POLL_MS = 100;
 const NOTICE_MS = 10_000;
 /** With `wait_for_init`, waiting is normal at first: Compose and Helm start the other nodes, and then run `kvstore init`. */
 const INIT_NOTICE_MS = 60_000;
-/** How long founders wait for other known nodes, which may be started only once the cluster serves. */
+/**
+ * How long founders wait for known nodes that are not founders. The wait is limited, because those
+ * nodes may be started only after the cluster is up.
+ */
 const PEERS_WAIT_MS = 30_000;
 /**
- * How long a request of `kvstore init` stays valid. The command repeats its request, and once it
- * has given up, no cluster may be founded for it.
+ * How long a request of `kvstore init` stays valid. The command repeats its request while it runs.
+ * The short validity prevents a cluster from being founded after the command has given up.
  */
 const INIT_VALID_MS = 2_000;
 
@@ -86,6 +90,8 @@ export async function foundCluster(options: FoundingOptions): Promise<string> {
       options.consensus.isAskingMembers = false;
       requireAllUntilMs = Infinity;
     }
+    // The member may take part. A decision has `founders` if the member founds a cluster or was
+    // admitted to one. 'ours' means that its data directory already belongs to this cluster.
     if ('founders' in decision || decision.kind === 'ours') {
       await options.consensus.sealedData.encryptIfNew();
       if ('founders' in decision) {

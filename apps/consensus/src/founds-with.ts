@@ -5,13 +5,17 @@
 import type { Config } from '@kvstore/config';
 import { isStarted, type NodeId } from '@kvstore/std';
 
-/** See `ConsensusStatus.foundsWith`. `initial` lists the nodes of `initial_cluster`. */
+/**
+ * Returns the nodes with which `node` would found a new cluster, or undefined if it would not found
+ * one. `initial` lists the nodes of `initial_cluster`. Reported as `ConsensusStatus.foundsWith`.
+ */
 export function foundsWith(
   { waitForInit, join }: Pick<Config, 'waitForInit' | 'join'>,
   node: NodeId,
   initial: readonly NodeId[],
 ): readonly NodeId[] | undefined {
   if (waitForInit === 'true') return undefined;
+  // A node launched by `kvstore start` founds a cluster alone, unless it is told to join one.
   if (isStarted(process.env)) return join === undefined ? [node] : undefined;
   return initial.includes(node) ? initial : undefined;
 }

@@ -1,8 +1,9 @@
 /**
- * Discovers nodes from traffic on the bus. With nats-servers, a founder with an empty disk has no
- * `peers`, and cannot broadcast a request. So it learns which nodes to ask from the periodic
- * announcements of the leader (marks) and of storages (beacons), and from the votes and hellos
- * addressed to it.
+ * Discovers nodes from traffic on the bus.
+ *
+ * Before a node with an empty disk founds a cluster, it asks other nodes whether one exists. On
+ * NATS it has no `peers` list, and cannot broadcast the question. So it collects node names from
+ * the leader's marks, the storages' beacons, and the votes and hello requests addressed to it.
  */
 import {
   type Bus,

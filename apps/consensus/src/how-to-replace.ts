@@ -3,6 +3,7 @@ import { isInCompose, isStarted, type NodeId } from '@kvstore/std';
 
 /** The remedy if the node's name belongs to a disk that the node no longer has. */
 export function howToReplace(node: NodeId, env: NodeJS.ProcessEnv = process.env): string {
+  // `isStarted` is true if the node was launched by `kvstore start`.
   const otherwise = isStarted(env)
     ? `start it with another --data-dir, --join and --replace-member ${node}`
     : `start it under a name that was never used: kvstore node with --replace-member ${node} then replaces the old member; for separate services, add the new member and remove the old one`;
@@ -17,7 +18,11 @@ export function howToReturn(node: NodeId, env: NodeJS.ProcessEnv = process.env):
   );
 }
 
-/** The names that docker-compose.yml allows for one node are node-2, node-2b, node-2c and node-2d. */
+/**
+ * Under Docker Compose, returns the advice to switch to the node's next name. docker-compose.yml
+ * allows four names per node, such as node-2, node-2b, node-2c and node-2d. Returns undefined
+ * outside Compose, or if no name is left.
+ */
 function renameInCompose(node: NodeId, env: NodeJS.ProcessEnv): string | undefined {
   const [, number, letter] = /^node-([1-3])([bc]?)$/.exec(node) ?? [];
   if (!isInCompose(env) || letter === undefined) return undefined;

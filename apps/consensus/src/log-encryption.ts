@@ -1,15 +1,16 @@
 /**
- * Encryption at rest of the log and of its archive: when it begins, what is left in plain text or
- * under other master keys, and the reseal (re-encryption with the current master key).
+ * Encryption at rest of the log and of its archive. This file decides when encryption begins,
+ * reports which data is under which key, and reseals: re-encrypts the data with the current master
+ * key.
  *
  * Invariants
  *   1. The directory is marked as encrypted before its first encrypted byte. From then on the log is
  *      encrypted from the start of every process.
- *   2. A new directory is encrypted from its first entry, because writes may arrive before the
- *      feature level rises, and no older version has to open it. An existing directory waits for
- *      `ENCRYPTION_LEVEL`.
- *   3. Other processes read the archive, so it is never encrypted below that level. It is not written
- *      at all while the level is unknown, or is too low for a log that is encrypted.
+ *   2. An existing directory is encrypted only once the feature level reaches `ENCRYPTION_LEVEL`. A
+ *      new one is encrypted from its first entry, because writes may arrive before the level rises,
+ *      and no older version has to open it.
+ *   3. Other processes read the archive, so it is never encrypted below that level. Archiving
+ *      pauses while the level is unknown, and while it would copy an encrypted log into plain text.
  *   4. A reseal removes no entry that a backup service may still need, unless the operator allows it.
  *
  * Consensus does not decode commands, so it asks the storages for the feature level until
@@ -51,7 +52,10 @@ export interface EncryptedArchive {
 export class LogEncryption implements SealedData {
   /** Set if the log is archived and there is a keyring. */
   archive: EncryptedArchive | undefined;
-  /** Set by each request for a reseal. */
+  /**
+   * Whether a reseal may remove entries that no backup service has archived
+   * (`--discard-unarchived`). Set by each reseal request.
+   */
   discardsUnarchived = false;
   readonly #context: NodeContext;
   readonly #log: SegmentedLog;
@@ -75,8 +79,8 @@ export class LogEncryption implements SealedData {
   }
 
   /**
-   * Called once the master key is known to be the cluster's. Files encrypted with a wrong key could
-   * not be opened with the right one.
+   * Starts encrypting a new directory. Call this method only once the master key is known to be the
+   * cluster's: files encrypted with a wrong key could not be opened after the key is corrected.
    */
   async encryptIfNew(): Promise<void> {
     const { keyring, established } = this.#context;
@@ -93,7 +97,7 @@ export class LogEncryption implements SealedData {
     this.#timer?.cancel();
   }
 
-  /** Undefined while nothing may be archived yet. */
+  /** Whether the archive must be encrypted. Undefined means that archiving must pause (invariant 3). */
   get encryptsArchive(): boolean | undefined {
     if (this.#level >= ENCRYPTION_LEVEL) return true;
     return this.#level === 0 || this.#log.isEncrypting ? undefined : false;
@@ -150,10 +154,12 @@ export class LogEncryption implements SealedData {
     }
     this.archive?.wake();
     if (this.discardsUnarchived) sequencer.releaseBackupHold();
-    // Keep the streams while a backup is pending, because they may hold the only copy of compacted
-    // entries.
+    // Keep the archive's old JetStream streams while the backup service is behind, because they may
+    // hold the only copy of compacted entries.
     const hold = sequencer.awaitsBackup() ? NOT_ARCHIVED : undefined;
     const archiveObstacle = await this.archive?.keys.deleteStale(hold);
+    // Old log files are not rewritten, but removed by compaction. `staleUpTo` is the index up to
+    // which the log must be compacted for that.
     const staleUpTo = await this.#log.encrypt();
     if (staleUpTo === 'none') return archiveObstacle;
     if (staleUpTo === 'new-segment') return 'its disk has no space for another segment';

@@ -1,8 +1,10 @@
 /**
  * Reacts when this member detects another store with the same name. The monitor always raises the
- * alarm. A member that founded its store alone also yields (stops for good) if the other store
- * already knows its node name: that means the member lost its disk, and founded a new store while
- * the other members were unreachable.
+ * alarm.
+ *
+ * A member that has lost its disk may found a new store alone while the other members are
+ * unreachable. The sign of that mistake is that the other store already knows this member's node
+ * name. The new store then yields: it stops for good.
  *
  * Invariants
  *   1. A store yields only if it has one member, holds no key, and has not been in use.
@@ -49,7 +51,7 @@ export class OtherStoreMonitor {
   readonly #options: OtherStoreMonitorOptions;
   #nextCheckMs = Number.NEGATIVE_INFINITY;
   #isChecking = false;
-  /** Whether the store has been in use or has yielded. Both are permanent. */
+  /** True once no further check is needed: this store has yielded, or has been in use and so never will. */
   #isDecided = false;
 
   constructor(options: OtherStoreMonitorOptions) {
@@ -84,11 +86,14 @@ export class OtherStoreMonitor {
     if (!knowsAnotherDisk(member, node, directory.identity.disk)) return;
     const status = subjects.control(SenderRole.storage, node, ControlOperation.status);
     const storage = await askControl<StorageStatus>(bus, frames, status, {}, REPLY_TIMEOUT_MS);
-    // An unhealthy storage may hold the data of the other store.
+    // Trust only a healthy local storage. An unhealthy one may still hold the other store's data,
+    // so its figures say nothing about this store.
     if (storage?.healthy !== true) return;
-    // Decide by revision only: keys can be deleted later, but the revision never decreases.
+    // Stop checking for good if the revision alone shows that this store was used. The key count is
+    // ignored here (`keys: 0`), because it can drop to zero again, while the revision never
+    // decreases.
     this.#isDecided = !isUnusedStore({ revision: storage.revision, keys: 0 });
-    // An entry that the storage has not applied may be a write.
+    // The storage must have applied the whole log, because a pending entry may be a write.
     const isCurrent = storage.appliedIndex === sequencer.status().lastIndex;
     if (!isUnusedStore(storage) || !isCurrent || !this.#isAlone) return;
     this.#isDecided = true;

@@ -1,6 +1,7 @@
 /**
- * Lets gateways exchange whether they require credentials. They do not know each other's names, but
- * all of them know the consensus processes.
+ * Lets each gateway learn whether the other gateways are protected, which means that they require
+ * credentials. Gateways do not know each other's names, so they exchange their reports through the
+ * consensus processes.
  */
 import type { Protection, ReportedProtection } from '@kvstore/contract';
 import type { Clock } from '@kvstore/std';

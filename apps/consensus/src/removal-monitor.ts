@@ -67,7 +67,8 @@ async function findRemovalReporter(options: RemovalMonitorOptions): Promise<Node
     others.map(async (other) => {
       const subject = subjects.control('consensus', other, ControlOperation.hello);
       const hello = await requestHello(bus, frames, subject, self.process, REPLY_TIMEOUT_MS);
-      // Why: another store with the same name may have removed a node of this name.
+      // Ignore answers from another cluster, which may have removed a different node of the same
+      // name.
       if (hello?.member?.clusterId !== sequencer.status().clusterId) return undefined;
       return hello?.member?.removed?.includes(node) === true ? other : undefined;
     }),

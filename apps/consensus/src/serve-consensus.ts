@@ -36,8 +36,9 @@ import { logStartNotice } from './logging/start-logging.ts';
 const GROUP = 'g0';
 const ROLE = 'consensus';
 /**
- * How often the member renews its start record. An outdated copy of the data directory is detected
- * if it is older than this.
+ * Members remember each other's starts, in order to detect a data directory that was replaced by an
+ * older copy. A running member renews its start record at this interval, so that any copy older
+ * than the interval is detected.
  */
 const RENEW_MS = 10 * 60_000;
 
@@ -86,6 +87,7 @@ export async function serveConsensus(
   // Imported lazily, so that the NATS client is not loaded without nats-servers.
   const archive = nats && (await import('./archive.ts'));
   const frames = connection.frames(member.incarnation);
+  // Tracks the peers whose direct links are unencrypted, because they run an older version.
   const plainLinks = connection.plainLinks ?? (await PlainLinks.open(config.dataDir, name));
   const linked =
     nats === undefined
@@ -137,13 +139,15 @@ export async function serveConsensus(
   const { clusterId: storedId, yieldedTo } = context.directory.identity;
   if (yieldedTo !== undefined) {
     logYielded(log, name, yieldedTo);
-    // Do not exit: like every member that may not take part, this one keeps answering status
+    // This member once founded a store by mistake, and gave it up in favour of an older cluster. It
+    // must never take part again. Block instead of exiting, so that it still answers status
     // requests.
     await new Promise<never>(() => undefined);
   }
   const heard =
     nats && storedId === undefined ? new HeardNodes({ ...peerOptions, node: name }) : undefined;
-  // A sole founder waits for no answer, so it first listens for an existing cluster.
+  // A sole founder has no other founders to ask, and would found a cluster at once. So it first
+  // listens for the marks of an existing cluster.
   if (heard !== undefined && nodes.every((each) => each === name)) await pause(MARK_LISTEN_MS);
   const known = [...new Set([...nodes, ...(nats ? (heard?.nodes ?? []) : peerNodes(config))])];
   const clusterId = await foundCluster({
@@ -180,7 +184,8 @@ export async function serveConsensus(
     },
   });
   const sequencer = consensus.begin();
-  // The codec is added only now, because the sequencer receives nothing before it starts.
+  // `monitorFrames` above keeps a reference to `codecs`, so this adds the sequencer's frames to the
+  // monitoring.
   codecs.push(sequencer.frames);
   consensus.usage = observeConsensus(metrics, sequencer, GROUP);
   consensus.encryption.observe(metrics);

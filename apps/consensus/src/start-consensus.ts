@@ -20,7 +20,9 @@ export async function startConsensus(start: ServiceStart): Promise<void> {
   }
   const name = nodeIdOf(config);
   const connection = await joinCluster(start, { group: 'g0', role: 'consensus', name });
-  // With direct links between members, a frame is signed only once it is known to leave over NATS.
+  // With direct links between members, only frames that leave over NATS are signed. Until then a
+  // frame carries a random placeholder, the local tag, which `signingLanes` replaces with a
+  // signature.
   const localTag = config.linkPort === undefined ? undefined : newLocalTag();
   await serveConsensus(start, {
     connection: { ...connection, localTag },

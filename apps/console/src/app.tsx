@@ -15,6 +15,8 @@ import { HOME, sectionsFor, type View } from './views.ts';
 const PERMISSIONS_REFRESH_MS = 5_000;
 
 export function App() {
+  // 'asking': waiting for the store's first answer. 'locked': the login form is shown. A session's
+  // `standing` holds the user's name and permissions.
   const [session, setSession] = useState<Session | 'asking' | 'locked'>('asking');
   const [hash = '', query = ''] = useHash().split(/\?(.*)/s);
   const [unreachable, setUnreachable] = useState<unknown>();
@@ -160,7 +162,7 @@ interface ViewFrameProps {
   readonly isAsked: boolean;
 }
 
-/** Renders a view. If the URL selected the view, its heading gets the keyboard focus. */
+/** Renders a view. If the URL selected the view (`isAsked`), its heading gets the keyboard focus. */
 function ViewFrame({ view, session, query, isAsked }: ViewFrameProps) {
   const heading = useRef<HTMLHeadingElement>(null);
   useEffect(() => {

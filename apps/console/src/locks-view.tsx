@@ -114,6 +114,10 @@ export function LocksView({ session: { kv, standing } }: { session: Session }) {
   );
 }
 
+/**
+ * Scans the range for keys with a lease. In the result, `next` is the key at which to continue, or
+ * undefined if the whole range was searched.
+ */
 async function search(kv: KvClient, range: Range) {
   const { namespace } = range;
   const entries: Entry[] = [];

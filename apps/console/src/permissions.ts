@@ -3,6 +3,7 @@
 interface UserAccess {
   readonly everything_allowed?: boolean | undefined;
   readonly permissions?: readonly string[] | undefined;
+  /** A key prefix to which all of the user's permissions are restricted. */
   readonly namespace_prefix?: string | undefined;
   readonly namespaces?: readonly string[] | undefined;
 }
@@ -20,7 +21,10 @@ export function may(standing: UserAccess, needed: string, key?: string): boolean
   );
 }
 
-/** Returns the range of the shortest prefix that the user may list. */
+/**
+ * The default location of a view: the user's first namespace, and the shortest key prefix that the
+ * user may list.
+ */
 export function firstRange(standing: UserAccess): {
   readonly namespace: string;
   readonly prefix: string;
@@ -51,7 +55,10 @@ function keyPatternsFor({ permissions = [] }: UserAccess, needed: string): reado
   });
 }
 
-/** Splits a space-separated list of permissions, whose key patterns may contain spaces too. */
+/**
+ * Splits a space-separated list of permissions. A key pattern may contain spaces too, so the text
+ * is split only before a `service:`.
+ */
 export function parsePermissions(text = ''): string[] {
   return text.trim().split(/\s+(?=\w+:)/);
 }

@@ -12,6 +12,10 @@ import type { Session } from './session.ts';
 
 const POLL_MS = 5_000;
 const AGGREGATES = ['avg', 'min', 'max', 'sum', 'count', 'first', 'last'];
+/**
+ * A series is stored in keys that begin with `NAME/@samples/`, so a listing with this delimiter
+ * yields one prefix per series.
+ */
 const SAMPLES_DELIMITER = '/@samples/';
 
 type PlotSettings = TimeRange & Readonly<Record<'namespace' | 'name' | 'aggregate', string>>;
@@ -31,7 +35,8 @@ export function SeriesView({
     ...LAST_HOUR,
   });
   const { namespace, name } = shown;
-  // Only one page: a namespace may have millions of other keys.
+  // Look for series names in only one page of the listing, because a namespace may have millions of
+  // other keys.
   const request = {
     namespace,
     prefix: defaultRange.prefix,

@@ -34,7 +34,7 @@ export async function openSession(credentials?: Credentials): Promise<Session> {
     ...(username !== '' && { user: { username, password: secret } }),
     ...(username === '' && secret !== '' && { token: secret.trim() }),
   });
-  // No retries, because the store counts wrong passwords.
+  // Do not retry, because each attempt with a wrong password counts as a failed login.
   const standing = await kv.call('WhoAmI', {}, { retry: false });
   setStoreTime(standing.time);
   return { kv, credentials, standing };

@@ -10,7 +10,7 @@ import type { Session } from './session.ts';
 type Sink = NonNullable<ReplyOf<'SinkGet'>['sink']>;
 
 const POLL_MS = 1_000;
-/** Any other state is critical. */
+/** The badge level of each sink state. Any other state is shown as critical. */
 const LEVELS: Readonly<Record<string, string>> = {
   running: 'ok',
   snapshot: 'ok',
@@ -20,7 +20,11 @@ const LEVELS: Readonly<Record<string, string>> = {
   'holds history': 'faint',
 };
 
-/** The API reports a pull sink as running even if it has no reader. */
+/**
+ * The state to display. A pull sink waits for a client to read its changes, and the API reports it
+ * as running even if no client does. Such a sink is shown as 'no reader' if the API adds a warning
+ * (`detail`). If it merely has not been read, it is shown as 'holds history'.
+ */
 function stateOf({ state = '', destination, detail, read_at: readAt }: Sink): string {
   if (destination !== 'pull' || LEVELS[state] !== 'ok') return state;
   if (detail) return 'no reader';

@@ -9,7 +9,7 @@
  *
  * This is not a consensus protocol: after a partition two services may run briefly, until the node
  * whose name sorts later steps down. Meanwhile the archive stays intact, because a service must
- * claim the backup history.
+ * claim ownership of the archive before writing to it.
  */
 import type { BackupDuties } from '@kvstore/service';
 import type { EventLog } from '@kvstore/lifecycle/logs';
@@ -53,11 +53,14 @@ const STAGGER_MS = 4_000;
 /** The delay before restarting a service that has exited on its own, which lets another node go first. */
 const RETRY_MS = 60_000;
 /**
- * How long a node with an unusable destination waits before handing over. By then the other nodes
- * have rechecked their destinations, and would have noticed a shared outage.
+ * How long a node with an unusable destination waits before handing over. The wait lets the other
+ * nodes recheck their destinations, which avoids a useless handover if the outage affects them too.
  */
 const BLOCKED_MS = 45_000;
-/** The minimum time between two handovers by one node, because a check may pass where backups fail. */
+/**
+ * The minimum time between two handovers by one node. A node may pass its destination check and
+ * still fail to make backups, so the service could otherwise bounce between nodes.
+ */
 const HANDOVER_INTERVAL_MS_MIN = 600_000;
 
 export class BackupDuty {
@@ -137,7 +140,10 @@ export class BackupDuty {
     return clock.monotonicMs() >= Math.max(this.#blockedSinceMs + BLOCKED_MS, this.#handOverAtMs);
   }
 
-  /** How long this node lets others go first. */
+  /**
+   * Returns how long this node waits before starting the service, so that better candidates go
+   * first. `standby` lists the nodes that could run it, and `troubles` those that report a problem.
+   */
   #yieldMs({ standby, troubles = [] }: BackupDuties): number {
     const { node, named, isBlocked } = this.#options;
     if (named === node) return 0;

@@ -16,14 +16,20 @@ export interface BackupStandbyOptions {
 }
 
 interface Probes {
+  /** Reads from the cluster what the destinations are expected to contain. */
   readonly expectation: () => Promise<Expectation | undefined>;
+  /** Checks the primary destination. */
   readonly first: DestinationProbe;
+  /** Checks the second destination, which holds a copy of the backups. */
   readonly copy: DestinationProbe;
 }
 
 const CHECK_INTERVAL_MS = 15_000;
 const CHECK_TIMEOUT_MS = 20_000;
-/** Most checks only read, because a bucket may keep every version of an object. */
+/**
+ * How often a check includes a test write. Writes are rare, because a versioned bucket would keep
+ * every one.
+ */
 const WRITE_INTERVAL_MS = 300_000;
 const STATUS_TIMEOUT_MS = 2_000;
 
@@ -39,8 +45,8 @@ export class BackupStandby {
   }
 
   /**
-   * `isSuspect` means that a node has trouble with its destination, so the check also writes.
-   * Rejects for bugs only.
+   * `isSuspect` forces a test write, and is set when a node has reported trouble with its
+   * destination. Problems go to `onResult`; the promise rejects only on a bug.
    */
   async checkIfDue(isSuspect: boolean): Promise<void> {
     const {

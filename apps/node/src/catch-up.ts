@@ -1,7 +1,7 @@
 /**
- * Whether this node has caught up since it started: its log and its storage have what the leader had
- * a moment ago. Its gateway is ready earlier, because it can use the storages of other nodes. But
- * stopping another node before this one has caught up stalls writes.
+ * Whether this node has caught up since it started: its log and its storage have what the leader
+ * had a moment ago. A rolling restart must wait for this, because stopping the next node too early
+ * stalls writes. A ready gateway is no proof, because it can use the storages of other nodes.
  *
  * Invariant: once the node has caught up, it is never checked again. A node that lags under load
  * must not be taken out of service.
@@ -9,7 +9,10 @@
 import type { NodeStatus } from '@kvstore/cluster-client';
 import type { Clock, NodeId } from '@kvstore/std';
 
-/** A member that is down delays the status by this long. Health probes time out after a second or two. */
+/**
+ * The status request waits this long for a member that is down. The wait must be shorter than a
+ * health probe's timeout, which is a second or two.
+ */
 const STATUS_TIMEOUT_MS = 750;
 /**
  * Under load a follower always trails the leader, so its target is the leader's last index at an
@@ -47,8 +50,8 @@ export class CatchUp {
     if (own === undefined) return 'this node is not a member yet';
     const { consensus, storage } = own;
     if (consensus === undefined) return 'its consensus does not answer yet';
-    // A storage with a full disk counts as serving, because it still serves reads, and deletes that
-    // free space.
+    // A storage with a full disk (`flushError`) counts as serving, because it still handles reads
+    // and deletes.
     if (storage === undefined || (!storage.healthy && storage.flushError === undefined)) {
       return 'its storage does not serve yet';
     }

@@ -28,17 +28,23 @@ export class ConsensusProcess {
    */
   readonly lanes: Lanes;
   /**
-   * Lanes that bypass this thread, so that a request to one of this process's own names reaches
-   * another process that uses the name.
+   * Lanes that skip this thread's subscribers. They are used to detect another process running
+   * under this node's name.
    */
   readonly outside: Lanes;
   readonly archive: EntryArchive = {
     read: (epoch, from, maxBytes) => this.#readArchive({ epoch, from, maxBytes }),
   };
   readonly leases = new LeaseBoard(sharedClock);
-  /** See `FrameIdentity`. The consensus thread signs what leaves the process. */
+  /**
+   * Marks frames as created in this process, in place of a signature. The consensus thread signs
+   * the frames that leave the process. See `FrameIdentity`.
+   */
   readonly localTag = newLocalTag();
-  /** The watchdog is answered only when the gateway threads have answered, too. */
+  /**
+   * The consensus thread pings this thread to detect hangs. If set, these threads are pinged before
+   * replying, so that their hangs are detected too.
+   */
   gatewayThreads: { ping(): Promise<void> } | undefined;
   readonly #thread: ServiceThread<ToThread, FromThread>;
   readonly #joined = Promise.withResolvers<void>();
@@ -77,8 +83,8 @@ export class ConsensusProcess {
   }
 
   /**
-   * Resolves when the thread is connected, or has begun to dial. A failure before that ends the
-   * process.
+   * Resolves when the thread has connected to NATS, or has begun to dial its peers directly. A
+   * failure before that ends the process.
    */
   untilJoined(): Promise<void> {
     return this.#joined.promise;
@@ -95,11 +101,15 @@ export class ConsensusProcess {
     return this.#thread.families();
   }
 
-  /** Undefined with nats-servers, or when the thread does not answer soon. */
+  /**
+   * Returns the nodes' names and addresses. Returns undefined if the cluster uses NATS, or if the
+   * thread does not answer in time.
+   */
   async nodes(): Promise<KnownNodes | undefined> {
     return (await this.#thread.ask((id) => ({ kind: 'nodes', id }))) as KnownNodes | undefined;
   }
 
+  /** Tells the consensus thread a new address at which to try `node`. */
   moved(node: string, endpoint: LinkEndpoint): void {
     this.#thread.post({ kind: 'moved', node, endpoint });
   }

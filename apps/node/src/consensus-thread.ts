@@ -53,12 +53,15 @@ await runMain(async () => {
   const { subjects, metrics } = connection;
   observeThread(metrics, { thread: THREAD });
   monitorCertificates(metrics, log);
+  // The bus within this process. `joinLanes` combines it with the lanes to the other nodes.
   const near = new MemoryBus();
   const isShared = (subject: string): boolean => subjects.isShared(subject);
   const joinLanes = (side: MemoryBus): Lanes => ({
     data: new JoinedBus(side, lanes.data, isShared),
     control: new JoinedBus(side, lanes.control, isShared),
   });
+  // The lanes that the main thread uses through its ports. `withoutEcho` keeps its own messages
+  // from coming back to it.
   const served = joinLanes(near.withoutEcho());
   servers.push(
     new PortServer(ports.data, served.data),
@@ -122,13 +125,17 @@ await runMain(async () => {
     storageLanes,
     serveControl,
   };
+  // Start consensus, then keep the list of peers in sync with its membership.
   follow(await serveConsensus(start, options));
   // Each thread has its own compile cache. Flush it now, or a killed process would have to compile
   // this thread's code again.
   flushCompileCache();
 });
 
-/** Does not use Nest, because this thread would load a second copy of Nest and RxJS for three handlers. */
+/**
+ * Serves the control plane without Nest, because this thread would otherwise load a second copy of
+ * Nest and RxJS for three handlers.
+ */
 async function serveControl(control: ConsensusControl, options: ControlServerOptions) {
   const server = new ControlServer(options);
   for (const operation of ['hello', 'status', 'members'] as const) {

@@ -73,7 +73,8 @@ async function fetchEndpoints(
     for (const { node, address } of groups.flatMap(({ members }) => members)) {
       const endpoint = parseHostPort(address ?? '');
       if (endpoint === undefined) continue;
-      // Only the node that answers can be listed with a wildcard host.
+      // A wildcard host such as 0.0.0.0 can only belong to the node that answered, so replace it
+      // with the host that was asked.
       endpoints.set(node, {
         ...endpoint,
         host: reachableHost(endpoint.host, withoutBrackets(url.hostname)),

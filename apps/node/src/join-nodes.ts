@@ -24,8 +24,8 @@ import type { KnownNodes } from './thread-messages.ts';
 export interface JoinedNodes {
   readonly connection: ClusterConnection;
   /**
-   * The `data` and `control` buses to the other nodes. They accept frames with this process's local
-   * tag (see `FrameIdentity`).
+   * The `data` and `control` buses to the other nodes. Within the process, frames carry `localTag`
+   * in place of a signature. These buses sign them before sending (see `FrameIdentity`).
    */
   readonly lanes: Lanes;
   /** Undefined if there are no nats-servers. */
@@ -35,7 +35,7 @@ export interface JoinedNodes {
    * data directory.
    */
   readonly follow: (sequencer: Members) => void;
-  /** Undefined with nats-servers. */
+  /** Returns the nodes' names and addresses, or undefined if the cluster uses NATS. */
   readonly known: () => KnownNodes | undefined;
   /** Adds an address at which to try the node. */
   readonly moved: (node: string, endpoint: LinkEndpoint) => void;
@@ -80,8 +80,8 @@ export async function joinNodes(
     name: node,
     hearsItself: false,
     onStatus,
-    // Use the gateway's inbox: the connection carries the requests of all three services, and every
-    // process may answer a gateway.
+    // Gateway, storage and consensus share this connection, and so share one inbox for replies. Use
+    // the gateway's inbox, because every process is allowed to publish to it.
     inbox: { role: 'gateway', name: config.gatewayName },
   });
   return {
@@ -110,6 +110,7 @@ function knownNodes(
     ),
     unreached: [...peers.endpoints.keys()].filter((name) => !lanes.control.reaches(name)),
     peers: endpoints.map(([name, { host, port }]) => `${name}=${hostPort(host, port)}`),
+    // The other node names that members have tried to reach at this node's address.
     calledHere: [...calledHere],
     names: [...endpoints.map(([name]) => name), ...voters, ...outgoing, ...removed],
   };

@@ -1,5 +1,8 @@
 /**
- * Backups in a cluster of nodes. Each node with a destination reports on the subject
+ * Backups in a cluster of nodes. One node runs the backup service, and the others stand by. In a
+ * periodic review, each node decides whether to start or stop its service.
+ *
+ *  Each node with a destination reports on the subject
  * `backup.<node>.backup` whether it runs the backup service. The main thread sends that reply, so a
  * busy service is not mistaken for a stopped one.
  */
@@ -45,7 +48,10 @@ const REPLY_TIMEOUT_MS = 750;
 const REVIEW_INTERVAL_MS = 2_000;
 /** The review interval until the node is ready, so that the first service starts without delay. */
 const STARTING_REVIEW_MS = 250;
-/** Ten reviews take about half a minute, including the time that each waits for the service. */
+/**
+ * The service counts as hung after failing to answer in this many consecutive reviews, which take
+ * about half a minute.
+ */
 const SILENT_REVIEWS_MAX = 10;
 
 const SILENT_SERVICE: DestinationTrouble = {
@@ -76,7 +82,7 @@ export class NodeBackups {
     this.#options = options;
   }
 
-  /** Stands by, if this node has a destination. Stopping is registered with the shutdown. */
+  /** Starts the periodic reviews, if this node has a backup destination. They stop at shutdown. */
   start(): void {
     const { start, context, client, outside, frames } = this.#options;
     const { config, log, shutdown } = start;
@@ -124,6 +130,7 @@ export class NodeBackups {
       await duty.review();
       await this.#askService();
       if (!duty.isRunning && client.notReady === undefined && !isStopped) {
+        // `others.node` is the node that runs the service.
         const isRunnerFailing =
           others?.troubles?.some(({ node }) => node === others?.node) === true;
         standby
@@ -182,7 +189,10 @@ export class NodeBackups {
     }
   }
 
-  /** Asks the other members. This node counts only if `own` is given. */
+  /**
+   * Asks the other members for their backup state. `own` is this node's state, which is included in
+   * the result if given.
+   */
   async #queryMembers(own?: DutyAnswer): Promise<OtherNodes> {
     const { start, context, client, outside, frames, subjects } = this.#options;
     const nodes = client.memberNames.toSorted();
@@ -190,7 +200,8 @@ export class NodeBackups {
       node === context.node
         ? own
         : askControl<DutyAnswer>(outside, frames, this.#subjectOf(node), {}, REPLY_TIMEOUT_MS);
-    // Also ask the service itself, because a version 0.1 node runs it without reporting that.
+    // Also ping the backup service directly, because a node of version 0.1 may run the service
+    // without answering the query above.
     const service = subjects.control(
       SenderRole.backup,
       start.config.backupName,

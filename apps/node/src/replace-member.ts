@@ -19,8 +19,12 @@ import type { Membership } from './become-member.ts';
 export interface Replacement {
   readonly client: Pick<ClusterClient, 'members'>;
   readonly node: NodeId;
-  /** The value of `replace_member`. */
+  /**
+   * The value of `replace_member`: the name of the lost member, or `auto` for the members that used
+   * to have this node's address.
+   */
   readonly lost: string | undefined;
+  /** `joined` if this node became a voter during this run, and `member` if it already was one. */
   readonly membership: Membership;
   /** The other node names that members have tried to reach at this node's address. */
   readonly calledHere: () => Promise<readonly string[]>;
@@ -31,11 +35,17 @@ export interface Replacement {
 const AUTO = 'auto';
 const REQUEST_TIMEOUT_MS = 10_000;
 const RETRY = { pauseMsMin: 250, pauseMsMax: 5_000 };
-/** About two minutes. */
+/** The attempts to remove a member. They take about two minutes. */
 const ATTEMPTS_MAX = 28;
-/** About 8 s: members dial a member that is down at least every 5 s. */
+/**
+ * The attempts to learn the lost member's name from `calledHere`. They take about 8 s, and members
+ * dial a lost member at least every 5 s.
+ */
 const DIAL_WAIT_ATTEMPTS_MAX = 5;
-/** About 4 s: the leader needs a moment to notice that a member is gone. */
+/**
+ * The retries while the lost member is still listed as healthy. They give the leader about 4 s to
+ * notice that it is gone.
+ */
 const HEALTHY_ATTEMPTS_MAX = 4;
 
 export async function replaceMember(options: Replacement): Promise<void> {

@@ -46,7 +46,7 @@ const GROUP = 'g0';
 const NO_STORE =
   'this node has no store yet: run kvstore init to create a new one, or kvstore member add if a cluster exists';
 
-/** Resolves when all parts run. Throws `StartError`. `program`: see `ConsensusProcess`. */
+/** Resolves when all parts run. Throws `StartError`. `program` is the entry point of the consensus thread. */
 export async function startNode(
   start: ServiceStart<FeatureConfig>,
   program: URL,
@@ -81,7 +81,8 @@ export async function startNode(
   const framesOf = (role: SenderRole, incarnation: number): FrameCodec =>
     new FrameCodec({ cluster, group: GROUP, secret, sender: { role, name: node, incarnation } });
   const storageFrames = framesOf(SenderRole.storage, context.incarnation);
-  // With nats-servers, the backup service is a process of its own.
+  // With `peers`, nodes connect directly and run the backup service themselves. Otherwise they use
+  // NATS, and backup is a separate process.
   const hasPeers = config.peers !== undefined;
   const { gateway, client, health, allMetrics, hasTls, threads, claim } = await openGateway(start, {
     cluster: {
@@ -100,7 +101,8 @@ export async function startNode(
         addresses: async () => (await consensus.nodes())?.addresses ?? new Map<string, string>(),
         backups: (): Promise<BackupDuties> => backups.duties(),
       }),
-      // Only `kvstore start` invites nodes. In a local cluster, `kvstore cluster` names them.
+      // An invitation assigns a name to a joining node. Only nodes launched by `kvstore start`
+      // (`isStarted`) invite, because `kvstore cluster` names its nodes itself.
       ...(isStarted(process.env) && {
         invite: createInviter(node, secret, () => consensus.nodes()),
       }),
@@ -122,7 +124,8 @@ export async function startNode(
   });
   const replica = gateway.http.get<Replica>(REPLICA);
   if (config.waitForInit === 'true') {
-    // Check the client too, because the gateway of a non-member may serve from the other nodes.
+    // A store exists once the disk or the client knows a cluster id (`clusterTag`). The client may
+    // know it first, because a gateway can serve from other nodes before its own node is a member.
     const isWaiting = () => (context.directory.clusterTag ?? client.clusterTag) === undefined;
     health.addReadiness('store', () => (isWaiting() ? NO_STORE : undefined));
   }
@@ -159,7 +162,8 @@ export async function startNode(
   shutdown.add('storage', () => stopReplica(replica, log));
   shutdown.add('client', async () => client.stop());
   shutdown.add('gateway', () => gateway.close());
-  // This runs even without `join`, because the node may have exited before it was added.
+  // Become a member, then remove the member that this node replaces, if any. This is needed even
+  // without the option `join`, because an earlier run may have exited before the node was added.
   const { replaceMember: lost } = config;
   if (lost === 'auto' && !hasPeers) {
     log.event('warn', 'replace_member auto removes no member without peers: name the lost member');

@@ -13,7 +13,7 @@ export interface MainThreadWatchdogOptions {
   readonly onHang: (afterMs: number) => void;
 }
 
-/** Pings are as infrequent as connection liveness checks, so that an idle process can sleep. */
+/** Pings are rare, like the liveness checks of connections, so that an idle process seldom wakes up. */
 const PERIOD_MS = 5_000;
 const UNANSWERED_MAX = 4;
 

@@ -4,9 +4,10 @@
  * The roster (which node each pod runs) is stored in the ConfigMap from which pods read `peers`, so
  * one write updates both. Like the volumes, the ConfigMap outlives the KVStoreCluster.
  *
- * Pods also read the key `nodes`, as `initial_cluster`. A pod with an empty disk therefore waits
- * for all current members, even if the founding nodes' volumes are lost or its image does not query
- * `peers`.
+ * The ConfigMap's key `nodes` lists the current members, and pods read it as `initial_cluster`. A
+ * pod with an empty disk waits for all of them, so it cannot found a second cluster. This holds
+ * even if the original nodes have lost their volumes, or if the pod runs a version that does not
+ * ask its peers.
  */
 import type { StatefulSet } from 'kubernetes-types/apps/v1.js';
 import type { ConfigMap, PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.js';
@@ -41,6 +42,7 @@ export class ChartResources implements Resources {
     const { seed, roster: text, 'cluster-id': clusterId, peers, nodes } = map?.data ?? {};
     if (map === undefined || seed === undefined)
       throw new Error(`The chart's ConfigMap ${name} is missing. ${REMEDY}`);
+    // Until the operator has written a roster, use `seed`, the chart's list of initial node names.
     const roster = text === undefined ? firstRoster(seed.split(' ')) : parseRoster(text);
     if (roster === undefined)
       throw new Error(
@@ -107,8 +109,8 @@ export class ChartResources implements Resources {
     const peers = slots.map(
       ({ node }, i) => `${node}=${this.#name}-${i}.${this.#name}:${LINK_PORT}`,
     );
-    // A founder that restarts may wait for any node on this list, so a pod that has never started
-    // is left out.
+    // Leave out nodes whose pods have never started. Otherwise a founding node that restarts could
+    // get stuck waiting for them.
     const nodes = slots.flatMap(({ node, phase }) =>
       phase === 'clearing' || phase === 'starting' ? [] : [node],
     );

@@ -69,7 +69,7 @@ export class KubernetesApi {
 
   /**
    * Applies a merge patch if the object still has `resourceVersion`. `name` may end in a
-   * subresource. Rejects with `ConflictError`.
+   * subresource. Rejects with `ConflictError` if the object has changed or is gone.
    */
   async patch(
     resource: Resource,
@@ -80,7 +80,7 @@ export class KubernetesApi {
     await this.#request('PATCH', resource, name, { metadata: { resourceVersion }, ...patch });
   }
 
-  /** Rejects with `ConflictError`. */
+  /** Rejects with `ConflictError` if the object has changed or is gone. */
   async delete(
     resource: Resource,
     { name, uid, resourceVersion }: Readonly<Record<'name' | 'uid' | 'resourceVersion', string>>,
@@ -90,8 +90,10 @@ export class KubernetesApi {
 
   /**
    * Deletes the pod if its disruption budget allows that. Rejects with `BudgetError` or
-   * `ConflictError`. No `resourceVersion` is sent, because Kubernetes spends the budget before
-   * checking the version, and the version changes with every update of the pod's status.
+   * `ConflictError`.
+   *
+   * There is no precondition on `resourceVersion`, which changes with every update of the pod's
+   * status. Such a precondition would often fail, and Kubernetes charges the budget even then.
    */
   async evict({ name, uid }: ObjectState): Promise<'evicted' | 'forbidden'> {
     try {
@@ -123,7 +125,8 @@ export class KubernetesApi {
       signal: AbortSignal.timeout(TIMEOUT_MS),
     };
     await this.#config.applyToHTTPSOptions(options);
-    // The library's agent opens a connection for each request.
+    // Use Node's default agent unless a proxy is needed, because the library's agent opens a new
+    // connection for each request.
     if (!this.#config.getCurrentCluster()?.proxyUrl) delete options.agent;
     const url = `${this.#server}/${GROUPS[resource]}/namespaces/${this.#namespace}/${resource}/${name}`;
     const what = `${method} ${resource}/${name}`;

@@ -1,6 +1,11 @@
 /**
  * The operator's policy: a pure function from an observation to one step.
  *
+ * The roster is the operator's stored state. It has one slot per pod, with the node that the pod
+ * runs, the phase of any change in progress, and the uid of its volume claim. A replaced node goes
+ * through the phases `leaving` (removed from the cluster), `clearing` (renamed, and its claim
+ * deleted), `starting`, `joining` and `member`. A surplus node goes from `leaving` to `retiring`.
+ *
  * Invariants
  *   1. A member is removed before its pod, and its volume claim is deleted last.
  *   2. A running voter is disrupted only when all others have caught up, and one at a time. The
@@ -28,7 +33,7 @@ import { type Roster, type Slot, withNewNode, withSlot } from './roster.ts';
 export type Action =
   | { readonly kind: 'record'; readonly roster: Roster; readonly change: string }
   | { readonly kind: 'scale'; readonly replicas: number; readonly resourceVersion: string }
-  /** `ifRefused` is recorded if the cluster will never accept this name. */
+  /** `ifRefused` is the roster to store if the cluster permanently refuses the node's name. */
   | { readonly kind: 'add'; readonly node: string; readonly ifRefused: Roster }
   | { readonly kind: 'remove' | 'transfer'; readonly node: string }
   | { readonly kind: 'evict-pod'; readonly target: ObjectState; readonly node: string }
@@ -84,7 +89,8 @@ export function nextStep({ spec, roster, workload, store }: Observation): Step {
     member: members.find(({ node }) => node === slot.node),
   }));
   const cluster = { spec, roster, leader, replicas };
-  // A change that waits must not hold up a repair: it may be waiting for that very node.
+  // Several replicas may have a next step. Steps that wait or add a node come last, because they
+  // may be blocked until another node is repaired.
   const steps = replicas.flatMap((replica) => advance(cluster, replica) ?? []);
   return (
     steps.find(({ kind }) => kind !== 'wait' && kind !== 'add') ??
@@ -128,8 +134,8 @@ function start(cluster: Cluster, replica: Replica): Step {
 
 function join(cluster: Cluster, replica: Replica): Step {
   const { ordinal, slot, pod, member } = replica;
-  // Add the node even if it is no longer wanted. Only adding and then removing it guarantees that a
-  // delayed request cannot add it later.
+  // Add the node even if it is no longer wanted, because an earlier request to add it may still be
+  // in flight. Once the node is added and removed, the cluster refuses its name for good.
   if (member === undefined) {
     if (!pod?.isStarted) return waitForPod(cluster, replica, 'start');
     const ifRefused = withSlot(cluster.roster, ordinal, { ...slot, phase: 'leaving' });
@@ -142,7 +148,8 @@ function join(cluster: Cluster, replica: Replica): Step {
 
 function repair(cluster: Cluster, replica: Replica): Step | undefined {
   const { slot, claim, member } = replica;
-  // A healthy member on another claim has had its volume moved or restored.
+  // Record the pod's claim if none is recorded yet. Also accept a different claim if the member is
+  // healthy, which means that its volume was moved or restored.
   if (claim && claim.uid !== slot.claim && (slot.claim === undefined || isHealthy(replica))) {
     return update(cluster, replica, { claim: claim.uid });
   }
@@ -173,12 +180,17 @@ function leave(cluster: Cluster, replica: Replica): Step {
   return assignNode(cluster, ordinal, 'clearing');
 }
 
-/** Kubernetes keeps a deleted claim until its pod is gone. Deleting the pod first would restart it on the old claim. */
+/**
+ * Erases a replaced node's data by deleting its claim and then its pod. In the opposite order, the
+ * pod would restart on the old claim.
+ */
 function clear(cluster: Cluster, replica: Replica): Step {
   const { slot, pod, claim } = replica;
-  // Record the claim to delete only after the rename, so that a pod on any later claim has read the
-  // new name.
+  // The slot already has its new node name. Only the claim that exists now must be deleted: any
+  // later claim belongs to a pod that has read the new name.
   if (claim && slot.claim === undefined) return update(cluster, replica, { claim: claim.uid });
+  // Clearing is done when a new claim has replaced the old one, or when both claim and pod are
+  // gone.
   if (claim ? claim.uid !== slot.claim : pod === undefined)
     return update(cluster, replica, { phase: 'starting', claim: undefined });
   if (claim && !claim.isDeleting) return { kind: 'delete-claim', target: claim };
@@ -194,8 +206,9 @@ function retire(cluster: Cluster, replica: Replica): Step {
 }
 
 /**
- * Restarts a failed pod with an outdated template, so that correcting a bad image or option is
- * enough. Does nothing while the new template may itself be the cause.
+ * Restarts a failed pod that runs an outdated template, so that it picks up a corrected image or
+ * option. Does nothing if an up-to-date pod has failed too, because the new template may then be
+ * broken.
  */
 function updateFailedPod({ replicas }: Cluster): Step | undefined {
   const failed = replicas.flatMap(({ pod, member }) =>
@@ -247,15 +260,20 @@ function beginChange(cluster: Cluster): Step {
   );
 }
 
-/** Checked again right before the disruption, because the operator may have been down since the change began. */
+/**
+ * Returns the step that must come before removing or restarting a member: a wait, or a leadership
+ * transfer. Returns undefined if it is safe to proceed. The others' health is checked again,
+ * because it may have changed since the change began.
+ */
 function beforeDisruption(cluster: Cluster, replica: Replica): Step | undefined {
   const { replicas, leader } = cluster;
-  // A running learner is no exception: it may become a voter at any moment.
+  // A member that is down needs no precautions. A running learner does, because it may become a
+  // voter at any moment.
   if (!replica.member?.isUp) return undefined;
   const blocked = waitForOthers(cluster, replica);
   if (blocked !== undefined) return blocked;
-  // After a repair has begun, there may be several changes. Every operator instance handles them in
-  // the same order.
+  // A repair can leave several changes in progress. The first leaving replica goes first, so that
+  // two operator instances never disrupt different nodes at once.
   const first = replicas.find(({ slot }) => slot.phase === 'leaving') ?? replica;
   if (first !== replica && isHealthy(replica)) return waitForPod(cluster, first, 'leave');
   const successor = replicas.find((other) => other !== replica);

@@ -1,4 +1,7 @@
-/** One round of the operator: observe, choose a step, carry it out. It keeps nothing in memory between rounds. */
+/**
+ * One round of the operator: observe, choose a step, carry it out. It keeps nothing in memory
+ * between rounds. Its only state is the roster, a stored record of which node each pod runs.
+ */
 import { assertNever } from '@kvstore/std';
 import { type Action, nextStep, type Step } from './next-step.ts';
 import {
@@ -19,7 +22,10 @@ export interface Resources {
   /** Reads the StatefulSet with its first `count` pods and claims. */
   readWorkload(count: number): Promise<Workload | Waiting>;
   scale(replicas: number, resourceVersion: string): Promise<void>;
-  /** Evicts the pod, whatever its `resourceVersion`. Rejects with `BudgetError`. */
+  /**
+   * Evicts the pod, even if it has changed since it was read. Rejects with `BudgetError` if the
+   * disruption budget forbids that.
+   */
   evictPod(pod: ObjectState): Promise<void>;
   deletePod(pod: ObjectState): Promise<void>;
   deleteClaim(claim: ObjectState): Promise<void>;
@@ -73,7 +79,8 @@ export async function reconcile(
     const workload = await resources.readWorkload(roster.slots.length);
     if ('kind' in workload) return { step: workload };
     seen = { spec, roster, workload, store: await store.read() };
-    // Why: with an old roster, a newer pod or claim would be mistaken for its predecessor.
+    // Another operator instance may have changed the roster meanwhile. Start over, because a stale
+    // roster could make a new pod or claim look like the one to delete.
     if ((await resources.readRoster()).resourceVersion !== resourceVersion) return undefined;
     const step: Step = isPublished
       ? nextStep(seen)

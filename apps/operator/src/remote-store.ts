@@ -30,8 +30,8 @@ export interface StoreOptions {
 }
 
 /**
- * Under load a follower always trails the leader, so it gets this long to reach the leader's
- * earlier index.
+ * Under load a follower always trails the leader. It counts as caught up if it trails by at most
+ * this long.
  */
 const LAG_MS_MAX = 500;
 
@@ -70,7 +70,8 @@ export class RemoteStore implements Store {
     try {
       return (await this.#call('MemberCanStop', { node })).reasons ?? [];
     } catch (error) {
-      // A gateway before 0.4.0 lacks this route, so rely on what `read` has found.
+      // Gateways before 0.4.0 lack this route. Allow the stop, because the operator has already
+      // checked the members' health with `read`.
       if (error instanceof KvError && error.code === 'ROUTE_NOT_FOUND') return [];
       throw error;
     }
@@ -94,7 +95,10 @@ export class RemoteStore implements Store {
     await this.#call('LeaderTransfer', { node });
   }
 
-  /** The member list is linearizable. The status is not, but it covers the storages. */
+  /**
+   * Combines two requests. The member list is linearizable, and says who the members are. The
+   * status adds how far their storages have caught up.
+   */
   async #membership(): Promise<Membership> {
     const { leader, members = [] } = (await this.#call('MemberList', {})).members ?? {};
     const index = Math.max(...members.map((each) => each.match_index ?? 0));
@@ -150,8 +154,8 @@ async function connect(options: StoreOptions): Promise<KvClient> {
         ? { token: tokensIn(secret)[0] ?? '' }
         : { user: { username: user, password: decodeLine(secret) } }),
       retry: false,
-      // No keep-alive, because through a Service, the connection would stay with a node that has
-      // been removed.
+      // Disable keep-alive, so that the Kubernetes Service picks a pod for each request. A kept
+      // connection could stay with a removed node.
       fetch: (url, { body, ...request }) => send(url, { ...request, ...tls, agent: false }, body),
     });
   } catch (error) {

@@ -24,7 +24,10 @@ export interface Roster {
 export interface Slot {
   readonly node: string;
   readonly phase: Phase;
-  /** The uid of the claim that has the node's data. While `clearing`, this is the claim to delete. */
+  /**
+   * The uid of the PersistentVolumeClaim that has the node's data. While `clearing`, this is the
+   * claim to delete.
+   */
   readonly claim?: string | undefined;
   /** While `restarting`: the uid of the pod to delete. */
   readonly pod?: string | undefined;
@@ -64,7 +67,10 @@ export function parseRoster(text: string): Roster | undefined {
   }
 }
 
-/** Without `slot`, removes the slot at `ordinal`, which must be the last one. */
+/**
+ * Returns the roster with `slot` at `ordinal`. If `slot` is omitted, the slot at `ordinal` is
+ * removed, and must be the last one.
+ */
 export function withSlot(roster: Roster, ordinal: number, slot?: Slot): Roster {
   const before = roster.slots[ordinal]?.node;
   const gone = before === undefined || before === slot?.node ? [] : [before];

@@ -1,7 +1,7 @@
 /**
- * The instructions that `recover` prints for the volume of a docker-compose.yml node. The Compose
- * services read only a member's folder, so they would ignore data in `standalone` and create a new,
- * empty store.
+ * The instructions that `recover` prints for a node of docker-compose.yml. Such a node must be
+ * recovered with `--member`. Otherwise its data goes to the folder `standalone`, which the Compose
+ * services ignore, and they would create an empty store.
  */
 import { STANDALONE } from '@kvstore/config';
 import { StartError } from '@kvstore/lifecycle';

@@ -47,6 +47,7 @@ export async function withCopiedStore<Result>(
     keys: KEY_RULES,
     keyring,
     config: SMALL_BUFFERS,
+    // Fail on damaged data, instead of moving it aside and starting empty.
     setsAside: false,
     onFatal: (error) => fail(error),
   });

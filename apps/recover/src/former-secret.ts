@@ -10,7 +10,10 @@ import { copyDurably, copyOwnership } from './private-copy.ts';
 
 const SECRET = 'cluster-secret';
 
-/** Idempotent, even after the secret was moved aside. The caller syncs the folder. */
+/**
+ * Safe to repeat: if recovery has already moved the secret away, the existing copy is kept. The
+ * caller must fsync `dataDir`.
+ */
 export function keepFormerSecret(dataDir: string, newClusterId: string): void {
   const secret = join(dataDir, SECRET);
   if (!existsSync(secret)) return;

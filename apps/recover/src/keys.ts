@@ -6,7 +6,11 @@ import type { EventLog } from '@kvstore/lifecycle/logs';
 import { configureOutbound, openKeyring } from '@kvstore/process';
 import { assert } from '@kvstore/std';
 
-/** Other `KVSTORE_` variables are irrelevant to this command, and must not make it fail. */
+/**
+ * Matches the environment variables to pass to the configuration loader: the encryption, outbound
+ * and config file options, and everything outside `KVSTORE_`. Other options are dropped, so that an
+ * invalid one cannot fail this command.
+ */
 const VARIABLES = /^(KVSTORE_(ENCRYPTION|OUTBOUND)_|KVSTORE_CONFIG$|(?!KVSTORE_))/;
 
 /** Returns undefined if no encryption key is set. Throws `StartError` or `KeyUnavailableError`. */

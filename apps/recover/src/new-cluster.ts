@@ -48,6 +48,7 @@ export async function foundCluster(
   const note = encodeBaseNote({ stamp: logTime, epoch });
   await log.install({ position, configuration: configurationOf([node]), note });
   await log.close();
+  // Mark the directory as in use: from now on, a missing log counts as damage.
   await directory.establish();
   return clusterId;
 }

@@ -21,6 +21,7 @@ import { join } from 'node:path';
 
 const STORAGE = 'storage/g0';
 const SEGMENTS = `${STORAGE}/segments`;
+/** The name of a preallocated log file, which holds no entries. */
 const SPARE = 'spare';
 
 /** Copies the storage of the node in `from`. The copy is durable once the folders in `to` are synced too. */

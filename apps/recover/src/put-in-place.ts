@@ -2,7 +2,7 @@
  * Puts the new data directory in the place of the old one. Each step is a rename.
  *
  *   1. recovery.new → recovery.ready      from here on no node starts in this directory
- *   2. old files → before-recovery/      a copy of the secret stays, for audit files
+ *   2. old files → before-recovery/      a copy of the old secret stays, to verify audit files
  *   3. recovery.ready → standalone, or the name of a member
  *
  * Invariant: once `recovery.ready` exists it is complete, and records where the old files belong.
@@ -49,7 +49,7 @@ export async function putInPlace(
   return finish(dataDir, move);
 }
 
-/** Resumes from any step. */
+/** Runs steps 2 and 3. Safe to repeat after an interruption. `RECOVERED` is the folder `recovery.ready`. */
 export async function finish(dataDir: string, move: Move = renameSync): Promise<RecoveryNote> {
   const ready = join(dataDir, RECOVERED);
   const note = JSON.parse(decodeText(readFileSync(join(ready, NOTE)))) as RecoveryNote;

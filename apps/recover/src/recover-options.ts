@@ -7,7 +7,10 @@ export interface RecoverOptions {
   /** The folder of the node, if there are several. */
   readonly from: string | undefined;
   readonly withoutLog: boolean;
-  /** Whether the store kept running after this data was copied, which the data itself cannot show. */
+  /**
+   * Set by the user if the data is a copy, and the original store may have accepted writes after
+   * the copy was made.
+   */
   readonly isOlderCopy: boolean;
   /** Whether to lay out the new data directory for a cluster member instead of a standalone node. */
   readonly isMember: boolean;

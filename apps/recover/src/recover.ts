@@ -31,6 +31,8 @@ export async function recover(options: RecoverOptions, move?: Move): Promise<str
   const { dataDir, from, isMember, isConfirmed } = options;
   const release = lockAll(dataDir);
   try {
+    // An earlier run was interrupted after building the new data. Only moving it into place
+    // remains.
     if (existsSync(join(dataDir, RECOVERED))) {
       return isConfirmed
         ? doneText(dataDir, await finish(dataDir, move))
@@ -87,8 +89,12 @@ async function build(
       const end = { revision: machine.revision, logTime: machine.logTime };
       const voters = log === undefined ? founders : votersOf(log, survivor);
       const others = voters.filter((other) => other !== node).toSorted();
+      // No write can be missing if the data is current, the log was replayed, and this node was the
+      // only voter. Without recorded founders, the voters are not known for certain.
       const isWhole =
         !isOlderCopy && rest !== undefined && others.length === 0 && founders.length > 0;
+      // Skip revisions and ids that the lost writes may have used, because clients may still hold
+      // them.
       if (!isWhole) passOverLost(store, machine);
       const { applied: position } = store;
       return { survivor, stored, rest, ...end, position, others, isWhole };
@@ -110,8 +116,8 @@ async function build(
 }
 
 /**
- * The copy has the same relative path below `root` as in the data directory, so that errors name a
- * recognizable path.
+ * Copies the node's log into `root`, and opens the copy. The copy keeps the original's relative
+ * path, so that users recognize the path in errors.
  */
 async function openCopiedLog(
   path: string,

@@ -107,6 +107,7 @@ function logText(found: Found, rest: Applied | undefined): string {
 
 function missingText({ others, logTime, survivor, isWhole }: Found): string {
   if (isWhole) return 'nothing';
+  // Without recorded founders, an empty `others` may only mean that the other voters are unknown.
   const isAlone = others.length === 0 && survivor.founders.length > 0;
   if (isAlone) return `writes after ${timeText(logTime)}`;
   const who = others.length === 0 ? 'the other nodes' : others.join(', ');
@@ -131,7 +132,7 @@ function confirmingCommands(options: RecoverOptions, survivor: Survivor): readon
   ];
 }
 
-/** The flags that choose the data. */
+/** Returns the flags that make another run recover the same data. */
 export function flagsOf({
   dataDir,
   from,

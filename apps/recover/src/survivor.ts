@@ -56,7 +56,8 @@ async function survivorIn(dataDir: string, folder: string): Promise<Survivor> {
     const owner = await DataDirectory.ownerOf(new NodeDisk(path), path);
     if (owner !== undefined) owners.push(owner);
   }
-  // Take the first identity, because the consensus records the founders, and a storage does not.
+  // The first identity is that of consensus, if it exists. Prefer it, because only consensus
+  // records the founders.
   const [owner] = owners;
   if (owner === undefined || !isNodeId(owner.node)) {
     throw new StartError(

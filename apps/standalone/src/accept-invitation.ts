@@ -28,9 +28,9 @@ const ROUTE = '/api/v1/admin/invitations';
 const ENCRYPTION_ROUTE = '/api/v1/admin/encryption';
 const FIRST_ANSWER_MS = 60_000;
 /**
- * The timeout for the invitation, counted from the first response. The limit is generous because a
- * standalone inviter must first restart as a member, and a session that it left open then delays
- * raising the feature level by another minute.
+ * The timeout for the invitation, counted from the first response. A standalone node must restart
+ * as a cluster member before it can invite. It must also raise its feature level, which a leftover
+ * session can delay by a minute.
  */
 const INVITATION_MS = 180_000;
 const PAUSE_MS = 500;
@@ -45,6 +45,7 @@ const TOKEN_REMEDY = 'Pass the token file of the cluster with --auth-token-file.
 
 /** Why a gateway has not let this node in yet. */
 interface JoinPending {
+  /** True if the gateway did not answer at all. */
   readonly isSilent: boolean;
   readonly problem: string;
 }
@@ -92,6 +93,7 @@ export async function tryToJoin(
 ): Promise<JoinPending | undefined> {
   const dataDir = resolve(config.dataDir);
   await refuseOtherKey(config, address, keyring);
+  // The gateway encrypts the cluster secret with this one-time public key.
   const receiver = secretReceiver();
   const { status, body, problem } = await askGateway(config, new URL(ROUTE, address), {
     public_key: receiver.publicKey,
@@ -107,6 +109,8 @@ export async function tryToJoin(
       const [name = '', text = ''] = each.split('=');
       const endpoint = parseHostPort(text);
       if (endpoint === undefined) throw refused(address, 'its response is malformed');
+      // The inviting node may list itself with a wildcard host. Use the host at which it was just
+      // reached instead.
       const via = name === inviter ? withoutBrackets(new URL(address).hostname) : endpoint.host;
       return [name, { ...endpoint, host: reachableHost(endpoint.host, via) }] as const;
     }),
@@ -156,8 +160,9 @@ function refuseLoopback({ linkHost, host }: Config, address: string): void {
 }
 
 /**
- * Checks the master key early, so that a wrong key does not use up a name or leave files. If the
- * gateway does not answer, the consensus checks the key before the node is added.
+ * Checks that this node has the cluster's master key. Doing so before the invitation avoids using
+ * up a node name and leaving files behind. The check is skipped if the gateway does not answer,
+ * because consensus repeats it later.
  */
 async function refuseOtherKey(
   config: Config,

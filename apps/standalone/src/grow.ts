@@ -23,7 +23,10 @@ export function growthBlocker(config: Config): string | undefined {
   );
 }
 
-/** Idempotent. Only a system error can make it reject after files have changed. */
+/**
+ * Moves the standalone data into a member's folder. Idempotent. Once files have changed, only a
+ * system error can make this fail.
+ */
 export async function grow(config: Config): Promise<void> {
   const dataDir = resolve(config.dataDir);
   const standaloneDir = join(dataDir, STANDALONE);

@@ -17,6 +17,8 @@ import { withOptions } from './with-options.ts';
 export async function runMember(start: ServiceStart): Promise<StandaloneStart> {
   const { config, log } = start;
   const dataDir = resolve(config.dataDir);
+  // `growAtExit` sets this variable. To grow is to convert a standalone node into the first member
+  // of a cluster.
   if (process.env[GROW_VARIABLE] !== undefined) await tryToGrow(config, log);
   let data = await nodeDataIn(dataDir);
   if (data === undefined) {
@@ -65,8 +67,8 @@ export interface Ports {
 }
 
 /**
- * On exit, re-executes this process as the first member of a cluster, on its current ports, which
- * its clients know. A stop signal in the meantime cancels that.
+ * On exit, re-executes this process as the first member of a cluster. The ports are kept, so that
+ * clients can reconnect. A stop signal before the exit cancels the restart.
  */
 export function growAtExit({ http, grpc, etcd, metrics }: Ports): void {
   const ports = {
@@ -93,13 +95,14 @@ function variablesOf(
     KVSTORE_NODE_ID: node,
     KVSTORE_GATEWAY_NAME: gatewayNameOf(node),
     ...(cluster !== undefined && { KVSTORE_CLUSTER: cluster }),
-    // Configured addresses override the stored ones. This node's stored address is updated to its
-    // current host, which it announces.
+    // Configured addresses override the stored ones. This node's own stored address gets its
+    // current host, because the node announces that address to the others.
     KVSTORE_PEERS: [
       ...kept.map((each) => withOwnHost(each, node, linkHost ?? host)),
       ...given,
     ].join(','),
-    // The founders, if this node is one of them. Otherwise, the nodes that it contacts.
+    // A founding member needs the original list of founders. A node that joined later lists the
+    // other nodes, through which it finds the cluster.
     KVSTORE_INITIAL_CLUSTER: (founders.includes(node) ? founders : others).join(','),
   };
 }

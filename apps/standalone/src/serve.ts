@@ -16,11 +16,13 @@ import { startStandalone } from './standalone-node.ts';
 import { withStoredName } from './stored-name.ts';
 
 const flags = describeConfig(FEATURE_OPTIONS).map(({ flag }) => flag);
+/** Warn about flags that npm took as its own, because `--` was missing before them. */
 const kept = keptByNpm(process.env, 'npm start', flags);
 if (kept !== undefined) process.stderr.write(`kvstore: ${kept}\n`);
 
 await runService(FEATURE_OPTIONS, 'start', ['gateway', 'consensus', 'storage'], async (given) => {
   const start = await withStoredName(given);
+  // For a cluster member, `runMember` replaces this process. It returns only for a standalone node.
   const alone = await runMember(start);
   refuseClusterFlags(process.argv);
   const unused = standaloneFlagWarning(process.argv);

@@ -80,6 +80,8 @@ export async function startStandalone(
       `gateway_name has no effect on a single node: its gateway is ${GATEWAY}, also in audit records`,
     );
   }
+  // This node may be a cluster member that has lost its disk. The guard keeps an empty store from
+  // serving if a cluster dials this address.
   const guard = alone.calls && new NewStoreGuard(start, alone.calls);
   const context = await openNode(start);
   const metrics = new MetricRegistry();
@@ -125,10 +127,12 @@ export async function startStandalone(
   consensus.alarm = alarm;
   guard?.watch(() => useOf(sequencer, replica), alarm);
   await guard?.untilSafeToServe();
+  // Set up an edge mirror before the ports open, so that it never accepts a write.
   if (config.follow !== undefined) {
     await untilReady(client);
     await regionOf(gateway.service).mirror?.follower.prepareEdge();
   }
+  // Answer the `kvstore init` that created this store, if any. That also frees the HTTP port.
   await alone.onFounded?.();
   await gateway.listen();
   shutdown.add('gateway', () => gateway.close().finally(() => consensus.close()));
@@ -144,9 +148,9 @@ export async function startStandalone(
     metrics: metricsPort,
   };
   await Promise.race([untilReady(client, threads), warnIfNotReady(client, log)]);
-  // Raise the level only for new or encrypted data. Older data keeps its feature level until a
-  // request needs the next one. Until then the earlier version can still open it. Encryption needs
-  // the new level at once.
+  // Raising the feature level prevents a rollback to an earlier version, so existing data keeps its
+  // level until a request needs a higher one. New data has nothing to roll back, and encryption
+  // needs the new level at once.
   if (isNew || start.keyring !== undefined) await client.raiseLevel(RAISE_TIMEOUT_MS);
   if (backups !== undefined) shutdown.add('backup', () => backups.stop());
   await backups?.begin();
@@ -192,7 +196,10 @@ function useOf(sequencer: Sequencer, replica: Replica): StoreUse {
   return status.appliedIndex < sequencer.log.recovered.last.index ? 'replaying' : 'unused';
 }
 
-/** The first join request from a new node turns this node into the first member of a cluster. */
+/**
+ * Returns the handler for join requests. The first request restarts this node as the first member
+ * of a cluster, and the joining node is told to retry.
+ */
 function inviter(config: Config, shutdown: Shutdown, portsInUse: () => Ports | undefined) {
   let isRestartScheduled = false;
   return async (): Promise<Failure> => {

@@ -1,6 +1,7 @@
 /**
- * Without `node_id`, a standalone node takes the name stored in its data directory. After `kvstore
- * recover`, that may be a name which a cluster assigned, and which was never on its command line.
+ * Without `node_id`, a standalone node takes the name stored in its data directory. This matters
+ * after `kvstore recover`: the old cluster may have assigned the name, so it is not in the node's
+ * configuration.
  */
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';

@@ -1,7 +1,8 @@
 /**
  * Spreads the flushes of the storages over time. All storages apply the same log. With the same
- * limits they would flush in the same second, and all slow down at once. So each storage seals its
- * memtables at a different fraction of the limits, which depends on its position among the members.
+ * limits they would flush in the same second, and all slow down at once. So each storage seals
+ * (closes for flushing) its memtables at a different fraction of their size limits, which depends
+ * on its position among the members.
  */
 import type { NodeId } from '@kvstore/std';
 

@@ -3,7 +3,10 @@ import type { EventLog } from '@kvstore/lifecycle/logs';
 import type { Replica } from '@kvstore/replica';
 import { DiskError } from '@kvstore/std';
 
-/** Data in memory is flushed first. If the disk is full, that data is still in the log. */
+/**
+ * Stopping flushes the memtables. A full disk only causes a warning, because the unflushed data is
+ * still in the Raft log.
+ */
 export async function stopReplica(replica: Pick<Replica, 'stop'>, log: EventLog): Promise<void> {
   try {
     await replica.stop();

@@ -57,6 +57,7 @@ export class StorageController {
     if (encryption !== undefined) {
       return { ...replica.status(), encryption: this.#encryption.answer(encryption) };
     }
+    // For tracing, `timesOf` lists the log entries whose timings are requested.
     if (timesOf !== undefined) return { ...replica.status(), times: replica.times.of(timesOf) };
     const monitor = this.#monitor;
     const own = replica.statusWithSessions();

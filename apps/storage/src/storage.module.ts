@@ -50,6 +50,7 @@ export interface StorageOptions {
 
 interface OpenedReplica {
   readonly replica: Replica;
+  /** The stored files, as encryption at rest inspects and re-encrypts them. */
   readonly sealed: SealedData;
 }
 
@@ -112,6 +113,8 @@ async function openReplica(
       remedy: 'remove block_cache_size, or set tuning to off',
     });
   }
+  // Each node uses a different fraction of the memtable size, so that the nodes do not all flush at
+  // once.
   const share = sealShare(node, nodes);
   let replica: Replica | undefined;
   const onStoreFailure = (error: Error): void => {
@@ -126,7 +129,8 @@ async function openReplica(
       label: `${cluster}/${group}/${node}`,
       timers,
       clock,
-      // A single node never sets its data aside, because there is no other node to rebuild from.
+      // Damaged data is moved aside and rebuilt from other nodes. A single node cannot rebuild, so
+      // it fails instead.
       setsAside: nodes.length > 1,
       onGarbage: () => void collectConcurrently().catch(crash),
       keys: KEY_RULES,
@@ -213,8 +217,8 @@ function requireCodec(name: keyof typeof Compression): void {
 }
 
 /**
- * A replica reads its state when it is created. So damage to that state is found here, not when the
- * store opens.
+ * Creates the replica, which reads its state and may find damage that opening the store did not. If
+ * `setsAside` is true, damaged data is moved aside, and the replica starts empty.
  */
 async function openOrSetAside(
   open: () => Replica,
@@ -231,8 +235,9 @@ async function openOrSetAside(
 }
 
 /**
- * Marks the data directory once its feature level has risen, so that the first release of kvstore
- * refuses to open it instead of reporting it as damaged.
+ * The first release of kvstore can read only the feature level `RELEASED_LEVEL`, and would report
+ * newer data as damaged. Once the level is higher, this marks the directory so that the first
+ * release refuses it cleanly.
  */
 function refuseRelease({ directory }: NodeContext, replica: Replica | undefined): void {
   if (replica === undefined || replica.status().featureLevel === RELEASED_LEVEL) return;

@@ -19,8 +19,9 @@ const FORMAT = 1;
 /** A single crash may be a coincidence, such as a power cut. */
 const CRASHES_MIN = 2;
 /**
- * Memory needed per byte of work. An entry is held in a memtable, in the file that is built from
- * it, and in garbage. Caches grow with the memory limit, too.
+ * The estimated bytes of memory per byte of work. An entry exists three times: in a memtable, in
+ * the file being built from it, and as garbage. The rest allows for caches, which grow with the
+ * memory limit.
  */
 const MEMORY_PER_WORK = 4;
 const ADVICE_STEP_MIB = 256;
@@ -39,6 +40,7 @@ interface Unfinished {
 }
 
 export class UnfinishedEntries implements EntryMonitor {
+  /** The work at which an entry counts as heavy, and `onHeavy` is called. */
   readonly threshold: number;
   readonly #path: string;
   readonly #memoryBytes: number;
@@ -69,6 +71,11 @@ export class UnfinishedEntries implements EntryMonitor {
     });
   }
 
+  /**
+   * Called before an entry is applied. Returns true if an earlier process was killed at this entry.
+   * The caller then reports the estimated work to `onHeavy` first, so that it is saved before
+   * another crash.
+   */
   begin(index: number): boolean {
     this.#index = index;
     this.#isCounted = false;
@@ -88,6 +95,8 @@ export class UnfinishedEntries implements EntryMonitor {
     const finished = [...this.#entries.values()].filter((entry) => entry.index <= index);
     for (const entry of finished) {
       this.#entries.delete(entry.index);
+      // Log the success only if `report` has logged the crashes. `attempts` includes the successful
+      // one.
       if (entry.attempts <= CRASHES_MIN) continue;
       this.#log.event('info', `log entry ${entry.index} is applied and on disk now`);
     }

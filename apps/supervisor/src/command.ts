@@ -52,6 +52,7 @@ export async function runCommand(argv: readonly string[], env: Environment): Pro
   process.stdout.on('error', () => undefined);
   process.stderr.on('error', () => undefined);
   const flags = Object.keys(OPTIONS).map((name) => `--${name}`);
+  // Warn about flags that npm took as its own, because `--` was missing before them.
   const kept = keptByNpm(env, 'npm run cluster', flags);
   if (kept !== undefined) process.stderr.write(`kvstore: ${kept}\n`);
   try {
@@ -150,15 +151,16 @@ async function upgrade({ dataDir, timeoutMs }: UpgradeCommand): Promise<void> {
   const { processes, gateways } = state;
   const services = processes.filter(({ app }) => app !== App.nats);
   const admin = new AdminClient(gateways);
-  // A supervisor from the first release keeps no copy of the programs, and starts whatever is built
-  // in its checkout.
+  // True if the running supervisor is from the first release. It lacks `take-build` and `renew`,
+  // but a plain stop and start picks up whatever is built in its checkout.
   let isLegacySupervisor = false;
   await upgradeCluster({
     processes: services,
     timeoutMs,
     async takeBuild() {
-      // A supervisor at commit 540eda48 copies the package without its native addons, so put them
-      // where those copies will find them.
+      // The running supervisor copies the new package into `cluster/`. An older supervisor (commit
+      // 540eda48) omits the native addons, so put them in `cluster/node_modules`, where the copy
+      // can resolve them.
       copyAddons(join(ROOT, 'package.json'), join(dataDir, 'cluster'));
       const request = { kind: 'take-build', node: process.execPath, root: ROOT } as const;
       const reply = await askSupervisor(join(dataDir, 'cluster'), request);
@@ -288,8 +290,8 @@ async function runInForeground(command: RunCommand, env: Environment): Promise<n
       import('./nats/choose-layout.ts'),
     ]);
   const notice = (line: string) => process.stderr.write(`kvstore: ${line}\n`);
-  // The cache is outside node_modules, where `npm ci` would remove the program of a running
-  // cluster.
+  // The folder for a downloaded nats-server. It is outside node_modules, so that `npm ci` cannot
+  // delete the binary while a cluster runs.
   const cache = isInCheckout(ROOT)
     ? join(ROOT, '../cache')
     : join(command.options.dataDir, 'cluster/cache');
@@ -298,7 +300,10 @@ async function runInForeground(command: RunCommand, env: Environment): Promise<n
     cache,
     notice,
   });
+  // Runs a program under Linux's SCHED_BATCH policy, if available.
   const batch = (program: Program): Program => batchScheduled(program, env['PATH']);
+  // The cluster runs from a private copy of the build, so that a later build or install does not
+  // affect it.
   let kept: Build | undefined;
   const findPrograms = async ({ path }: ClusterDirectory, newer?: Build): Promise<Programs> => {
     const build = await (newer && kept

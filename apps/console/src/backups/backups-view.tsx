@@ -158,8 +158,8 @@ function Ranges({ of }: { of: Backups['restorable'] }) {
 }
 
 /**
- * Also checks the message, because the error code does not distinguish a missing service from other
- * outages.
+ * Whether no backup service is set up. The code UNAVAILABLE also covers other outages, so the
+ * message is checked for the setup advice.
  */
 function isNotSetUp(error: unknown): boolean {
   return KvError.is(error, 'UNAVAILABLE') && error.message.includes('backup_folder');

@@ -16,6 +16,7 @@ interface RestoreProps {
 }
 
 export function RestoreForm({ session: { kv }, backups = [], onStarted }: RestoreProps) {
+  // The restore point: '' for the latest state, 'time' for an entered time, or a backup id.
   const [point, setPoint] = useState('');
   const [request, setRequest] = useState<Request>();
   const action = useAction(onStarted);

@@ -3,7 +3,7 @@ import type { ReplyOf } from '@kvstore/client';
 import { Badge, Table } from '../parts/controls.tsx';
 import { count } from '../parts/format.ts';
 
-/** Any other state is a warning. */
+/** The badge level of each state. Any other state is shown as a warning. */
 const LEVELS: Readonly<Record<string, string>> = { active: 'ok', stopped: 'critical' };
 
 export function ActiveNamespaces({ rows }: { rows: ReplyOf<'Status'>['active'] }) {

@@ -23,7 +23,10 @@ type Capacity = NonNullable<Status['capacity']>[number];
 const POLL_MS = 1_000;
 const HISTORY_SECONDS = 3_600;
 const ENCRYPTION_POLL_MS = 10_000;
-/** The timeout also limits the wait for an unresponsive member. */
+/**
+ * A short timeout, because the gateway waits up to that long for an unresponsive member before it
+ * replies.
+ */
 const CALL_OPTIONS = { timeout: '2s', retry: false } as const;
 const [BLUE, ORANGE, RED] = ['#2f81f7', '#db8b1f', '#e5484d'];
 const RATES = [

@@ -84,6 +84,7 @@ export function alertsOf({
       text: `Some features are unavailable until these processes run this version: ${pending.join(', ')}.`,
     });
   }
+  // 'critical' sorts alphabetically before 'warning'.
   return alerts.toSorted((a, b) => a.level.localeCompare(b.level));
 }
 

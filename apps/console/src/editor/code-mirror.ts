@@ -43,8 +43,8 @@ const THEME = EditorView.theme({
 });
 
 /**
- * When the user types over a selection, Chromium keeps its colour with an inline style, which the
- * content security policy blocks and reports.
+ * Handles typing over a selection in place of the browser. Chromium would preserve the replaced
+ * text's colour with an inline style, which violates the content security policy.
  */
 const TYPE_OVER_SELECTION = EditorView.domEventHandlers({
   beforeinput({ inputType, data }, view) {

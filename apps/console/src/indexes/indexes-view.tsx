@@ -15,7 +15,7 @@ import { IndexSearch } from './index-search.tsx';
 import { EMPTY_SEARCH, type Search } from './search.ts';
 
 const POLL_MS = 1_000;
-/** Any other state is critical. */
+/** The badge level of each index state. Any other state is shown as critical. */
 const LEVELS: Readonly<Record<string, string>> = { ready: 'ok', building: 'warning' };
 
 export function IndexesView({ session, query }: { session: Session; query: string }) {

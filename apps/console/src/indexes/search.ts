@@ -13,7 +13,10 @@ export const EMPTY_SEARCH = {
 };
 export type Search = Readonly<typeof EMPTY_SEARCH>;
 
-/** An index has at most three fields. These are the names of their values in a search. */
+/**
+ * The names of the form inputs that hold the wanted value of each index field. An index has at most
+ * three fields.
+ */
 export const VALUE_NAMES = ['eq1', 'eq2', 'eq3'] as const;
 
 /** The part of an `IndexQuery` that selects keys. An empty value matches anything. */

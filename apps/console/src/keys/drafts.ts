@@ -64,6 +64,8 @@ export function useDrafts(session: Session): Drafts {
     return () => void listeners.delete(render);
   }, []);
   const user = userOf(session);
+  // Drafts typed before any login are stored under `undefined`. The first user who logs in takes
+  // them over.
   const drafts = byUser.get(user) ?? byUser.get(undefined) ?? new Drafts();
   byUser.delete(undefined);
   byUser.set(user, drafts);

@@ -20,6 +20,7 @@ interface Text {
   readonly isOneLine: boolean;
 }
 
+/** A 'fixed' value cannot be edited as text, and `why` tells the user the reason. */
 export type Editable = Text | { readonly kind: 'fixed'; readonly why: string };
 
 export type Tag = readonly [name: string, value: string];
@@ -57,11 +58,16 @@ export function editableOf(entry: Entry | undefined): Editable {
   if (lineEnd === undefined) return { kind: 'fixed', why: 'Mixed line endings.' };
   const isYaml = languageOf(entry.contentType, entry.key) === 'YAML';
   const isJson = !isYaml && /^\s*[{[]/.test(text) && jsonError(text) === undefined;
+  // The length check excludes `{}` and `[]`.
   const isOneLine = isJson && !text.trim().includes('\n') && compactJson(text).length > 2;
   const shown = isOneLine ? indentJson(text) : text;
   return { kind: 'text', stored, text: shown, lineEnd, isJson, isOneLine };
 }
 
+/**
+ * Converts the editor's text back to the stored form, with the original line endings. One-line JSON
+ * is compacted again, and keeps its trailing white space.
+ */
 export function bytesOf(text: string, opened: Text): Uint8Array<ArrayBuffer> {
   const encode = (it: string) => new TextEncoder().encode(it);
   if (text === opened.text) return encode(opened.stored);
@@ -118,7 +124,11 @@ export function replaceOptions({ opened, base }: Edit, ttl: string): PutOptions 
   return base?.expiresAt ? { ...kept, ttl: 'keep' } : kept;
 }
 
-/** Whether the user must enter a TTL, because the key has or had an expiry that a write cannot keep. */
+/**
+ * Whether the user must enter a TTL, because a write cannot keep the key's expiry. That happens if
+ * the expiring key no longer exists, or if its name cannot appear in a URL, which `ttl: 'keep'`
+ * requires.
+ */
 export function needsTtl({ opened, base }: Edit): boolean {
   if (base === undefined) return Boolean(opened?.expiresAt ?? opened?.lease);
   return base.expiresAt !== undefined && !base.lease && !isUrlSafeKey(base.key);

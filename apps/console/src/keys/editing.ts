@@ -47,10 +47,13 @@ export function useEditing({ session, place, onChanged }: KeyProps, first: Seen)
   const kv = session.kv.namespace(place.namespace);
   const drafts = useDrafts(session);
   const draft = drafts.at(place);
+  // `entry` is the version that the user opened. `round` counts its reloads, so that dependent
+  // views can reload too.
   const [{ entry, round }, setSeen] = useState({ ...first, round: 0 });
   const [conflict, setConflict] = useState<Seen>();
   const action = useAction();
   const editable = useMemo(() => editableOf(entry), [entry]);
+  // The version that a write would replace: the opened one, or after a conflict the newer one.
   const base = conflict === undefined ? entry : conflict.entry;
   const openedText = editable.kind === 'text' ? editable.text : '';
   const unchanged: Required<Changes> = {

@@ -23,7 +23,8 @@ export function FolderActions({ session, address, onChanged }: FolderProps) {
   const [deleteCount, setDeleteCount] = useState<number>();
   const mayWrite = may(session.standing, 'kvstore:write');
   const parent = folderOf(prefix, separator);
-  // A user may be limited to a prefix that is not a whole folder.
+  // New keys go into the enclosing folder. A user may be allowed to write only a narrower prefix,
+  // such as `app/user-`, which is then used instead.
   const folder = may(session.standing, 'kvstore:write', parent) ? parent : prefix;
   const change = (work: () => Promise<string>): void => action.run(() => work().finally(onChanged));
   const upload = async (files: readonly File[]): Promise<string> => {

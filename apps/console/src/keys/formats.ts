@@ -4,7 +4,10 @@ export type Language = 'JSON' | 'YAML';
 
 /** A string, a bracket or separator, or a literal. */
 const JSON_TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|[{}[\],:]|[^\s"{}[\],:]+/g;
-/** Without a limit, the text would grow with the square of its depth. */
+/**
+ * The maximum number of indentation levels. Without a limit, the size of indented JSON would grow
+ * with the square of its nesting depth.
+ */
 const INDENT_MAX = 32;
 
 /** Detects the language from the content type, or else from the key's extension. */

@@ -53,6 +53,8 @@ type Confirmation = Omit<Parameters<typeof Question>[0], 'onClose'>;
 function Editor({ first, module, ...props }: KeyProps & { first: Seen; module: EditorModule }) {
   const { session, place } = props;
   const editing = useEditing(props, first);
+  // `entry` is the version that the user opened, and `base` is the version that a save would
+  // replace. They differ after a conflict with another writer.
   const { entry, base, conflict, editable, fields, isChanged, action, edit } = editing;
   const { text, contentType, ttl, tags } = fields;
   const [confirmation, setConfirmation] = useState<Confirmation>();
@@ -72,6 +74,8 @@ function Editor({ first, module, ...props }: KeyProps & { first: Seen; module: E
       text: question + (isChanged ? ' Your unsaved changes will be lost.' : ''),
     });
   const save = (): void => {
+    // A syntax error needs confirmation. With a schema there is no point in asking, because the
+    // store rejects the value itself.
     if (invalid === undefined || hasSchema) editing.save();
     else
       setConfirmation({

@@ -12,7 +12,10 @@ import { SelectionActions, useSelection } from './selection.tsx';
 interface KeyListProps {
   readonly session: Session;
   readonly address: Address;
-  /** If not empty, the only prefixes of this folder that the user may list. They are shown as subfolders. */
+  /**
+   * Empty unless the user may list only certain prefixes within this folder. Those prefixes are
+   * then shown as subfolders, in place of a listing.
+   */
   readonly parts: readonly string[];
   /** A counter of writes. The list reloads whenever it changes. */
   readonly changes: number;
@@ -25,7 +28,10 @@ const ICONS = {
 
 export function KeyList({ session, address, parts, changes }: KeyListProps) {
   const { kv } = session;
-  /** The first name of each page after the first. */
+  /**
+   * The stack of pages that the user has paged to, each identified by its first key or folder name.
+   * Empty on the first page.
+   */
   const [pageStarts, setPageStarts] = useState<readonly string[]>([]);
   const listing = useLoaded(
     async () =>

@@ -18,8 +18,9 @@ export function KeysView({ session, query }: { session: Session; query: string }
   const defaultRange = { ...firstRange(standing), ...(listable.length > 1 && { prefix: '' }) };
   const requested = addressOf(query, defaultRange);
   /**
-   * If the user may list only some prefixes of a folder, show the prefix that contains the open
-   * key, or else all of those prefixes.
+   * A user may be allowed to list only some prefixes within the requested folder. If one of them
+   * contains the open key, that prefix is listed instead of the folder. Otherwise the prefixes are
+   * shown as subfolders.
    */
   const listablePrefixesIn = (parent: string) =>
     listable.filter((it) => it !== parent && it.startsWith(parent));

@@ -7,12 +7,18 @@ export interface Page {
   readonly entries: readonly Entry[];
   /** False if the user may list the keys but not read them, so entries have only their names. */
   readonly hasDetails: boolean;
-  /** The first name of the next page. Unlike a cursor, a name lets a reloaded page show current data. */
+  /**
+   * The key or folder name at which the next page starts. A cursor would pin the revision of the
+   * listing, whereas a name lets a reloaded page show current data.
+   */
   readonly next: string | undefined;
 }
 
 const PAGE = 100;
-/** After many deletes, the store may answer with empty pages before the next name. */
+/**
+ * The most requests spent on finding where the next page starts. After many deletes, the store may
+ * return several empty pages first.
+ */
 const EMPTY_PAGES_MAX = 20;
 
 export async function pageOf(kv: KvClient, address: Address, start: string): Promise<Page> {

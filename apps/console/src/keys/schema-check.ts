@@ -24,14 +24,15 @@ export function useSchemaCheck(
   useEffect(() => {
     if (text === undefined || check?.hasSchema === false) return undefined;
     const validate = async (): Promise<void> => {
-      // The first request only asks whether there is a schema, so the value of a key without one is
-      // never sent.
+      // `check` is undefined before the first reply. The first request only asks whether the key
+      // has a schema, and sends an empty value. The text is sent only if there is a schema.
       const request = {
         namespace: place.namespace,
         key: place.key,
         value: check === undefined ? '' : text,
       };
-      // A failure is not shown: saving reports it.
+      // Ignore a failed request: this check is only a preview, and the value is validated again on
+      // saving.
       const reply = await session.kv.call('SchemaValidate', request).catch(() => undefined);
       if (check === undefined)
         return setCheck(reply && { ...UNKNOWN, hasSchema: reply.has_schema === true });

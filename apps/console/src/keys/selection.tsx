@@ -97,7 +97,10 @@ export function SelectionActions({
   );
 }
 
-/** The file has the format of `kvstore export`, which leaves out keys with a lease. */
+/**
+ * Downloads the keys in the format of `kvstore export`, and like that command leaves out keys with
+ * a lease. Returns a message for the user.
+ */
 async function exportKeys(kv: KvClient, keys: readonly string[]): Promise<string> {
   const entries = await kv.getMany(keys);
   // Resync with the store's time, because the browser's clock may have changed since the login.

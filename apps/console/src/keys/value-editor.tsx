@@ -20,7 +20,8 @@ export function ValueEditor({ module, onInput, ...content }: ValueEditorProps) {
     editor.current = module.createEditor(host.current as HTMLElement, (it) => listener.current(it));
     return editor.current.destroy;
   }, []);
-  // Update before the paint, or stale content could overwrite what the user has typed since.
+  // Pass the props to the editor synchronously. An ordinary effect runs later, and could overwrite
+  // newer keystrokes with stale text.
   useLayoutEffect(() => editor.current?.show(content));
   return <div ref={host} class="editor" />;
 }

@@ -38,6 +38,8 @@ export async function fetchVersions(
   place: Place,
   cursor?: string,
 ): Promise<Versions> {
+  // The REST route has the key in its URL path, which cannot express `.` and `..`. GraphQL sends
+  // the key in the body.
   if (!isUrlSafeKey(place.key)) return fetchViaGraphql(session, place, cursor);
   const page = await session.kv.call('History', {
     ...place,
@@ -60,6 +62,8 @@ async function fetchViaGraphql(session: Session, place: Place, cursor?: string):
   const { nodes, pageInfo } = data.history;
   const entries = nodes.map(({ removed, text, ...json }) => {
     if (removed !== null) return new Entry({ ...json, removed: removed.toLowerCase() });
+    // `text` is null if the value is not available as text. The entry is then marked as binary,
+    // without its value.
     return new Entry({ ...json, ...(text === null ? { encoding: 'base64' } : { value: text }) });
   });
   return { entries, cursor: pageInfo.hasNextPage ? pageInfo.endCursor : undefined };

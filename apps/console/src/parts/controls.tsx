@@ -187,7 +187,7 @@ export function Modal({ title, onClose, children }: ModalProps) {
 
 interface QuestionProps {
   readonly text: string;
-  /** The verb after "Yes". */
+  /** The verb on the confirmation button, such as `delete` in "Yes, delete". */
   readonly answer: string;
   readonly onConfirm: () => void;
   readonly onClose: () => void;

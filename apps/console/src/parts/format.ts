@@ -1,6 +1,6 @@
 /**
- * Formats numbers and times for display. Unknown values are null in the store's replies, and
- * undefined here.
+ * Formats numbers and times for display. The store reports an unknown value as null, for which
+ * these functions return undefined.
  */
 import { secondsUntil } from './store-time.ts';
 
@@ -32,7 +32,7 @@ export function percent(amount: Amount): string | undefined {
 }
 
 export function time(at: Date | string | null | undefined): string | undefined {
-  // The local time, as 2026-12-26 14:30:05.
+  // The Swedish locale gives an ISO-like local time: 2026-12-26 14:30:05.
   return at ? new Date(at).toLocaleString('sv') : undefined;
 }
 

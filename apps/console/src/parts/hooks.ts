@@ -5,13 +5,15 @@ export interface Loaded<Value> {
   /** The last value loaded. It is kept when a later request fails. */
   readonly value: Value | undefined;
   readonly error: unknown;
+  /** Reloads the value now. */
   readonly again: () => void;
 }
 
 /**
- * Calls `load` whenever `inputs` change. With `everyMs`, polls again that long after each reply
- * while the page is visible. Polling stops if `isFinal` says that an error before the first reply
- * is permanent.
+ * Calls `load` whenever `inputs` change. With `everyMs`, also polls at that interval while the page
+ * is visible.
+ *
+ * An error stops the polling only if `isFinal` returns true for it and no load has ever succeeded.
  */
 export function useLoaded<Value>(
   load: () => Promise<Value>,

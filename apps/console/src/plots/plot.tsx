@@ -13,8 +13,8 @@ interface PlotProps {
   /** The first array holds Unix times in seconds, and each further array the values of one line. */
   readonly data: readonly (readonly (number | null)[])[];
   /**
-   * Whether the plot shows a user's time series, which may cover any period and have values of any
-   * size and sign.
+   * True for a time series that a user has stored, and false for the cluster's own metrics. A
+   * stored series may cover any period and any range of values, so it gets other axes.
    */
   readonly isOfUser?: boolean;
   /** The time range to show. Defaults to the range of the data. */
@@ -24,6 +24,7 @@ interface PlotProps {
 }
 
 const HEIGHT = 160;
+/** Half the width of a date label: the padding that keeps the last label from being cut off. */
 const HALF_DATE_PIXELS = 36;
 const DRAG_PIXELS_MIN = 5;
 const AXIS = { stroke: '#7d8590', grid: { stroke: '#7d859030' }, ticks: { show: false } };

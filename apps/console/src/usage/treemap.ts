@@ -15,6 +15,8 @@ export function tilesOf(sizes: readonly number[], whole: Tile): readonly Tile[] 
   if (sizes.length < 2) return sizes.map(() => whole);
   const total = sizes.reduce((sum, size) => sum + size);
   let [count, sum] = [0, 0];
+  // The first part takes `count` sizes: at least one, and more while that brings its sum closer to
+  // half of the total.
   do sum += sizes[count++] as number;
   while (count < sizes.length - 1 && sum + (sizes[count] as number) / 2 < total / 2);
   const [from, side] =

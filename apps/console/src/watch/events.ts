@@ -23,7 +23,10 @@ const WAIT_SECONDS = 10;
 const PAUSE_MS = 200;
 const RETRY_MS = 1_000;
 
-/** The component must be remounted when `watched` changes. */
+/**
+ * Follows the changes after the revision `watched.after`. This hook does not react to a new
+ * `watched`, so the component must then be remounted.
+ */
 export function useEvents(kv: KvClient, watched: Watched, isPaused: boolean): Events {
   const [events, setEvents] = useState<Events>({ rows: [], total: 0 });
   const cursor = useRef(watched.after);

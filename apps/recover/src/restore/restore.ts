@@ -43,7 +43,8 @@ export async function restore(options: RestoreOptions): Promise<RestoredFiles> {
   if (created !== undefined) await sync(dirname(created));
   expectEmpty(dataDir);
   const unfinished = join(dataDir, RESTORING);
-  // The folder of an interrupted restore stays until a restore succeeds.
+  // An existing `restore.new` comes from an interrupted restore, and keeps nodes from starting on
+  // an empty directory. Remove it only if this restore succeeds.
   let mayRemove = !existsSync(unfinished);
   const root = join(unfinished, STANDALONE);
   const lock = acquireDirectoryLock(unfinished);

@@ -1,10 +1,10 @@
 /**
- * Listens at the link port of a node that belongs to no cluster. Members keep dialing a member that
- * is down, so a connection attempt (a call) here means that a cluster expects one of its nodes at
- * this address.
+ * Detects that a node without a cluster is really a member that has lost its disk. The other
+ * members keep dialing such a member's link port. This module listens on that port, and reports
+ * each connection attempt as a "call".
  *
- * A call cannot be authenticated, because the secret of the cluster may have been lost with the
- * disk. So a call may keep an unused store from serving, but never stops one that has data.
+ * Calls cannot be authenticated, because the cluster secret may have been lost with the disk. So a
+ * call may stop an empty store, but never one that has data.
  */
 import { randomBytes } from 'node:crypto';
 import { type LinkEndpoint, LinkListener, type LinkRefusal } from '@kvstore/bus';
@@ -21,9 +21,15 @@ export interface Call {
   readonly to: string;
 }
 
-/** Members of version 0.2 pause for up to 5 s between two calls, later ones for up to 1 s. */
+/**
+ * The time within which every running member calls at least once. Members of version 0.2 retry at
+ * least every 5 s, and later versions every second.
+ */
 const CALL_WINDOW_MS = 6_000;
-/** On a single machine, members call four times a second. A node takes about that long to start anyway. */
+/**
+ * The shorter window for a cluster on one machine, whose members call four times a second. It
+ * barely delays a node's start.
+ */
 const LOOPBACK_CALL_WINDOW_MS = 300;
 const SECRET_BYTES = 32;
 const GROUP = 'g0';
@@ -33,7 +39,7 @@ export class ClusterCalls {
   readonly isOnLaptop: boolean;
   readonly endpoint: LinkEndpoint;
   onCall: (call: Call) => void = () => undefined;
-  /** If true, callers learn that another store answers here. */
+  /** If true, the refused handshake tells the caller that a different store runs at this address. */
   hasStore = false;
   #listener: LinkListener | undefined;
   #openedAtMs = 0;
@@ -84,8 +90,8 @@ export class ClusterCalls {
 
   async #listen({ config, log, shutdown }: ServiceStart): Promise<void> {
     this.#listener = await LinkListener.open({
-      // The secret is random, so every handshake fails, and `onRefused` gets the node names that
-      // the caller sent.
+      // The secret is deliberately random. Every handshake fails, and `onRefused` reports the node
+      // names that the caller sent.
       identity: {
         cluster: config.cluster,
         group: GROUP,

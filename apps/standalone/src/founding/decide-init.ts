@@ -10,17 +10,22 @@ import type { Reason } from './late-data.ts';
 import { holdersOfData, type NodeSurvey } from './survey.ts';
 
 export interface InitFacts {
-  /** See `WaitingNode.process`. */
+  /** The random id of this process, by which it recognizes itself in `nodes`. */
   readonly process: string;
+  /** The state of each node in the `join` list. */
   readonly nodes: readonly NodeSurvey[];
-  /** Whether members of a cluster are dialing this address. */
+  /**
+   * Whether members of an existing cluster are dialing this address, which means that they expect
+   * one of their nodes here.
+   */
   readonly isCalled: boolean;
   /** Whether the node has not yet listened long enough to rule out such calls. */
   readonly isListening: boolean;
-  /** Set if data has arrived in the node's own directory. */
+  /** Set if a restore or a copy has put data into this node's directory since it started. */
   readonly lateData?: Reason | undefined;
 }
 
+/** Returns `found` if this node should create the store, and `exists` if there already is one. */
 export function decideInit(facts: InitFacts): 'found' | 'exists' | Failure {
   const { process, nodes, isCalled, isListening, lateData } = facts;
   if (isCalled || nodes.some(({ kind }) => kind === 'store')) return 'exists';

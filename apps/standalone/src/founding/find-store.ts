@@ -21,7 +21,10 @@ import { type OnFounded, waitForStore } from './wait-for-store.ts';
 /** The result for a node that runs standalone: it opens its own store, or creates one. */
 export interface StandaloneStart {
   readonly calls: ClusterCalls | undefined;
-  /** Set if `kvstore init` waits for its answer. */
+  /**
+   * Set if the store is being created by `kvstore init`. Call it once the store exists, to answer
+   * that command.
+   */
   readonly onFounded?: OnFounded;
 }
 
@@ -31,6 +34,8 @@ export async function findStore(start: ServiceStart): Promise<StandaloneStart | 
   const dataDir = resolve(config.dataDir);
   const waitsForInit = config.waitForInit === 'true';
   const hasStore = existsSync(join(dataDir, STANDALONE, 'identity.json'));
+  // `checkJoin` rejects the option `join` on a node that has its own store. The node that received
+  // `kvstore init` is exempt, because it runs alone until the others join it.
   const isFounder = hasStore && waitsForInit && !(await isStoreElsewhere(config));
   if (!isFounder) checkJoin(config);
   if (config.join !== undefined && !waitsForInit) {
@@ -38,18 +43,16 @@ export async function findStore(start: ServiceStart): Promise<StandaloneStart | 
     return undefined;
   }
   const calls = await ClusterCalls.open(start);
+  // `wasExpected` is true if a cluster called during an earlier run.
   if (hasStore || !(waitsForInit || wasExpected(dataDir))) return { calls };
-  // Check the flags now: the node that receives `kvstore init` runs alone at first, and must not
-  // fail at that point.
+  // If this node receives `kvstore init`, it starts as a standalone node, which rejects
+  // cluster-only flags. Reject them now, so that the init cannot fail on them.
   refuseClusterFlags(process.argv);
   const onFounded = await waitForStore(start, calls);
   return onFounded && { calls, onFounded };
 }
 
-/**
- * Whether a node listed in `join` has a store. If this node received `kvstore init`, the others
- * have none until they have joined it.
- */
+/** Whether any node listed in `join` has a store. */
 async function isStoreElsewhere(config: Config): Promise<boolean> {
   // A node that refuses to answer does not keep this one from serving its data.
   const nodes = await survey(config).catch(() => []);

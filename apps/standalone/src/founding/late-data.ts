@@ -24,8 +24,8 @@ export class LateData {
   /** `dataDir` is absolute. */
   constructor(dataDir: string) {
     this.#dataDir = dataDir;
-    // A standalone store never counts as known: startup found none, so it comes from a restore that
-    // has finished since.
+    // The node waits only if startup found no standalone store. So if one exists now, a restore has
+    // just created it, and it counts as newly arrived.
     const store = join(dataDir, STANDALONE, 'identity.json');
     this.#known = new Set(nodeFilesIn(dataDir).filter((path) => path !== store));
   }
@@ -33,8 +33,8 @@ export class LateData {
   /** Returns why the node may neither create nor join a store, or undefined if no data has arrived. */
   check(): Reason | undefined {
     const dataDir = this.#dataDir;
-    // Check this before listing the files, because a restore counts as unfinished until it has put
-    // them in place.
+    // Look for a running restore before listing the files. In the opposite order, a restore that
+    // finished between the two checks would be missed.
     const unfinished = unfinishedWorkIn(dataDir);
     if (unfinished !== undefined) {
       return { cause: unfinished.message, remedy: unfinished.remedy.replace(/\.$/, '') };
@@ -47,7 +47,10 @@ export class LateData {
   }
 }
 
-/** A directory that cannot be read is reported when the node opens it. */
+/**
+ * Returns no files if the directory cannot be read. The node reports that error later, when it
+ * opens the directory.
+ */
 function nodeFilesIn(dataDir: string): readonly string[] {
   try {
     return readdirSync(dataDir)

@@ -5,7 +5,8 @@
  *
  * Invariants
  *   1. An empty store serves only after it has listened for such calls.
- *   2. If a cluster calls, the store stops, and the node waits to be joined to that cluster.
+ *   2. If a cluster calls, the store yields: it stops, its folder is set aside (renamed), and the
+ *      node restarts and waits to join that cluster.
  *   3. A store that users have written to (see `isUnusedStore`) is never set aside. It keeps
  *      serving, and raises an alarm.
  */
@@ -17,7 +18,10 @@ import { canRestart, restartAtExit } from '../replace-process.ts';
 import { type Call, type ClusterCalls, describeCall } from './cluster-calls.ts';
 import { setStoreAside } from './set-aside.ts';
 
-/** `replaying` means that the unapplied part of the log may still contain keys. */
+/**
+ * Whether users have written to the store. `replaying` means that this is not known yet, because
+ * the log is still being applied.
+ */
 export type StoreUse = 'used' | 'unused' | 'replaying';
 
 const POLL_MS = 5;
@@ -64,8 +68,9 @@ export class NewStoreGuard {
   /** Never resolves if the store yields to a cluster. */
   async untilSafeToServe(): Promise<void> {
     const calls = this.#calls;
-    // The wait is bounded, because on a full disk the replay may never finish, and the node has to
-    // report that at its ports.
+    // Wait for the log replay, but only while the listening period lasts (`listenMs` is the time
+    // left). On a full disk the replay may never finish, and the node must open its ports to report
+    // that.
     while (this.#use() === 'replaying' && calls.listenMs > 0) await pause(POLL_MS);
     if (this.#use() === 'used') return;
     if (calls.listenMs > NOTICEABLE_MS) {

@@ -15,8 +15,8 @@ export function setStoreAside(dataDir: string): Promise<void> {
 }
 
 /**
- * Whether a store was set aside here. Read errors are ignored, because the node reports them when
- * it opens the directory.
+ * Whether a cluster has ever expected a member here, as shown by a store that was set aside. Read
+ * errors are ignored, because the node reports them when it opens the directory.
  */
 export function wasExpected(dataDir: string): boolean {
   try {

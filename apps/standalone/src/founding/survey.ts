@@ -33,6 +33,7 @@ async function ask(config: Config, address: string): Promise<NodeSurvey> {
   const { status, body, problem } = await askGateway(config, new URL(ROUTE, address));
   const { cluster_id: clusterId, waiting_node: node } = fieldsOf(body);
   if (status === 200) return { address, kind: 'store', clusterId: clusterId || undefined };
+  // Status 0 means that there was no answer.
   if (status !== 0 && status < SERVER_ERROR) throw refusedWith(status, address, problem);
   if (node === undefined) return { address, kind: 'silent', problem };
   return { address, kind: 'waiting', node };

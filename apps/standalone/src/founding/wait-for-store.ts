@@ -26,7 +26,10 @@ export type OnFounded = () => Promise<void>;
 
 const PAUSE_MS = 500;
 
-/** Resolves with undefined when the node has joined a cluster. Throws `StartError`. */
+/**
+ * Resolves with undefined when the node has joined a cluster. Resolves with a callback when
+ * `kvstore init` has told it to create a store. Throws `StartError`.
+ */
 export function waitForStore(
   start: ServiceStart,
   calls: ClusterCalls | undefined,
@@ -36,7 +39,9 @@ export function waitForStore(
 
 class StoreWait {
   readonly #start: ServiceStart;
+  /** Detects "calls": connection attempts by a cluster that expects one of its members at this address. */
   readonly #calls: ClusterCalls | undefined;
+  /** Detects data that a restore or a copy puts into the directory during the wait. */
   readonly #lateData: LateData;
   readonly #processId = randomUUID();
   readonly #initApproved = Promise.withResolvers<true>();
@@ -70,7 +75,8 @@ class StoreWait {
       }
       if (await Promise.race([this.#initApproved.promise, pause(PAUSE_MS, false)])) break;
       const { cause, remedy } = this.#reason(this.#lateData.check());
-      // Deduplicate by remedy, because the cause names whichever member dialed this node last.
+      // Log only when the remedy changes. The cause can change at every poll, because it names the
+      // member that called last.
       if (remedy !== logged) {
         this.#start.log.event('warn', 'this node has no store, and serves nothing', {
           cause,

@@ -9,7 +9,10 @@ import { type Day, DAY_MS } from './usage-history.ts';
 
 const MONTH_DAYS = 365 / 12;
 const QUARTER_DAYS = 365 / 4;
-/** Minimum and maximum number of days for a trend. Requests need whole weeks. */
+/**
+ * Minimum and maximum number of days for a trend. The limits for requests are whole weeks, because
+ * traffic varies by weekday.
+ */
 const STORAGE_DAYS = { min: 3, max: 30 };
 const REQUEST_DAYS = { min: 14, max: 91 };
 /** The request projection starts from the busiest minute within this many days. */
@@ -23,6 +26,7 @@ export interface Usage {
 }
 
 interface Curve {
+  /** Bytes per month for storage, or the fractional increase per quarter for requests. */
   readonly growth: number;
   readonly start: number;
   after(days: number): number;
@@ -100,7 +104,7 @@ function capacityOf(
     horizonDays: Math.round(horizonDays),
     projection: {
       growth: curve.growth,
-      // A trend from a few steep days can overflow.
+      // Capped, because extrapolating a few days of steep growth can overflow.
       used: Math.min(Math.round(atHorizon), Number.MAX_SAFE_INTEGER),
       ...(warningInDays !== undefined && { warningInDays }),
       ...(criticalInDays !== undefined && { criticalInDays }),

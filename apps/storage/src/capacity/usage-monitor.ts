@@ -69,6 +69,7 @@ export class UsageMonitor {
   }
 
   usage(): StorageUsage {
+    // `of` holds the increase of each counter over the last minute.
     const { of, process } = this.#window.growth();
     const { writes, reads, hits, misses, compactions, cpuUs } = of;
     const cacheHitPercent =
@@ -98,7 +99,10 @@ export class UsageMonitor {
     return Math.ceil((writes + reads) / MINUTE_SECONDS);
   }
 
-  /** Runs in the background, so that a stalled disk does not block status requests. */
+  /**
+   * Measures the disk, and records the day's usage. Status requests read the cached result, so that
+   * a stalled disk does not block them.
+   */
   async #measure(): Promise<void> {
     if (this.#isMeasuring) return;
     this.#isMeasuring = true;

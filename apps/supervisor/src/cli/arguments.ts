@@ -36,6 +36,7 @@ export interface GatewayTls {
 /** `services`: gateways, consensus and storages as processes of their own. `nodes`: one process for each node. */
 export type Layout = 'services' | 'nodes';
 
+/** `kvstore cluster` defaults to `nodes`, and `npm run cluster` to `services`. */
 export function defaultLayout(env: Environment): Layout {
   return isCalledByKvstore(env) ? 'nodes' : 'services';
 }
@@ -89,7 +90,7 @@ export type Command =
 export interface RunCommand {
   readonly kind: 'run';
   readonly options: ClusterOptions;
-  /** Whether a flag has chosen the layout, or a part of it. */
+  /** Whether `--layout`, `--nats` or `--gateways` was given. */
   readonly isLayoutGiven: boolean;
 }
 
@@ -369,6 +370,8 @@ const VARIABLES: Readonly<Partial<Record<OptionName, string>>> = {
 };
 
 function refused(origin: string, value: string, expected: string): CommandError {
+  // Kubernetes Services and Docker links inject variables whose names can collide with options.
+  // Such a value gets its own explanation.
   const link = serviceLinkFault(origin, value);
   if (link !== undefined) return commandError(link);
   return new CommandError(`${origin} has the value ${JSON.stringify(value)}: expected ${expected}`);

@@ -39,7 +39,7 @@ const VARIABLES_TO_READ = [
 const KEY_VARIABLES = /^KVSTORE_(ENCRYPTION_|OUTBOUND_|BACKUP_KEY(_FILE)?$)/;
 const BACKUP_VARIABLES = ['KVSTORE_BACKUP_TYPE', 'KVSTORE_BACKUP_FOLDER', 'KVSTORE_BACKUP_BUCKET'];
 
-/** Rejects with `CommandError` if the file would also be rejected by the processes. */
+/** Merges the file's settings into `options`. Rejects with `CommandError` if the file is invalid. */
 export async function withConfigFile(
   options: ClusterOptions,
   environment: Environment,
@@ -55,6 +55,8 @@ export async function withConfigFile(
   try {
     const outcome = await loadConfig(FEATURE_OPTIONS, { ...sources, argv: [], env });
     if (outcome.kind !== 'config') return { options, notice: undefined };
+    // A cluster that was once started with `--tls` has a certificate authority on disk, and keeps
+    // using TLS.
     const isSecure = options.isSecure || hasAuthority(options.dataDir);
     const { host, dataDir, backupType, backupFolder, backupBucket, authTokenFile } = outcome.config;
     const { etcdPort, etcdClientUrls } = outcome.config;
@@ -72,7 +74,8 @@ export async function withConfigFile(
         ...options,
         isSecure,
         hasBackupDestination: backups,
-        // Without nats-servers, one of the nodes runs the backup service itself.
+        // Whether to start a separate backup process. Without NATS, one of the nodes runs the
+        // backup service itself.
         backups: backups && options.nats > 0,
         ...(!environment['KVSTORE_HOST'] && { host }),
         ...(authTokenFile !== undefined && { authTokenFile: resolve(authTokenFile) }),
@@ -96,7 +99,8 @@ function tlsOf(
       'tls.enabled is false, and this cluster speaks TLS: remove that setting, or start without --tls and without the folder tls in the data directory',
     );
   }
-  // If the certificate is missing, the gateways report that themselves.
+  // TLS enabled without a certificate is not rejected here, because the gateways report that error
+  // themselves.
   if (tlsEnabled === 'false' || (tlsCertFile === undefined && !isSecure)) return {};
   const client =
     certFile && keyFile ? { certFile: resolve(certFile), keyFile: resolve(keyFile) } : undefined;

@@ -29,8 +29,8 @@ export type ControlRequest =
   /** Without a name, resumes adding the pending gateway, or else uses the next free name. */
   | { readonly kind: 'add-gateway'; readonly name: string | undefined }
   /**
-   * Without a name, resumes an interrupted addition with the same `replaces`, or else uses the next
-   * free name.
+   * `replaces` names the node that the new one will replace, if any. Without `name`, an interrupted
+   * addition for the same purpose is resumed, or else the next free name is used.
    */
   | {
       readonly kind: 'add-node';
@@ -39,14 +39,20 @@ export type ControlRequest =
     }
   /** Processes that are added or restarted for an upgrade use this build from now on. */
   | ({ readonly kind: 'take-build' } & Build)
-  /** Stop and start are one request, so that an interrupted command cannot leave the processes stopped. */
+  /**
+   * Restarts processes with the selected build. Stop and start are one request, so that an
+   * interrupted command cannot leave them stopped.
+   */
   | { readonly kind: 'renew'; readonly names: readonly string[] }
   | { readonly kind: 'status' };
 
 export interface Outdated {
   /** The processes that do not run the selected build yet. */
   readonly older: readonly string[];
-  /** The processes in `older` that were restarted in the last step of an earlier upgrade. */
+  /**
+   * The subset of `older` that the most recent `renew` restarted. If an earlier upgrade failed, it
+   * failed at these processes.
+   */
   readonly last: readonly string[];
 }
 

@@ -4,7 +4,7 @@
  *
  *   gateway i    http, grpc, etcd, metrics: base + i − 1
  *   consensus, storage, backup   metrics: the numbers after the gateways'
- *   nats i       base + i − 1; with more than one, routes 2000 above
+ *   nats i       base + i − 1; its route port to other servers is 2000 higher
  *
  * In the layout `nodes`, a replacement has the ports of the node that it has replaced.
  *
@@ -52,7 +52,7 @@ type Bases = Pick<
   /** The gateway numbers, starting at 1. */
   readonly gateways: readonly number[];
   readonly nodes: number;
-  /** See `MemberList.portsOf`. */
+  /** Maps a replacement node's number to the number of the node whose ports it has taken over. */
   readonly portsOf?: Readonly<Record<number, number>> | undefined;
 };
 
@@ -265,7 +265,7 @@ export function allPorts(plan: PortPlan): readonly number[] {
   ];
 }
 
-/** Returns the ports of a run. For a base of 0, takes them out of `free`. */
+/** Returns the ports of a series. For a base of 0, takes them out of `free`. */
 function numbersOf({ base, offsets }: PortSeries, free: number[]): readonly number[] {
   return base === 0 ? free.splice(0, offsets.length) : offsets.map((offset) => base + offset);
 }
@@ -327,7 +327,7 @@ async function bindError({
   return `${process} cannot listen on ${hostPort(host, port)} (${outcome}): check KVSTORE_HOST and ${flag}`;
 }
 
-/** Finds a free port for each offset of the runs with base 0, avoiding the ports of the other runs. */
+/** Finds free ports for every series with base 0, avoiding the fixed ports of the other series. */
 async function freePorts(runs: readonly PortSeries[], random: Random): Promise<number[]> {
   const low = FREE_PORT_MIN;
   const high = firstEphemeralPort();
@@ -352,8 +352,9 @@ async function freePorts(runs: readonly PortSeries[], random: Random): Promise<n
 }
 
 /**
- * False if a supervisor has claimed the port. A claim binds the UDP port of the same number, which
- * leaves the TCP port free, and is released when this process exits.
+ * Reserves a port against other supervisors, and returns false if it is already reserved. The
+ * reservation binds the UDP port of the same number, which leaves the TCP port free. It lasts until
+ * this process exits.
  */
 async function claim(port: number): Promise<boolean> {
   const socket = createSocket('udp4').unref();
@@ -371,6 +372,7 @@ const FIRST_EPHEMERAL_DEFAULT = 32_768;
 function firstEphemeralPort(): number {
   const range = readProc('sys/net/ipv4/ip_local_port_range')?.toString();
   const first = Number(range?.split(/\s+/)[0]);
+  // A lower value would leave too few ports above `FREE_PORT_MIN`.
   return first > 20_000 ? first : FIRST_EPHEMERAL_DEFAULT;
 }
 

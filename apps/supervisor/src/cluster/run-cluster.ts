@@ -40,8 +40,11 @@ const MISSING_NOTICE_MS = 10_000;
 
 /**
  * Resolves with the exit code when all processes have exited. Rejects with `CommandError`.
- * `findPrograms` may write to the directory, because it runs after the lock is taken and leftover
- * processes are killed. For an upgrade it is called again, with `newer`.
+ *
+ *
+ * `findPrograms` returns the command line of each app. It runs with the directory locked and
+ * leftover processes killed, so it may write there. An upgrade calls it again with the `newer`
+ * build.
  */
 export async function runCluster(
   options: ClusterOptions,
@@ -60,13 +63,14 @@ export async function runCluster(
   for (const each of [folderWarning, otherDataWarning])
     if (each !== undefined) terminal.notice(each);
   const members = memberList(options, directory);
-  // Do this before choosing ports: it takes a moment, during which another process could take a
-  // chosen port.
+  // Find the programs before choosing ports. This step is slow, and another process could take a
+  // chosen port meanwhile.
   const programs = await findPrograms(directory);
   const isNodesLayout = options.layout === 'nodes';
   const gateways = isNodesLayout
     ? members.numbers
     : (members.gateways?.numbers ?? firstGateways(options.gateways ?? 1));
+  // The number of nodes with separate consensus and storage processes, which need their own ports.
   const nodes = isNodesLayout ? 0 : members.numbers.length;
   const portsOf = isNodesLayout ? members.portsOf : undefined;
   const ports = await planPorts({ ...options, gateways, nodes, portsOf });
@@ -121,7 +125,10 @@ function memberNodes({ nodes, dataDir }: ClusterOptions, directory: ClusterDirec
   );
 }
 
-/** A failed command never stops the processes. The error is shown in both terminals. */
+/**
+ * Handles a request from another `kvstore cluster` command. A failure is returned to that command,
+ * and never stops the cluster. Unexpected errors are also printed in the supervisor's terminal.
+ */
 async function handleRequest(
   cluster: RunningCluster,
   request: ControlRequest,

@@ -58,9 +58,10 @@ export class RunningCluster {
   }
 
   /**
-   * Spawns the processes of a new node, or of an existing one that is not running. Without `name`
-   * it resumes an interrupted addition with the same `replaces`, or takes the next unused number.
-   * Resolves with the name once they are spawned. Rejects with `CommandError`.
+   * Spawns the processes of a new node, or of an existing one that is not running. `replaces` names
+   * the node that it will replace, if any. Without `name`, an interrupted addition for the same
+   * purpose is resumed, or else the next unused number is taken. Resolves with the name once they
+   * are spawned. Rejects with `CommandError`.
    */
   addNode(name: string | undefined, replaces: string | undefined): Promise<string> {
     return this.#serialize(() => this.#addNode(name, replaces));
@@ -149,6 +150,10 @@ export class RunningCluster {
     await this.#reloadNats();
   }
 
+  /**
+   * The gateways' numbers. `begun` is the pending gateway: one that was added but is not yet known
+   * to be ready.
+   */
   get #gateways(): GatewayList {
     const { members, ports } = this.#input;
     return members.gateways ?? { numbers: ports.gateways.map(({ number }) => number) };
@@ -180,7 +185,7 @@ export class RunningCluster {
     );
   }
 
-  /** Adds the last node of `members`. */
+  /** Assigns ports to the newest node in `members`, and saves the new plan. */
   async #grow(members: MemberList): Promise<void> {
     const { directory, ports, options } = this.#input;
     const node = nodeName(members.highest);
@@ -208,6 +213,7 @@ export class RunningCluster {
       const left = withoutMember(members, number);
       if (options.layout === 'nodes') {
         await this.supervisor.retire(name);
+        // If a replacement was added for this node, it restarts on this node's ports.
         const successor = pendingNodeFor(members, number);
         const list = successor === undefined ? left : withPortsTransferred(left, number, successor);
         this.#applyPlan(list, withoutNode(ports, number, successor));
@@ -279,8 +285,8 @@ export class RunningCluster {
   }
 
   /**
-   * A stopped server reads the configuration at its next start. A server whose log was removed
-   * cannot confirm the reload.
+   * Whether the server has logged a reload since `offset`. Also true if waiting is pointless: the
+   * server has stopped and will read the configuration when it starts, or its log is gone.
    */
   #hasReloaded({ pid, log, offset }: { pid: number; log: string; offset: number }): boolean {
     if (!this.supervisor.running(App.nats).some((each) => each.pid === pid)) return true;

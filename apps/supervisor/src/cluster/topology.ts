@@ -150,8 +150,8 @@ function memberPlans(
 
 /**
  * The `initial_cluster` of a consensus process. Founders always get the same list, even after nodes
- * were added. An added node gets the current members, but never itself: only a node on its own list
- * can found a cluster.
+ * were added. A node added later gets the other members. Leaving it off its own list keeps it from
+ * founding a new cluster.
  */
 function initialCluster({ founders, numbers }: MemberList, number: number): string {
   const listed = founders.includes(number) ? founders : numbers.filter((each) => each !== number);
@@ -214,8 +214,9 @@ function gatewayVariables(
 }
 
 /**
- * etcd clients replace their endpoints with these URLs. If the gateways listen on a wildcard
- * address, only the user can supply the URLs.
+ * Returns the URLs to advertise to etcd clients, which replace their endpoints with them. Returns
+ * none if the user has set them, or if the host is a wildcard address, whose public name is
+ * unknown.
  */
 function etcdClientUrls({ options, ports }: PlanContext): Readonly<Record<string, string>> {
   if (options.hasEtcdClientUrls === true || reachableHost(options.host) !== options.host) return {};
@@ -260,7 +261,8 @@ function servicePlan(
     app,
     node,
     environment: {
-      // As under `npm start`: otherwise glibc never releases the memory of large values.
+      // Without these settings, glibc never releases the memory of large values. `npm start` sets
+      // them too.
       MALLOC_MMAP_THRESHOLD_: '40960',
       MALLOC_ARENA_MAX: '2',
       ...inherited(environment),
@@ -298,7 +300,10 @@ function busTls(tls: ClusterTls, name: string, app: App): Readonly<Record<string
   };
 }
 
-/** The user's setting, else the command's own file. */
+/**
+ * Returns the variables that pass a secret to a process: the user's own if set, or else the path of
+ * a generated file.
+ */
 function secretOf(
   variable: string,
   environment: Environment,
@@ -312,8 +317,8 @@ function secretOf(
 }
 
 /**
- * Half of the cores. The services need the other half, and on two cores, nats-server threads that
- * wake each other cost more than they gain.
+ * nats-server gets half of the cores, and the services the rest. On two cores, a second nats-server
+ * thread would cost more in wake-ups than it gains.
  */
 const NATS_THREADS = Math.max(1, Math.floor(availableParallelism() / 2));
 

@@ -33,8 +33,8 @@ export class Refused extends CommandError {
 }
 
 /**
- * The hint for authentication errors. The cluster commands have no credential flags; they find the
- * token file themselves.
+ * The hint for authentication errors. It names environment variables, because the cluster commands
+ * have no credential flags. A token file needs no hint, because they find it themselves.
  */
 export const CREDENTIALS_HINT =
   'KVSTORE_USER and KVSTORE_PASSWORD_FILE set the user to log in as; KVSTORE_CERT_FILE and KVSTORE_KEY_FILE set a client certificate';
@@ -58,8 +58,8 @@ export class AdminClient {
   }
 
   /**
-   * With a gateway before 0.4.0, the check runs here. In that case, returns undefined if `node` is
-   * not a member.
+   * Asks whether `node` can be stopped safely. Gateways before 0.4.0 lack this route, so the
+   * verdict is then computed locally, and is undefined if `node` is not a member.
    */
   async canStop(node: string): Promise<StopVerdict | undefined> {
     try {

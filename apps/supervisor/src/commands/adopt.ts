@@ -57,7 +57,8 @@ export async function adoptNode(dataDir: string): Promise<string> {
     } finally {
       nodeLock.release();
     }
-    // Clean up only now, because closing the lock looks for its files at their old paths.
+    // Delete the standalone node's leftover identity and lock files. This must follow the release
+    // of the lock, which still accesses those files.
     const { clearMember } = await import('@kvstore/disk');
     clearMember(join(dataDir, adopted.node));
     return nextSteps(dataDir, adopted);

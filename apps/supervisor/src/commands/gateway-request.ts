@@ -40,9 +40,9 @@ export async function askGateway(
 }
 
 /**
- * Pins the gateway's certificate, which need not name this machine's address. The rest of the chain
- * in the file is not trusted, because those authorities have signed other certificates too.
- * Unreadable files are skipped, and the request then fails.
+ * Trusts exactly the gateway's own certificate, and skips the host name check, because the
+ * certificate need not name this machine. The CAs in the same file are not trusted, because they
+ * have also signed other certificates. Unreadable files are skipped, and the request then fails.
  */
 function tlsOptions(certFile: string, client: GatewayEntry['client']): RequestOptions {
   const tryRead = <Content>(read: () => Content): Content | undefined => {
@@ -66,8 +66,8 @@ function tlsOptions(certFile: string, client: GatewayEntry['client']): RequestOp
 }
 
 /**
- * The user's client certificate, for a cluster that was started without one, for example because
- * its gateways do not require it.
+ * The client certificate from this command's environment. It is the fallback if none was configured
+ * when the cluster started.
  */
 function certificateOfUser(env = process.env): GatewayEntry['client'] {
   const { KVSTORE_CERT_FILE: certFile, KVSTORE_KEY_FILE: keyFile } = env;

@@ -21,9 +21,8 @@ import type { GatewayEntry } from '../files/cluster-file.ts';
 export interface MemberCommands {
   readonly admin: AdminClient;
   /**
-   * Asks the supervisor; resolves with the node's name when its processes are spawned. Without a
-   * name it resumes the pending node with the same purpose: an addition, or the replacement of
-   * `replaces`.
+   * Spawns a node's processes, and resolves with its name. `replaces` names the node that it will
+   * replace, if any. Without `name`, an interrupted addition for the same purpose is resumed.
    */
   addNode(name: string | undefined, replaces: string | undefined): Promise<string>;
   /** Notifies the supervisor that an added node has become a voter. */
@@ -41,7 +40,10 @@ export interface MemberCommands {
 }
 
 const POLL_MS = 100;
-/** A spawned process normally answers within about a second, and a leader is elected even sooner. */
+/**
+ * How long to retry transient errors. This is ample: a spawned process normally answers within a
+ * second, and an election is even faster.
+ */
 const ANSWER_WAIT_MS = 30_000;
 /** How long to wait for a learner's log to advance, or for storages to flush. */
 const STALL_MS_MAX = 120_000;
@@ -114,8 +116,8 @@ export async function setPriority(
 }
 
 /**
- * Describes which higher-priority members will take the leadership, and which are held back.
- * Earlier versions do not report this.
+ * Describes each member whose priority is higher than the leader's: when it will take over, or why
+ * it cannot. Empty for clusters of earlier versions, which do not report this.
  */
 function leadershipForecast({ leader, members }: Members): readonly string[] {
   return members.flatMap(({ node, priority, leads_in_seconds: seconds, held_back: heldBack }) => {

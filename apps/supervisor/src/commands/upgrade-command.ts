@@ -4,8 +4,10 @@
  * interrupted upgrade can be run again.
  *
  * Invariant: a ready process is stopped only if all members and gateways are ready, and `member
- * can-stop` allows it. So the upgrade never breaks the majority. Processes at which an earlier
- * upgrade failed are replaced first, while they are not ready.
+ * can-stop` allows it. So the upgrade never breaks the majority.
+ *
+ * A failed earlier upgrade may have left processes that are not ready. They are replaced first,
+ * without these checks.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { type ClusterStatus, ownFaultIn, type StopVerdict } from '@kvstore/contract';
@@ -19,7 +21,11 @@ export interface UpgradeCommands {
   readonly processes: readonly ProcessEntry[];
   /** The timeout of each step. */
   readonly timeoutMs: number;
-  /** Makes the supervisor use this version for the processes that it restarts from now on. */
+  /**
+   * Makes the supervisor use this version for the processes that it restarts from now on. In the
+   * result, `older` lists the processes on another version, and `last` those among them that an
+   * earlier upgrade restarted last.
+   */
   takeBuild(): Promise<Outdated>;
   /**
    * Resolves with an empty list once the processes are ready, or with what is still missing at the
@@ -70,6 +76,7 @@ export async function upgradeCluster(commands: UpgradeCommands): Promise<void> {
   }
   const { feature_level: level, upgrade_pending: pending }: Partial<ClusterStatus> =
     await commands.status();
+  // Only the first release reports no feature level, so the restarts did not change the version.
   if (level === undefined) {
     throw new CommandError(
       'the processes were started again, and still run the released version: the cluster runs from another checkout, so update that one and run the command there',

@@ -1,6 +1,6 @@
 /**
  * `kvstore cluster wait [NAME…]` waits until the cluster serves, or until the named nodes and
- * processes do their part. A cluster that is still being built and started is waited for, too.
+ * processes are ready. It also waits for a cluster that has not started yet. Ready means:
  *
  *   the cluster   every gateway answers 200 to `/readyz`
  *   consensus     it answers, and follows the leader's log
@@ -78,7 +78,8 @@ async function missingOf(
       : [...new Set(names.flatMap((name) => processesNamed(state, name)))];
   const isMember = ({ node }: ProcessEntry): boolean => node !== null;
   const status = processes.some(isMember) ? await groupOf(state) : undefined;
-  // Without names, `/readyz` is enough, and that needs no credentials.
+  // A wait for the whole cluster ignores a refused status request, because it only needs `/readyz`,
+  // which takes no credentials.
   const group = names.length === 0 && isRefusal(status) ? undefined : status;
   const faults = await Promise.all(
     processes.map(async (each) => {
@@ -128,7 +129,7 @@ async function serverFault(
   }
 }
 
-/** The group's status from the first gateway that answers, or why there is none. */
+/** The Raft group's status from the first gateway that answers, or why there is none. */
 async function groupOf({ gateways }: ClusterState): Promise<Group | string> {
   let why = 'no gateway answers';
   for (const gateway of gateways) {
@@ -155,7 +156,10 @@ function groupIn(body: string): Group | undefined {
   }
 }
 
-/** `targetIndexes` maps each process to the log index that it must have applied. */
+/**
+ * Returns why a member's process is not ready, or undefined if it is. `targetIndexes` remembers the
+ * commit index at each process's first check, so that a storage does not chase a moving target.
+ */
 function memberFault(
   { name, app, node }: ProcessEntry,
   group: Group | string,

@@ -10,7 +10,7 @@
  *   cluster/nats-1.conf                written at every start
  *   logs/<process>.log                 standard output and error, appended
  *
- * Secrets are generated once. A process without any of these files is treated as new.
+ * Secrets and passwords are generated when their files are missing, and reused afterwards.
  */
 import { randomBytes } from 'node:crypto';
 import { chmodSync, mkdirSync, readFileSync } from 'node:fs';

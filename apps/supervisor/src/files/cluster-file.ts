@@ -1,6 +1,6 @@
 /**
  * `<data>/cluster.json`: what runs where, for scripts and tests. It is replaced atomically. Space
- * for the next version is preallocated, because processes also exit and start on a full disk.
+ * for the next version is preallocated, so that the file can still be updated on a full disk.
  */
 import {
   closeSync,

@@ -10,7 +10,10 @@ export const GATEWAYS_MAX = 16;
 export interface GatewayList {
   /** The gateway numbers, in ascending order. */
   readonly numbers: readonly number[];
-  /** A gateway added without a name and not yet seen ready. Repeating the command resumes it. */
+  /**
+   * The number of a gateway that `add gateway` has started, but not yet seen ready. Repeating the
+   * command resumes this gateway instead of adding another.
+   */
   readonly begun?: number | undefined;
 }
 

@@ -13,8 +13,8 @@ import { CommandError } from '../command-error.ts';
 import type { GatewayList } from './gateway-list.ts';
 
 /**
- * A node added without a name whose addition is not known to be complete. Repeating the command
- * resumes it.
+ * A node whose `add` or `replace` command has not finished. The supervisor chose its name, and
+ * remembers it so that repeating the command does not add a second node.
  */
 export interface PendingNode {
   readonly node: number;
@@ -31,7 +31,7 @@ export interface MemberList {
   /** The node numbers (node-1, node-2 …), in the order in which the nodes were added. */
   readonly numbers: readonly number[];
   readonly highest: number;
-  /** At most one plain addition, and one for each node being replaced. */
+  /** The unfinished additions: at most one from `add`, and one for each node being replaced. */
   readonly begun: readonly PendingNode[];
   /** Undefined until a gateway is added or removed. Until then, the start options decide. */
   readonly gateways?: GatewayList | undefined;
@@ -92,6 +92,7 @@ export function withoutMember(list: MemberList, number: number): MemberList {
 
 /** Gives the public ports of a node that leaves to its replacement. */
 export function withPortsTransferred(list: MemberList, from: number, to: number): MemberList {
+  // If `from` was itself a replacement, pass on the ports that it inherited.
   const { [from]: first = from, ...others } = list.portsOf ?? {};
   return { ...list, portsOf: { ...others, [to]: first } };
 }

@@ -29,8 +29,8 @@ export function isInCheckout(root: string): boolean {
 }
 
 export function copyBuild({ node, root }: Build, to: string): void {
-  // A Node.js that `scripts/kvstore.sh` has fetched may be replaced together with the package. Any
-  // other Node.js stays in place.
+  // Include the package's `node` executable only if this build runs on it. `scripts/kvstore.sh`
+  // downloads it into the package, so an update of the package may replace it.
   const isOwnNode = node === join(root, 'node');
   for (const name of readdirSync(root)) {
     if (name !== 'node' || isOwnNode) linkAll(join(root, name), join(to, name));
@@ -40,8 +40,8 @@ export function copyBuild({ node, root }: Build, to: string): void {
     // Link Node.js too, because `npm ci` deletes a checkout's Node.js before reinstalling it.
     if (isInCheckout(root)) linkSync(node, join(to, 'node'));
   } catch {
-    // This Node.js is the system's, or on another disk. It is too large to copy, and not part of
-    // this checkout.
+    // Linking fails for the system's Node.js, or across disks. Use it in place: it is too large to
+    // copy, and `npm ci` does not touch it.
   }
 }
 

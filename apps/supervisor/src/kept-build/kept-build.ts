@@ -27,8 +27,8 @@ import { isExecutable } from '../processes/executables.ts';
 const COPIES_MAX = 64;
 
 /**
- * Keeps a copy of the package at `root`. `folder` belongs to this cluster alone. If there is no
- * room for a copy, prints a notice and returns the build at `root` itself.
+ * Keeps a copy of the package at `root`. `folder` is the `cluster` folder of the data directory. If
+ * there is no room for a copy, prints a notice and returns the build at `root` itself.
  */
 export async function keepBuild(
   root: string,
@@ -52,6 +52,7 @@ export async function keepBuild(
  */
 export async function keepNewerBuild(from: Build, current: Build, folder: string): Promise<Build> {
   try {
+    // The file `state` next to a copy holds the fingerprint of the build that it was made from.
     if (textOf(join(current.root, '../state')) === fingerprintOf(from)) return current;
     return await keep(from, join(folder, `running-${upgradesIn(folder).length + 1}`));
   } catch (error) {

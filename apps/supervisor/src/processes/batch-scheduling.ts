@@ -8,7 +8,10 @@ import { isLinux } from '@kvstore/system';
 import { directoriesOf, findExecutable } from './executables.ts';
 import type { Program } from './supervised-process.ts';
 
-/** `chrt` executes the program, so the pid is the program's. */
+/**
+ * Prefixes the program with `chrt`, which is looked up in `path` (the value of PATH). `chrt`
+ * replaces itself with the program, so the pid stays the same.
+ */
 export function batchScheduled(program: Program, path: string | undefined): Program {
   const chrt = isLinux() ? findExecutable('chrt', directoriesOf(path)) : undefined;
   return chrt === undefined ? program : [chrt, '--batch', '0', ...program];

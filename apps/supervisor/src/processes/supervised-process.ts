@@ -35,6 +35,7 @@ interface Run {
   readonly logOffset: number;
 }
 
+/** A process that exits with code 1 within this time is reported as unable to start. */
 const START_ERROR_MS = 5_000;
 const KILLED = 'it was killed by a command, or by the system when memory ran out (see dmesg)';
 

@@ -37,7 +37,10 @@ const STOP_ORDER: readonly App[] = [
   App.nats,
 ];
 const STOP_GRACE_MS = 10_000;
-/** The longest interval at which a proxy checks whether a gateway is ready. */
+/**
+ * How long a gateway reports not ready before it is stopped. Proxies are expected to check its
+ * readiness at least this often.
+ */
 const DRAIN_MS = 5_000;
 const WRITE_RETRY_MS = 1_000;
 
@@ -122,7 +125,9 @@ export class Supervisor {
   }
 
   /**
-   * Sets the programs for new and upgraded processes. The others keep theirs, even across restarts.
+   * Selects the programs for processes that are added or passed to `renew` from now on. Other
+   * processes keep theirs, even across restarts. Returns the processes that still run another
+   * program (`older`), and those among them that the latest `renew` restarted (`last`).
    */
   take(programs: Programs): Outdated {
     this.#programs = programs;
@@ -172,6 +177,7 @@ export class Supervisor {
   /** Resolves when the process has exited. It stays stopped until `start`. Rejects with `CommandError`. */
   async stop(name: string): Promise<void> {
     const child = this.#find(name);
+    // `isWanted` is true while the process runs or waits to be restarted.
     if (!child.isWanted) throw new CommandError(`${name} is not running`);
     await child.stop(STOP_GRACE_MS);
   }
