@@ -21,8 +21,9 @@ export const ADAPTER_RULES: Rules = {
 };
 
 /**
- * `chosen` is the adapter's `namespace` option. The client's namespace is not used, because
- * existing programs have their data in `defaultNamespace`.
+ * Returns a client for the namespace `chosen` (the adapter's option), or else for
+ * `defaultNamespace`. The namespace of `kv` is ignored with a warning, because existing programs
+ * already have their data in `defaultNamespace`.
  */
 export function adapterClient(
   kv: KvClient,

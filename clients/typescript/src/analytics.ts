@@ -42,8 +42,8 @@ export interface Usage {
 /** `timeout` is for each page. */
 export interface AggregateOptions extends CallOptions {
   /**
-   * A JSON pointer to a number, such as `/price`. If absent, the whole value is used, or with
-   * `groupBy`, keys are only counted.
+   * A JSON pointer to the number to aggregate, such as `/price`. By default the whole value is that
+   * number. With `groupBy` and no `field`, the keys are only counted.
    */
   readonly field?: string;
   /** A JSON pointer to a string, an integer or a boolean. */

@@ -64,6 +64,7 @@ export interface TransactionReply {
 
 export class Atomic {
   readonly #commit: (transaction: Transaction, options: CallOptions) => Promise<TransactionReply>;
+  /** Converts an entry of the reply, and fetches its value if that was too large to be included. */
   readonly #complete: (json: JsonEntry, options: CallOptions) => Entry | Promise<Entry>;
   readonly #namespace: string | undefined;
   readonly #compare: Compare[] = [];
@@ -162,8 +163,8 @@ export class Atomic {
   }
 
   /**
-   * Returns the full key of a check. In a collection's entries and watch events, `key` omits the
-   * collection's prefix.
+   * Returns the store key of a check. A caller may pass an entry or a watch event from a
+   * collection. Its `key` lacks the collection's prefix, so the entry's `fullKey` is used instead.
    */
   #keyOf(check: Check): string {
     const entry = 'entry' in check ? check.entry : check;

@@ -1,6 +1,7 @@
 /**
  * Batches the single-key calls of one event loop turn into one request. A lone call is sent
- * unbatched. `CallOrder` passes a write here only when no other call on its key is in progress.
+ * unbatched. The order within a batch does not matter, because `CallOrder` holds back a write until
+ * earlier calls on its key have finished.
  */
 import { KvError } from './errors.ts';
 import type { Answer, CallOptions, HttpCall, Transport } from './http/transport.ts';
@@ -13,6 +14,7 @@ export interface BatchKind<Item> {
   readonly itemsMax: number;
   readonly bytesMax: number;
   readonly bytes: (item: Item) => number;
+  /** Builds the request for a batch. */
   readonly together: (items: readonly Item[]) => HttpCall;
   /** Returns the results in item order, with an error for each rejected item. */
   readonly readAll: (answer: Answer) => readonly unknown[];
@@ -45,7 +47,9 @@ interface Waiting<Item> {
 export class Batches<Item extends BatchItem> {
   readonly #transport: Transport;
   readonly #kind: BatchKind<Item>;
+  /** Limits how many large items are sent concurrently. */
   readonly #slots: Slots;
+  /** Collects the items of one event loop turn. */
   readonly #turns: Turns<Waiting<Item>>;
 
   constructor(transport: Transport, kind: BatchKind<Item>, slots: Slots) {
@@ -116,7 +120,8 @@ export class Batches<Item extends BatchItem> {
         else resolve(results[i]);
       });
     } catch (thrown) {
-      // One bad item may have caused the whole batch to be rejected, and must not fail the others.
+      // One bad item can get the whole batch rejected. Retry each half separately, until only that
+      // item fails.
       const isRefused =
         KvError.is(thrown) &&
         !thrown.retryable &&

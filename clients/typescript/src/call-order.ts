@@ -27,14 +27,17 @@ export interface Claim {
   readonly writes: boolean;
 }
 
-/** The queue position of a call that has several steps, with application code between them. */
+/**
+ * A call's place in its key's queue. A multi-step call, such as `update`, keeps that place while a
+ * user callback runs between its read and its write.
+ */
 export interface Position {
   /**
-   * Awaits application code. That code may itself wait for a later call on the key, so the position
-   * is given up after `HOLD_MS`.
+   * Awaits a user callback while keeping the position. A callback that awaits another call on the
+   * same key would deadlock, so the position is given up after `HOLD_MS`.
    */
   hold<Result>(pending: Result | PromiseLike<Result>): Promise<Result>;
-  /** Runs at once while the position is held, and otherwise after the calls that were made until now. */
+  /** Runs `job` at once if the position is still held. Otherwise `job` goes to the back of the queue. */
   step<Result>(job: () => Promise<Result>): Promise<Result>;
 }
 
@@ -65,7 +68,11 @@ export class CallOrder {
     this.#transport = transport;
   }
 
-  /** An abort rejects at once, but later calls wait until `job` has ended: its request may still be in progress. */
+  /**
+   * Runs `job` once the earlier conflicting calls have finished. `job` may call `leave` to let
+   * later calls start early. An abort rejects at once, but later calls still wait for `job`, whose
+   * request may be in flight.
+   */
   run<Result>(
     claim: Claim,
     options: CallOptions,
@@ -128,8 +135,8 @@ export class CallOrder {
   }
 
   /**
-   * Resolves when all calls made so far have finished. Application code within a call is awaited
-   * for only one timeout, because it may itself be waiting for this promise.
+   * Resolves when all calls made so far have finished. The wait for user callbacks is limited to
+   * the client's timeout, because a callback that awaits this method would otherwise deadlock.
    */
   async settled(): Promise<void> {
     const ends: Completion[] = [];

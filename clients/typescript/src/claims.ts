@@ -28,6 +28,7 @@ export function claimOf(
 ): Claim | undefined {
   const fields = request as Fields;
   const text = (field: string): string => (typeof fields[field] === 'string' ? fields[field] : '');
+  // A missing namespace means the client's, and an empty one means `default`.
   const namespace =
     (fields['namespace'] ?? clientNamespace) === clientNamespace
       ? clientNamespace

@@ -43,7 +43,10 @@ interface Keys {
   watch(prefix: string, options?: WatchOptions): Watch;
 }
 
-/** Reserves a position in the call order now, and writes once the value has resolved. */
+/**
+ * Writes a value that is still being validated. The write is queued immediately, so that later
+ * calls on the key cannot overtake it.
+ */
 type PutLater = (key: string, value: Promise<unknown>, options?: PutOptions) => Promise<Written>;
 
 export class Collection<Schema extends StandardSchema> {
@@ -79,6 +82,7 @@ export class Collection<Schema extends StandardSchema> {
     const fullKey = this.#keyOf(key);
     const given = writeOptions(options);
     const checking = this.#schema.checkWrite(fullKey, value, given.contentType);
+    // `checkWrite` returns a promise only if the schema validates asynchronously.
     if (checking === undefined) return this.#kv.put(fullKey, value, given);
     const checked = checking.then(() => value);
     return this.#putLater(fullKey, checked, given);
@@ -202,6 +206,7 @@ export class Collection<Schema extends StandardSchema> {
   async #checked(entry: Entry): Promise<Entry<OutputOf<Schema>>> {
     const key = entry.key.slice(this.#prefix.length);
     try {
+      // Reading `value` decodes it, which may throw.
       void entry.value;
     } catch (thrown) {
       // The value is invalid JSON, or large and omitted. Defer the error, so that a listing can
@@ -212,6 +217,10 @@ export class Collection<Schema extends StandardSchema> {
   }
 }
 
+/**
+ * Unless a content type is given, allows a write to be retried as JSON if a schema in the store
+ * rejects it.
+ */
 function writeOptions(options: PutOptions): PutOptions {
   checkOptions(options, PUT_RULES);
   const marked = { ...options, [JSON_IF_REQUIRED]: true };

@@ -116,7 +116,10 @@ export class Connection {
     this.large = new LargeValues(this.transport, slots);
   }
 
-  /** The caller holds the key's position in the order of calls. */
+  /**
+   * Sends a write, which the caller must already have queued through `order`. If a schema in the
+   * store rejects the value, the write is retried in its JSON form (`asJson`), if it has one.
+   */
   write(item: WriteItem): Promise<unknown> {
     const { asJson } = item;
     const written = this.#writes.run(item);

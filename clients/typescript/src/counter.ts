@@ -45,7 +45,8 @@ export class Counter {
     const write = (value: unknown, entry: Entry | undefined) => {
       next = change(integerOf(entry));
       checkInteger(next, 'the new value of a counter');
-      // Keep the content type, for programs that read the key with `get`.
+      // Write the same type that was read, number or string, so that a plain `get` keeps returning
+      // that type.
       return typeof value === 'number' ? next : String(next);
     };
     await this.#kv.update(this.key, write, options);

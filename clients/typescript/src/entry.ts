@@ -9,7 +9,7 @@ export type JsonEntry = EntryMessage & { readonly key: string };
 
 /** The state of an entry beyond its JSON form. */
 interface EntryExtras<Value> {
-  /** The value, if it need not be decoded. */
+  /** The value itself, if it is already decoded. */
   readonly is?: Value;
   /** The bytes of a large value. */
   readonly bytes?: Uint8Array;
@@ -48,11 +48,12 @@ export class Entry<Value = unknown> {
   readonly removed: 'delete' | 'expire' | undefined;
   readonly #json: JsonEntry;
   readonly #extras: EntryExtras<Value>;
+  /** The cached decoded value. It is wrapped, because the value itself may be undefined. */
   #value: { readonly is: Value } | undefined;
 
   /**
-   * `value` is a getter, because the value is decoded at its first use, and an invalid one must not
-   * end a listing.
+   * The property descriptor of `value`. The value is decoded at its first use, so that one invalid
+   * value does not fail a whole listing.
    */
   static readonly #VALUE = {
     enumerable: true,
@@ -77,6 +78,7 @@ export class Entry<Value = unknown> {
     this.#json = json;
     this.#extras = extras;
     if ('is' in extras) this.#value = { is: extras.is };
+    // Reading an omitted value throws, so hide the property from spreads and clones.
     const value = this.hasValue ? Entry.#VALUE : { ...Entry.#VALUE, enumerable: false };
     Object.defineProperty(this, 'value', value);
   }

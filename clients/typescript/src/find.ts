@@ -30,12 +30,14 @@ import { type JsonPage, PAGE_MAX } from './page.ts';
 export type FieldValue = string | number | bigint | boolean | Date;
 
 /**
- * The value of the first field, the values of the leading fields, or such values plus a range of
- * the next field.
+ * A condition on the ordered fields of an index. A single value must equal the first field. An
+ * array holds the values of the leading fields. A `FieldRange` can also bound the field after
+ * those.
  */
 export type Match = FieldValue | readonly FieldValue[] | FieldRange;
 
 export interface FieldRange {
+  /** The values of the index's leading fields. `from` and `to` apply to the next field. */
   readonly eq?: FieldValue | readonly FieldValue[];
   /** The inclusive lower bound. */
   readonly from?: FieldValue;
@@ -80,8 +82,8 @@ export function fieldsOf(match: Match): { eq: string[]; from?: string; to?: stri
   checkMembers(match, 'the range to find', { eq: textsOf, from: checkValue, to: checkValue });
   const range = match as FieldRange;
   return {
-    // Test whether `eq` is present: `{ eq: user.mail }` must not match everyone if the value is
-    // undefined.
+    // An explicit `eq: undefined` must throw. Otherwise `{ eq: user.mail }` would match every key
+    // when `mail` is missing.
     eq: 'eq' in range ? textsOf(range.eq, 'eq') : [],
     ...(range.from !== undefined && { from: textOf(range.from) }),
     ...(range.to !== undefined && { to: textOf(range.to) }),
@@ -89,8 +91,9 @@ export function fieldsOf(match: Match): { eq: string[]; from?: string; to?: stri
 }
 
 /**
- * Rejects a match without a value or bound: `findOne('token', body.token)` must not return the
- * first user for `{}`.
+ * Rejects a match that has neither a value nor a bound, because it matches every key. Otherwise
+ * `findOne('token', body.token)` would return the first user to an attacker who sends `{}` as the
+ * token.
  */
 export function checkSelective(match: Match): void {
   const { eq, from, to } = fieldsOf(match);

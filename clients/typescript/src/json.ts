@@ -3,12 +3,13 @@ import { invalid, shown, typeOf } from './checks.ts';
 import { KvError } from './errors.ts';
 
 /**
- * `JSON.stringify` that rejects data which JSON would lose. `toJSON`, class instances and
- * `undefined` members are written as `JSON.stringify` writes them. Undefined for `undefined`.
+ * Like `JSON.stringify`, but throws on data that JSON would lose, such as a Map or NaN. `toJSON`,
+ * class instances and `undefined` members behave as usual. Returns undefined if the value is
+ * undefined.
  */
 export function toJson(value: unknown): string | undefined {
   try {
-    // A replacer makes JSON.stringify several times slower.
+    // Plain data skips the replacer, which makes JSON.stringify several times slower.
     return isPlainData(value, 0) ? JSON.stringify(value) : JSON.stringify(value, refuseLoss);
   } catch (thrown) {
     if (KvError.is(thrown)) throw thrown;
@@ -48,7 +49,8 @@ function refuseLoss(this: Record<string, unknown>, member: string, value: unknow
 function isLost(value: unknown, holder: object): boolean {
   if (typeof value === 'number') return !Number.isFinite(value);
   if (typeof value === 'bigint' || typeof value === 'symbol') return true;
-  // A function of a class instance is a method.
+  // On a class instance, a function is a method and may be dropped. Anywhere else it counts as lost
+  // data.
   if (typeof value === 'function') return Array.isArray(holder) || isPlain(holder);
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return false;
   const type = typeOf(value);

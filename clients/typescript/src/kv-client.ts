@@ -86,7 +86,10 @@ export interface KvClientOptions extends ConnectionOptions {
 
 export const CLIENT_RULES: Rules = { ...CONNECTION_RULES, namespace: checkName };
 
-/** `close` does not wait for long polls, nor for the renewal of a lease that it releases. */
+/**
+ * The operations that `close` does not wait for: long polls, and lease renewals, since `close`
+ * releases the leases anyway.
+ */
 const NOT_AWAITED: ReadonlySet<OperationName> = new Set([
   'Changes',
   'LockAcquire',
@@ -249,6 +252,8 @@ export class KvClient implements AsyncDisposable {
     const given = { ...options };
     const read = readOf(place, callOptionsOf(given));
     const { order, gets } = this.#connection;
+    // `position` is this call's place in the queue of calls on the key. `step` runs a request from
+    // that place, and `hold` keeps the place for a limited time while application code runs.
     return order.runSteps(this.#claim(key, true), read.options, async (position) => {
       for (;;) {
         const found = (await orAbsent(position.step(() => gets.run(read)))) as
@@ -398,6 +403,7 @@ export class KvClient implements AsyncDisposable {
   watch<Value = unknown>(range: KeyRange = '', options: WatchOptions = {}): Watch<Value> {
     const keys = rangeOf(range);
     const { socket, closing, transport } = this.#connection;
+    // After a failed listing, the watch extends the timeout of each page by `extraMs`.
     const list = (extraMs: number) =>
       pagesOf(
         this.#call,
@@ -509,6 +515,10 @@ export class KvClient implements AsyncDisposable {
     return this.close();
   }
 
+  /**
+   * Describes a call's access to a key. `connection.order` uses such claims to run conflicting
+   * calls in the order in which they were made.
+   */
   #claim(key: string, writes: boolean): Claim {
     return { namespace: this.#namespace, keys: [key], writes };
   }
@@ -537,6 +547,10 @@ export class KvClient implements AsyncDisposable {
     return entry.hasValue ? entry : this.#complete(entry, options);
   }
 
+  /**
+   * Fetches a large value, which the store omits from its entry. With `omitLarge`, only makes it
+   * streamable.
+   */
   #complete<Value>(entry: Entry<Value>, options: ReadOptions): Promise<Entry<Value>> {
     return this.#connection.large.complete(entry, options) as Promise<Entry<Value>>;
   }

@@ -75,6 +75,8 @@ export class LargeValues {
               cause = thrown;
             });
           if (next?.value === undefined || next.done === true) break;
+          // Every attempt reads from the start of the value, so skip the bytes that were already
+          // yielded.
           const fresh = next.value.subarray(Math.max(receivedBytes - at, 0));
           at += next.value.length;
           if (fresh.length === 0) continue;
@@ -96,8 +98,9 @@ export class LargeValues {
   }
 
   /**
-   * Finds the version for an entry that was read at a revision. Needed because a fenced region
-   * serves past revisions, but not the current one.
+   * Opens the entry's value at `at`, the revision that the caller has read at. Returns undefined if
+   * there is no `at`, or the version is not found there. This is tried before `#find`, which starts
+   * at the current revision: a fenced region serves only past revisions.
    */
   async #findAt(
     json: JsonEntry,
@@ -115,7 +118,10 @@ export class LargeValues {
     return undefined;
   }
 
-  /** Finds exactly the version of the entry, even if the key was written since. */
+  /**
+   * Opens exactly the entry's version, even if the key was written since. Tries the current
+   * revision, then the revision that wrote the version, then the oldest retained revision.
+   */
   async #find(json: JsonEntry, options: CallOptions): Promise<Version> {
     const { key, mod_revision: revision = 0 } = json;
     // Try the current revision first, because a key's newest version may be older than the retained
@@ -150,8 +156,8 @@ export class LargeValues {
     // Use GraphQL, because `fetch` would decompress the value, and a URL path cannot name every
     // key.
     if (coding !== '' || isDotSegment(key)) return this.#query(place, options);
-    // Use a different URL from the entry's, or a browser may answer with the cached JSON, which has
-    // the same ETag.
+    // `min_revision` makes this URL differ from the one that returned the entry as JSON. Both
+    // responses have the same ETag, so a browser might otherwise answer with the cached JSON.
     const request = callOf('Get', { ...place, min_revision: mod_revision });
     const call = { ...request, headers: {}, isStreamed: true };
     return this.#transport.run(call, options, ({ headers, body }) => {

@@ -31,9 +31,10 @@ export interface LeaseOptions extends CallOptions {
 
 export interface GrantOptions extends LeaseOptions {
   /**
-   * With 'connection', the gateway renews the lease while the WebSocket of this client is open, also in a background tab whose
-   * timers are throttled. `signal` may then abort after the lease has expired, so use it for presence, and not for mutual
-   * exclusion. Default: 'timer'.
+   * Who renews the lease. With 'timer', the default, this client does. With 'connection', the
+   * gateway does while this client's WebSocket is open, which also works in a background tab with
+   * throttled timers. In that mode `signal` may abort only after the lease has expired, so use it
+   * to show who is online, and not for mutual exclusion.
    */
   readonly keepAlive?: 'timer' | 'connection';
 }
@@ -161,7 +162,11 @@ export class Lease implements AsyncDisposable {
     }
   }
 
-  /** Resolves when a gateway has taken over. A timer runs only while no gateway renews the lease. */
+  /**
+   * Subscribes to the lease on the WebSocket, which makes the gateway renew it. Resolves when a
+   * gateway has accepted the subscription. The local expiry timer runs only while the subscription
+   * is not being served.
+   */
   #followConnection({ socket, namespace }: LeaseClient): Promise<void> {
     const started = deferred<void>();
     let isRenewed = false;

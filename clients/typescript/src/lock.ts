@@ -82,7 +82,8 @@ export class Lock implements AsyncDisposable {
         // If the release fails, the lease expires anyway.
         void lease.release().catch(() => undefined);
         signal?.throwIfAborted();
-        // The lease may have expired while this program was paused, or the store was unreachable.
+        // Retry with a new lease if this one expired during the wait, as when the program was
+        // paused or the store was unreachable.
         const isLeaseExpired = KvError.is(thrown, 'LEASE_NOT_FOUND');
         if (!isLeaseExpired || nowMs() >= deadline) throw thrown;
       }
@@ -98,8 +99,8 @@ export class Lock implements AsyncDisposable {
   }
 
   /**
-   * Polls instead of watching, because a watch's socket would keep the program running, and needs
-   * another permission.
+   * Aborts the signal if the lock's key is deleted or replaced. Polls instead of watching, because
+   * a watch needs another permission, and its socket would keep the program from exiting.
    */
   async #monitor(kv: Leasing): Promise<void> {
     while (!this.signal.aborted) {
@@ -110,7 +111,8 @@ export class Lock implements AsyncDisposable {
         this.#controller.abort(new KvError('LEASE_NOT_FOUND', 'its key was deleted or replaced'));
         await this.release();
       } catch {
-        // While the store is unreachable, the lease decides whether the lock is lost.
+        // Ignore a failed check. If the store stays unreachable, the lease expires and aborts the
+        // signal.
       }
     }
   }

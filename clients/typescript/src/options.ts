@@ -168,8 +168,8 @@ export const UPDATE_RULES: Rules = {
 export const SET_RULES: Rules = { ...CONTENT_RULES, ...noConditions('use atomic().check()') };
 
 /**
- * The rules for writes other than `put` and `delete`. Unsupported options are rejected, because
- * ignoring them would write more, or for longer, than the caller allowed.
+ * The rules for writes other than `put` and `delete`. Unsupported options are rejected rather than
+ * ignored: the write would otherwise skip a condition, be applied twice, or outlive its `ttl`.
  */
 export const PLAIN_WRITE_RULES: Rules = {
   ...CALL_RULES,

@@ -29,7 +29,7 @@ const checkLimit = rule(
   (value) => Number(value) >= 1 && Number(value) <= PAGE_MAX,
 );
 
-/** Reads the first of `pages` only. */
+/** Reads only the first page that `pages` yields, and converts its entries with `itemOf`. */
 export async function readPage<Item>(
   pages: (options: PageOptions) => AsyncGenerator<JsonPage, void>,
   options: PageOptions,

@@ -31,8 +31,8 @@ type ResultCheck = (result: unknown) => unknown;
 
 const RULES: Rules = {
   ...WRITE_RULES,
-  // Given a time to live, a gateway without patch support would set it, drop the patch, and report
-  // success.
+  // `ttl` is refused because of older gateways without patch support. They would set the time to
+  // live, ignore the patch, and report success.
   ttl: unsupported('the key keeps its time to live, which expire() and update() change'),
   tags: unsupported('use update()'),
   lease: unsupported('use update()'),
@@ -76,11 +76,14 @@ export class Patch {
     if (options.idempotencyKey !== undefined) {
       throw invalid('the patch of a collection does not support idempotencyKey: use kv.patch()');
     }
+    // `position` is this call's place in the client's queue of calls on the key. `step` runs a
+    // request from that place, and `hold` keeps the place for a limited time while application code
+    // runs.
     return this.#connection.order.runSteps(this.#claim, options, async (position) => {
       let entry = await position.step(() => this.#read());
       for (;;) {
         const stored = asJson(entry.text());
-        // The store refuses a value that is not JSON.
+        // If the stored value is not JSON, skip the check: the store will refuse the patch anyway.
         if (stored !== undefined) await position.hold(check(merged(stored, asJson(this.#json))));
         const { revision } = entry;
         const guarded = { ...options, ifRevision: options.ifRevision ?? revision };
@@ -96,6 +99,7 @@ export class Patch {
     });
   }
 
+  /** Tells `connection.order` which key this call writes, so that calls on that key run in order. */
   get #claim() {
     return { namespace: this.#place.namespace, keys: [this.#place.key], writes: true };
   }

@@ -35,9 +35,13 @@ export interface Interval {
   readonly to: string;
 }
 
-/** Sorts after the first code unit of every character in `sortable` form. */
+/**
+ * A sentinel that sorts after the first code unit of any character in `sortable` form. So `prefix +
+ * LAST` is an upper bound for all keys with that prefix.
+ */
 const LAST = '\uffff';
 
+/** Intersects the interval of keys that have the prefix with `[start, end)`. */
 export function intervalOf({ prefix = '', start = '', end = '' }: Range): Interval {
   const [first, from, to] = [sortable(prefix), sortable(start), sortable(end) || LAST];
   return { from: from > first ? from : first, to: to < first + LAST ? to : first + LAST };
@@ -59,6 +63,7 @@ export function overlaps(one: Interval, other: Interval): boolean {
 function sortable(key: string): string {
   return key.replaceAll(/[\ud800-\uffff]/g, (unit) => {
     const code = unit.charCodeAt(0);
+    // Move the surrogates (D800 to DFFF) to the top, and shift E000 to FFFF down into the gap.
     return String.fromCharCode(code < 0xe000 ? code + 0x2000 : code - 0x800);
   });
 }

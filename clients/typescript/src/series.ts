@@ -127,6 +127,10 @@ export class Series {
     return { revision };
   }
 
+  /**
+   * Assigns a time to each sample without one. `keep_others` stops such a sample from replacing
+   * another one in the same millisecond.
+   */
   #inputsOf(samples: readonly NewSample[]): readonly SampleInput[] {
     for (const sample of samples) checkMembers(sample, 'a sample', SAMPLE_RULES);
     warnOfSeconds(samples[0]?.time, 'the time of a sample');
@@ -213,7 +217,10 @@ function boundOf(time: Date | number): string {
   return typeof time === 'object' ? time.toISOString() : String(time);
 }
 
-/** Warns about numbers that, read as seconds, fall in the years 2001 to 2096. */
+/**
+ * Warns if a time looks like seconds instead of milliseconds. As seconds, 1e9 to 4e9 are the years
+ * 2001 to 2096.
+ */
 function warnOfSeconds(time: Date | number | undefined, name: string): void {
   if (typeof time !== 'number' || time < 1e9 || time >= 4e9) return;
   warnOnce(
@@ -221,7 +228,10 @@ function warnOfSeconds(time: Date | number | undefined, name: string): void {
   );
 }
 
-/** The listing also scans all non-series keys with the prefix. */
+/**
+ * Yields the names of the series that begin with `prefix`. To find them, the store also has to scan
+ * all ordinary keys with that prefix.
+ */
 export async function* seriesNames(
   kv: Caller,
   prefix: string,

@@ -2,6 +2,11 @@
  * Sends single-key calls, alone or batched. Reads are combined into a batch, in which each read has
  * its own result. Writes are combined into one transaction, so the store keeps one idempotency key
  * for all of them, and a retry applies none twice.
+ *
+ * Each call becomes an item. Only items with the same `scope` share a batch, and an item with
+ * `isAlone` shares none. `alone` is the single-key request for an item that is sent by itself.
+ * Without `alone`, the item is sent as a batch of one. That suits the keys `.` and `..`, which a
+ * URL path cannot hold.
  */
 import type { BatchItem, BatchKind } from './batches.ts';
 import { checkInteger, checkName, checkOptions } from './checks.ts';
@@ -62,6 +67,7 @@ const TAG_BYTES = 330;
 export const writes: BatchKind<WriteItem> = {
   itemsMax: 512,
   bytesMax: 340 * KIB,
+  // An estimate: a UTF-16 code unit takes up to three bytes in UTF-8.
   bytes: ({ key, operation: { value = '', tags = {} } }) =>
     FIELDS_BYTES + 3 * (key.length + value.length) + TAG_BYTES * Object.keys(tags).length,
   together: (items) =>
@@ -157,6 +163,8 @@ export function putOf(place: Place, value: unknown, options: PutOptions): WriteI
   const isTooLargeToBatch = bytes > BATCHED_BYTES_MAX || units > BATCHED_TEXT_MAX;
   const hasWholeSeconds = seconds === undefined || Number.isInteger(seconds);
   const fitsBatch = () => hasWholeSeconds && !keeps && bytesOf(encoded).length <= SMALL_MAX;
+  // A collection sets this flag, so that a string which a schema refuses as plain text is resent as
+  // JSON.
   const mayBeJson = JSON_IF_REQUIRED in options && encoded.text === value;
   return {
     ...itemOf(place, options),

@@ -1,13 +1,14 @@
 /**
- * Preserves the members that a schema strips, so that an update does not lose them. A newer version
- * of the program may have written such members.
+ * Preserves the object members that a validation schema strips as unknown, so that a
+ * read-modify-write does not lose them. A newer version of the program may have written them.
+ * `findStripped` records them after the read, and `restore` puts them back before the write.
  *
  * Invariants
  *   1. A member that the program has seen or set is never restored.
  *   2. A member returns to its original object, even if that object was moved or copied with a
  *      spread.
- *   3. A new object inherits the members of the old object at the same path, but never by array
- *      index.
+ *   3. An object that the program builds from scratch gets the stripped members of the object that
+ *      it replaces. This does not apply to array items, whose index is no identity.
  */
 import { isRecord, isSame } from './plain-data.ts';
 
@@ -16,6 +17,7 @@ export interface Stripped {
   /** The output, as the program gets it. */
   readonly shown: unknown;
   readonly members: readonly (readonly [name: string, value: unknown])[];
+  /** The children that have stripped members themselves, by member name or array index. */
   readonly nested: ReadonlyMap<string, Stripped>;
 }
 
@@ -59,7 +61,8 @@ function findInArray(stored: readonly unknown[], output: readonly unknown[]): St
   const unclaimed = new Set<unknown>(stored.filter(isRecord));
   const nested = new Map<string, Stripped>();
   const shown = output.map((item, i) => {
-    // A transform may have sorted or filtered the items, or changed their members.
+    // Find the stored item that this output item came from. The index alone is not enough, because
+    // the schema may have sorted, filtered or changed the items.
     const atPosition = stored.length === output.length ? stored[i] : undefined;
     const isInPlace = atPosition !== undefined && agrees(atPosition, item);
     const source = isInPlace ? atPosition : take(unclaimed, (each) => agrees(each, item));

@@ -1,11 +1,17 @@
-/** Graph traversal, in which each entry of an index is an edge. */
+/**
+ * Graph traversal, in which each entry of an index is an edge. The index's first field is the
+ * edge's source node, and the option `follow` locates its target node.
+ */
 import { checkCount, checkName, checkOptions, checkText, invalid } from './checks.ts';
 import { type FieldValue, textsOf } from './find.ts';
 import type { Call } from './lease.ts';
 import { callOptionsOf, READ_RULES, readFields, type ReadOptions } from './options.ts';
 
 export interface TraverseOptions extends Omit<ReadOptions, 'omitLarge'> {
-  /** The field with the node that an edge leads to: `/to`, `number:/to`, `tag:to`, or `each:/to` for an array. */
+  /**
+   * Where an edge stores its target node: a JSON field (`/to`, `number:/to`), a tag (`tag:to`), or
+   * an array of targets (`each:/to`).
+   */
   readonly follow: string;
   /** The maximum number of edges between a start and a node: 1 to 5. Default: 5. */
   readonly depth?: number;
@@ -36,7 +42,10 @@ export interface Traversal {
   readonly truncatedBy: 'depth' | 'limit' | 'size' | 'time' | undefined;
   /** Number of edges that were looked at. */
   readonly edges: number;
-  /** The number of examined edges that have no node in the field `follow`. `warning` names the first. */
+  /**
+   * The number of examined edges that have no node in the field `follow`. `warning` names the first
+   * such edge.
+   */
   readonly skippedEdges: number;
   /**
    * The number of keys that lack a field of the index, and so are never followed. Undefined if the

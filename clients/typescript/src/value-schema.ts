@@ -1,6 +1,6 @@
 /**
- * The schema of a collection, applied to what is read and written. Keys include the prefix here,
- * and only appear in errors.
+ * The schema of a collection, applied to what is read and written. The `key` parameters are full
+ * keys, including the collection's prefix, and are used only in error messages.
  *
  * Invariant: a value that may be written can be read again.
  */
@@ -88,8 +88,10 @@ export class ValueSchema {
   }
 
   /**
-   * Restores the stripped members, except those that the schema does know although its output lacks
-   * them, such as one that a transform renames.
+   * Puts the stripped members back into `next`. A member can be missing from the schema's output
+   * because it is unknown, or because a transform has consumed it, as in a rename. Only unknown
+   * members are restored. They are recognized by trial: adding them leaves the schema's output
+   * unchanged.
    */
   async #restored(key: string, next: unknown, stripped: Stripped): Promise<unknown> {
     const withMembers = (names: Iterable<string>) => restore(next, stripped, new Set(names));
@@ -99,7 +101,8 @@ export class ValueSchema {
       const result = await this.#validate(withMembers(names));
       if (result.issues !== undefined) return false;
       if (isSame(result.value, intended)) return true;
-      // A difference proves nothing if the output differs each time, as with a random default.
+      // The output has changed. Still count the members as ignored if the output also changes
+      // without them, as with a random default.
       return !isSame(outputOf(key, await this.#validate(bare)), intended);
     };
     const names = new Set(strippedNames(stripped));

@@ -72,7 +72,10 @@ export function fromJsonBytes({ value = '', encoding }: JsonBytes): Uint8Array {
   return encoding === 'base64' ? fromBase64(value) : encoder.encode(value);
 }
 
-/** Bytes that are UTF-8 are read as text unless they were stored as bytes. */
+/**
+ * Returns bytes if the value is not UTF-8 or has the type `application/octet-stream`. Otherwise
+ * returns parsed JSON or text, depending on the content type.
+ */
 export function decodeValue(stored: JsonBytes, contentType: string): unknown {
   if (stored.encoding === 'base64') return fromJsonBytes(stored);
   if (IS_JSON.test(contentType)) return fromJson(stored.value ?? '');
@@ -86,7 +89,10 @@ export function decodeBytes(bytes: Uint8Array, contentType: string): unknown {
   return IS_JSON.test(contentType) ? fromJson(text) : text;
 }
 
-/** Parses a decoded value that is not marked as JSON. Returns undefined if it is marked so, or is not JSON. */
+/**
+ * Tries to parse text or bytes as JSON. Returns undefined if that fails, or if the content type is
+ * JSON, because such a value was already parsed.
+ */
 export function asJson(decoded: unknown, contentType = TEXT): unknown {
   if (IS_JSON.test(contentType)) return undefined;
   const text = typeof decoded === 'string' ? decoded : textIn(decoded as Uint8Array);

@@ -3,7 +3,10 @@
  * pass such arguments.
  */
 
-/** Bounds the memory and the log of a program that passes data as options. */
+/**
+ * Caps the number of distinct warnings. A program that passes arbitrary data as options could
+ * otherwise fill the memory and the log.
+ */
 const WARNINGS_MAX = 100;
 const warned = new Set<string>();
 

@@ -37,13 +37,14 @@ export class KeyvKvStore {
   readonly #ownsClient: boolean;
   readonly #callOptions: AdapterCallOptions;
   readonly #listeners: ((error: unknown) => void)[] = [];
-  /** Keyv 5 offers an iterator only for dialects that it knows. */
+  /** Claims to be etcd, because keyv 5 offers an iterator only for dialects that it knows. */
   readonly #opts = { dialect: 'etcd' };
   #isKeyv5 = false;
   #namespace: string | undefined;
   /**
-   * Whether a `Keyv` is attached. A `Keyv` first listens for errors, and then sets or reads the
-   * namespace.
+   * Whether a `Keyv` instance uses this adapter. Each instance registers an error listener, and
+   * then accesses `namespace`. A listener registered after that reveals a second instance, which
+   * must not change the namespace.
    */
   #hasKeyv = false;
   #hasSecondKeyv = false;
@@ -148,8 +149,8 @@ export class KeyvKvStore {
 
   async *iterator(): AsyncGenerator<[key: string, value: unknown], void> {
     const prefix = this.#prefix;
-    // Keyv 5 treats everything up to the first colon as the namespace, so prepend a dummy that no
-    // real key begins with.
+    // Keyv 5 strips everything up to the first colon from each key, taking it for the namespace.
+    // Prepend a dummy prefix for it to strip.
     const dummyPrefix = this.#isKeyv5 ? '\0:' : '';
     for await (const { key, value } of this.#kv.list(prefix, this.#callOptions)) {
       yield [dummyPrefix + key.slice(prefix.length), value];

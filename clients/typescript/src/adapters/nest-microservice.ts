@@ -27,8 +27,8 @@ export interface KvSinkOptions {
 const PAGE_CHANGES = 100;
 const WAIT_SECONDS = 10;
 /**
- * With several gateways, one attempt gets only a share of this timeout, and that share must exceed
- * the long-poll wait.
+ * The client divides this timeout among the gateways that it tries. Each share must exceed
+ * `WAIT_SECONDS`.
  */
 const TIMEOUT = '60s';
 const RETRY = { pauseMsMin: 100, pauseMsMax: 10_000 };
@@ -98,7 +98,8 @@ export class KvSinkServer extends Server implements CustomTransportStrategy {
         after = page.next ?? after;
       }
     } finally {
-      // The request that was to acknowledge the last page may have been aborted.
+      // A page is acknowledged by requesting the next one. Closing may have aborted that request,
+      // so send one more.
       if (this.#closed.signal.aborted && after !== '') {
         await this.#kv.call('Changes', { sink, after, limit: 1 }, { timeout: '2s' });
       }
@@ -134,7 +135,10 @@ export class KvSinkServer extends Server implements CustomTransportStrategy {
   }
 }
 
-/** A `reset` matches every pattern that overlaps its range. */
+/**
+ * A `reset` applies to a whole key prefix instead of one key, so it matches every pattern that
+ * overlaps that prefix.
+ */
 function matches(pattern: string, { type, namespace = '', key = '' }: Change): boolean {
   if (pattern === '*') return true;
   const wanted = pattern.includes('/') ? pattern : `${pattern}/`;

@@ -10,6 +10,8 @@ const NO_VIEW = { subscribe: () => () => undefined, getSnapshot: loading };
  * The status is `loading` while the view is undefined, and in server rendering, which opens no watch.
  */
 export function useView<Item>(view: View<Item> | undefined): ViewSnapshot<Item> {
+  // `checksLogin` means that the view's user can change, so its cached snapshot cannot be shown
+  // right away.
   const store = useMemo(
     () => (view?.checksLogin ? loadingUntilSubscribed(view) : (view ?? NO_VIEW)),
     [view],

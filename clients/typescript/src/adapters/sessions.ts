@@ -2,8 +2,8 @@
  * A session store for Express and Fastify: `session({ store: sessionStore('http://127.0.0.1:8080',
  * { Store: session.Store }) })`.
  *
- * A request that began before its session was destroyed, and ends later, does not recreate it. Extending a session writes no
- * data.
+ * Destroying a session leaves a tombstone key, so that a request still in flight cannot recreate
+ * the session. Extending a session changes only its time to live.
  */
 import { ADAPTER_RULES, type AdapterCallOptions, adapterClient } from '../adapter-client.ts';
 import { checkFunction, checkName, checkObject, checkOptions, invalid } from '../checks.ts';
@@ -87,8 +87,9 @@ export function sessionStore<Store = object>(
       if ((await kv.get(tombstoneKeyOf(id), call)) !== undefined) return;
       let ifRevision = before?.revision;
       if (ifRevision === undefined) {
-        // Create a stub first: destroying a session that does not exist would change no revision,
-        // and so go unnoticed.
+        // A put can only check its own key, not the tombstone. So first create a small stub, in a
+        // transaction that checks the tombstone. A later destroy deletes the stub, which makes the
+        // put fail.
         const createStub = kv
           .atomic()
           .check({ key: tombstoneKeyOf(id), revision: 0 }, { key: sessionKey, revision: 0 });
@@ -117,7 +118,8 @@ export function sessionStore<Store = object>(
     const entry = await kv.get<Session>(sessionKeyOf(id), call);
     if (entry === undefined) return undefined;
     const { value: session, expiresAt } = entry;
-    // Why: Express extends a session by `touch`, which leaves the old time in the stored cookie.
+    // Express extends a session with `touch`, which does not update the stored cookie. So take the
+    // cookie's expiry from the key. `Store` is `Object` under Fastify, which needs no correction.
     if (Store === Object || !session?.cookie?.expires || expiresAt === undefined) return session;
     return { ...session, cookie: { ...session.cookie, expires: expiresAt.toISOString() } };
   };
@@ -125,9 +127,10 @@ export function sessionStore<Store = object>(
     const sessionKey = sessionKeyOf(id);
     const ttl = ttlSecondsOf(session);
     if (ttl === undefined) {
+      // Without a positive maximum age, the application has expired the cookie on purpose.
       if (!(Number(session.cookie.originalMaxAge) > 0)) return destroySession(id);
       // The cookie has expired during this request, but other requests may have extended the
-      // session.
+      // session. Save it only if it still exists, and keep its time to live.
       return kv
         .put(sessionKey, session, { ...call, ttl: 'keep', ifExists: true })
         .catch((thrown: unknown) => {

@@ -49,7 +49,7 @@ type ChangeListener = (event: 'update' | 'remove', key: string) => unknown;
 const RULES: Rules = {
   ...CLIENT_RULES,
   endpoints: checkedElsewhere,
-  // The configuration of Nitro names this module here.
+  // Accepted but unused: Nitro passes this module's name as `driver` among the options.
   driver: checkedElsewhere,
   client: rule(
     'a KvClient',
@@ -104,8 +104,8 @@ export default function kvstore(options: KvDriverOptions) {
   };
   const watches = new Set<AbortController>();
   /**
-   * Never rejects: unstorage has no way to report the error of a watch, and an unhandled rejection
-   * would end the process.
+   * Passes changes to `onChange`, and restarts the watch when it fails. Never rejects: unstorage
+   * has no way to report the error of a watch, and an unhandled rejection would end the process.
    */
   const follow = async (
     first: Watch,

@@ -1,7 +1,9 @@
 /**
- * A `fetch` that aligns body chunks with events. graphql-sse passes results on only when a chunk of
- * the body ends with an event. On a slow link hardly any chunk does, and a snapshot would look like
- * a dead connection until all of it has come.
+ * Wraps `fetch` so that chunks of the response body are split at the end of a server-sent event.
+ *
+ * graphql-sse passes results on only when a chunk ends exactly where an event ends, which is rare
+ * on a slow link. Without the split, a large snapshot would deliver nothing until its end, and the
+ * connection would look dead.
  */
 
 const LINE_FEED = 0x0a;
@@ -20,6 +22,7 @@ function splitAfterLastEvent(
   chunk: Uint8Array,
   output: TransformStreamDefaultController<Uint8Array>,
 ): void {
+  // An event ends with two line feeds.
   let end = chunk.length;
   while (end > 0 && !(chunk[end - 1] === LINE_FEED && chunk[end - 2] === LINE_FEED)) end--;
   if (end > 0) output.enqueue(chunk.subarray(0, end));

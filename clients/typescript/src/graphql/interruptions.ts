@@ -13,8 +13,8 @@ interface TransportError {
 }
 
 /**
- * Close codes that are not retried: a message that is too large, a violation of the protocol,
- * refused credentials, or another store.
+ * WebSocket close codes after which a retry is pointless: a message was too large, the protocol was
+ * violated, the credentials were refused, or the gateway serves a different store.
  */
 const FINAL_CLOSE_CODES: readonly unknown[] = [
   1009, 4004, 4400, 4401, 4403, 4406, 4409, 4421, 4429,
@@ -40,6 +40,7 @@ export function isUnauthenticated(error: unknown): boolean {
  */
 export function isNotUnderstood(error: unknown): boolean {
   if (Array.isArray(error)) {
+    // An error with `locations` but no `path` comes from parsing or validation, not from execution.
     return (error as GraphqlError[]).some(
       ({ locations, path }) => locations !== undefined && path === undefined,
     );

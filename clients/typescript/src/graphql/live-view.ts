@@ -15,6 +15,7 @@ export interface KeyEvent {
 
 /** The field `watch` of a result. */
 export interface WatchChange<Event extends KeyEvent = KeyEvent> {
+  /** Set on the pages of a snapshot, which lists the existing keys. Null on later changes. */
   readonly snapshot?: { readonly first: boolean; readonly last: boolean } | null | undefined;
   readonly events: readonly Event[];
 }
@@ -27,6 +28,7 @@ const MISSING_SNAPSHOT =
 
 export class LiveView<Event extends KeyEvent = KeyEvent> {
   #entries = new Map<string, Event>();
+  /** The entries received so far of an incomplete snapshot. */
   #loading: Map<string, Event> | undefined;
   #isLoaded = false;
   #sorted: readonly Event[] = [];

@@ -1,8 +1,9 @@
 /**
  * A `watch` subscription that reconnects and resumes after interruptions.
  *
- * Invariant: each attempt starts at the revision of the last result that the sink has received, and an attempt that was
- * abandoned delivers nothing. So no change is lost or repeated. The extension `store` names the store of that revision.
+ * Invariant: each attempt starts at the revision of the last result that the sink has received, and
+ * an attempt that was abandoned delivers nothing. So no change is lost or repeated. A revision is
+ * meaningful only in one store, so each attempt also sends that store's id in `extensions.store`.
  */
 import { Backoff, withJitter } from '../backoff.ts';
 import { clearTimeout, setTimeout } from '../clock.ts';
@@ -66,8 +67,8 @@ export class ResumingSubscription {
   readonly #sink: Sink;
   readonly #hooks: ResumingHooks;
   /**
-   * The variables are updated in place, so that a client which is configured to retry by itself
-   * resumes too.
+   * The variables are updated in place. If the wrapped client retries by itself, it then also
+   * resumes from the latest revision.
    */
   readonly #variables: Record<string, unknown>;
   readonly #extensions: Record<string, unknown>;
@@ -146,6 +147,8 @@ export class ResumingSubscription {
   #recover(error: unknown): boolean {
     // Expired credentials may have been renewed, but only a new connection sends the new ones.
     const hasExpired = this.#hasResults && isUnauthenticated(error);
+    // An earlier attempt succeeded, so a gateway that does not understand the request is an older
+    // one.
     const isOlderGateway = this.#wasAccepted && isNotUnderstood(error);
     if (hasExpired || isOlderGateway) this.#reconnect(error);
     else if (isInterruption(error)) this.#retry(error);

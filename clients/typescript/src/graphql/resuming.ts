@@ -22,7 +22,8 @@ export function resuming<Create extends (options: never) => SubscriptionClient>(
   options: Parameters<Create>[0],
   hooks: ResumingHooks = {},
 ): ReturnType<Create> {
-  // The libraries' own retries give up after five attempts, and their pauses have no upper limit.
+  // Turn off the built-in retries of graphql-ws and graphql-sse: they give up after five attempts,
+  // and their pauses have no upper limit.
   const client = createClient({
     retryAttempts: 0,
     ...(options as object),
@@ -53,7 +54,8 @@ export function resuming<Create extends (options: never) => SubscriptionClient>(
   async function dispose(): Promise<void> {
     isDisposed = true;
     for (const subscription of open) subscription.close();
-    // graphql-ws rejects if its last attempt to connect fails, which leaves nothing to close.
+    // Ignore a rejection. graphql-ws rejects if its last connection attempt fails, and then there
+    // is nothing to close.
     await Promise.allSettled([client.dispose()]);
   }
 

@@ -1,9 +1,9 @@
 /**
  * Load balancing over the gateways that a client knows. A request goes to the gateway that is
  * expected to answer soonest, based on its latency and its requests in flight. A gateway that has
- * failed is skipped with exponential backoff. An unused gateway is tried again periodically,
- * because its measured latency halves after a few seconds. A gateway that has timed out is used
- * only while the others fail, because each attempt there may stall a call.
+ * failed is skipped with exponential backoff. The recorded latency of an unused gateway decays over
+ * time, so even a slow gateway is eventually tried again. A gateway that has timed out is used only
+ * while the others fail, because each attempt there may stall a call.
  */
 import { Backoff } from '../backoff.ts';
 import { checkText } from '../checks.ts';
@@ -20,6 +20,10 @@ export interface Endpoint {
   /** The base URL, without a trailing slash. */
   readonly url: string;
   delayMs: number;
+  /**
+   * The time of the last answer, or 0 if there was none. `delayMs`, the average latency, decays
+   * from then on.
+   */
   usedAt: number;
   inFlight: number;
   readonly backoff: Backoff;
@@ -55,6 +59,7 @@ export class Endpoints {
       const measured = each.delayMs * 2 ** ((each.usedAt - now) / HALF_LIFE_MS);
       return (measured + 1) * (each.inFlight + 1);
     };
+    // The endpoint with the shortest remaining cooldown wins. The lowest cost breaks a tie.
     const order = (each: Endpoint): readonly [number, number] => {
       const cooldownMs =
         Math.max(each.restsUntil - now, 0) + (each === last ? COOLDOWN.pauseMsMin : 0);

@@ -4,8 +4,9 @@
  * another store refuses the request.
  *
  * A gateway reports the id of its store, then the ids of the regions that it mirrors or has
- * mirrored. Two reports that share an id are related. Older gateways report nothing and serve every
- * request. The clients for Go and Python follow the same rules (`docs/build/client.md`).
+ * mirrored. Two reports that share an id are called related, and count as the same store. Older
+ * gateways report nothing and serve every request. The clients for Go and Python follow the same
+ * rules (`docs/build/client.md`).
  */
 import { KvError } from '../errors.ts';
 import type { Endpoint, Endpoints } from './endpoints.ts';
@@ -51,6 +52,7 @@ export class ExpectedStore {
     return this.#survey;
   }
 
+  /** Records that a gateway has accepted a request, so the expected store still exists. */
   served(): void {
     if (this.#refusals.size > 0) this.#refusals.clear();
   }
@@ -71,6 +73,8 @@ export class ExpectedStore {
       return undefined;
     }
     const [before] = this.#ids;
+    // If all endpoints refuse, and agree on another store, the store was replaced. Switch to the
+    // new one.
     const isEverywhere = this.#refusals.size === this.#endpoints.all.length;
     const successor = isEverywhere ? commonStore(this.#refusals) : undefined;
     if (successor !== undefined) {

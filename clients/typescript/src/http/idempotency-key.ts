@@ -1,6 +1,7 @@
 /**
  * Idempotency keys, by which the store recognizes a retried request: a random client id plus a
- * counter. Each key says how long the store must remember it, because that costs space.
+ * counter. Each key says how long the store must remember it, because remembered keys take up
+ * space.
  */
 
 const LIFE_MINUTES_MIN = 10;

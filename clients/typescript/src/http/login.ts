@@ -26,7 +26,7 @@ export function loginOf(token = ''): string {
   }
 }
 
-/** Undefined if the credentials cannot change. */
+/** Returns a function that fingerprints the current token, or undefined if the token is fixed. */
 export function loginReader(transport: Transport, token?: Token): LoginReader | undefined {
   if (typeof token !== 'function') return undefined;
   return async () => loginOf(await transport.within(Promise.resolve(currentToken(token)), {}));

@@ -73,6 +73,8 @@ export function callOf<Name extends OperationName>(
 ): HttpCall {
   if (!Object.hasOwn(routes, name)) throw invalid(`there is no operation ${shown(name)}`);
   checkObject(request, 'the request');
+  // `body` names the field that is sent as the HTTP body: '*' means all fields, as JSON, and ''
+  // means none. `once` is set if the operation takes an idempotency key.
   const { method, path: template, body, once, namespaced } = routes[name];
   const remaining: Fields = { ...(namespaced && namespace !== '' && { namespace }) };
   for (const [field, each] of Object.entries(request)) {
@@ -89,6 +91,8 @@ export function callOf<Name extends OperationName>(
   const path = template.replaceAll(/\{(\w+)([^}]*)\}/g, (_all, field: string, pattern: string) => {
     const text = take(field, scalarText);
     if (!isDotSegment(text)) return encodeURIComponent(text);
+    // Only a placeholder with a pattern after its field name may be left empty and sent in the
+    // query.
     if (pattern === '')
       throw invalid(`this operation has its ${field} in a URL, which cannot hold ${shown(text)}`);
     query.set(field, text);
@@ -159,17 +163,17 @@ export function replyOf<Name extends OperationName>(
 ): ReplyOf<Name> {
   const document = text === '' ? {} : (JSON.parse(text) as object);
   const { answer } = routes[name];
-  // If the route has `answer`, the body is just that field of the reply. The exception is `value`,
-  // for which the whole entry was requested.
+  // `answer` names the one field of the reply that the route sends as its body. The field `value`
+  // is an exception: `callOf` asks for the whole entry instead, through the Accept header.
   if (answer !== '' && answer !== 'value') return { [answer]: document };
   const revision = Number(headers.get('kv-revision') ?? 0);
   return { ...document, ...(revision > 0 && !('revision' in document) && { revision }) };
 }
 
 /**
- * A URL cannot have the segments `.` and `..`, however they are written, so such a key goes into
- * the query. Older gateways reject that form, so callers prefer an equivalent route that takes the
- * key in its body.
+ * Whether the key is `.` or `..`. URL parsers remove these path segments even if they are escaped,
+ * so such a key is sent in the query string. Older gateways reject that form, so callers prefer an
+ * equivalent route that takes the key in its body.
  */
 export function isDotSegment(key: string): boolean {
   return key === '.' || key === '..';

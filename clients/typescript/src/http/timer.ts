@@ -13,6 +13,7 @@ export class Timer {
   readonly #controller = new AbortController();
   readonly #timer: ReturnType<typeof setTimeout>;
   readonly #callerSignal: AbortSignal | undefined;
+  /** True once the timeout has fired. An abort by the caller does not set it. */
   isOver = false;
 
   constructor(ms: number, callerSignal: AbortSignal | undefined) {

@@ -1,8 +1,10 @@
 /**
  * Sends requests and retries them, at another gateway if there is one, until they are answered or
- * time out. Retrying is safe: a write has an idempotency key, under which it is applied once.
- * Regions do not share these keys. So the retry of a write that may have been applied carries its
- * age, and a region that became primary after the first attempt refuses the retry.
+ * time out. Retrying a write is safe, because the store applies each idempotency key only once.
+ *
+ * Regions do not share these keys, so a retry after a failover could apply a write twice. To
+ * prevent that, the header `kv-retry-age` says how long ago the write may have been applied. A
+ * region that has become primary since then refuses the retry.
  */
 import { Backoff, withJitter } from '../backoff.ts';
 import { clearTimeout, nowMs, setTimeout } from '../clock.ts';
@@ -66,8 +68,9 @@ const RETRY = { pauseMsMin: 10, pauseMsMax: 500 };
 const ATTEMPT_TIME_DIVISOR = 3;
 const ATTEMPT_MS_MIN = 500;
 /**
- * A first wrong-store refusal can trigger a survey of the endpoints' store ids, and a second one
- * can reveal a region that the survey missed.
+ * How often a request is resent after WRONG_STORE. The first refusal may make the client ask all
+ * endpoints for their store ids (a survey). The second may add the id of a region that the survey
+ * missed.
  */
 const RESENDS_MAX = 2;
 /** The assumed upload speed. A slower client must set its own timeout. */
@@ -75,7 +78,10 @@ const BYTES_PER_SECOND = 256 * 1_024;
 
 export class Transport {
   readonly endpoints: Endpoints;
-  /** Undefined if there is only one endpoint, or the program sends `KV-Store-Id` itself. */
+  /**
+   * Checks that all endpoints serve the same store. Undefined if there is only one endpoint, or the
+   * program sends `KV-Store-Id` itself.
+   */
   readonly store: ExpectedStore | undefined;
   readonly #options: TransportOptions;
   #progressAt = 0;
@@ -93,7 +99,11 @@ export class Transport {
     return this.#options.timeoutMs;
   }
 
-  /** The time of the store's last final answer, or the time until which a large upload may last. */
+  /**
+   * When a call last got a result or a permanent error. Calls queued behind other calls measure
+   * their default timeout from this time. A large upload moves it ahead to the upload's expected
+   * end.
+   */
   get progressAt(): number {
     return this.#progressAt;
   }
@@ -145,6 +155,8 @@ export class Transport {
         const isPrimaryElsewhere = hasOthers && thrown.code === 'NOT_PRIMARY';
         const serverDelayMs = isPrimaryElsewhere ? 0 : retryAfterMs(thrown);
         const waitMs = Math.max(withJitter(backoff.nextMs()), serverDelayMs);
+        // `promoted` means that a newly promoted region has refused the retry, as described at the
+        // top.
         const isLast = nowMs() + waitMs >= endsAt || thrown.details['promoted'] === true;
         if (!retry || isLast || !(thrown.retryable || isUnknown)) {
           const error = withAnswer(thrown, lastAnswer);

@@ -13,7 +13,8 @@ interface Engine {
 function createScheduler(engine: Engine) {
   const immediate = setImmediate;
   if (immediate !== undefined) return (run: () => void) => void immediate(run);
-  // Accessed lazily, because this class makes Node.js load its worker threads module.
+  // Read `MessageChannel` only when it is needed, because reading it makes Node.js load its worker
+  // threads module.
   const { MessageChannel: Channel } = engine;
   if (Channel === undefined) return (run: () => void) => void setTimeout(run);
   // Use a channel, because browsers delay nested timers by 4 ms.

@@ -8,7 +8,10 @@ export interface Ordered {
   readonly order?: string | null | undefined;
 }
 
-/** `before` is an earlier result. Its entries are still in order, so a small change takes linear time. */
+/**
+ * `before` is the previous result. Starting from its order makes the input nearly sorted, so a
+ * small change takes linear time.
+ */
 export function sortEntries<Item extends Ordered>(
   byKey: ReadonlyMap<string, Item>,
   before: readonly Item[],

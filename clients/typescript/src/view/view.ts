@@ -38,7 +38,10 @@ export const LOADING: ViewSnapshot<never> = Object.freeze({
 });
 
 export class View<Item> {
-  /** True if the client's login can change. A new subscriber then gets `loading` until the login has been checked. */
+  /**
+   * True if the client's login (the identity behind its token) can change. A new subscriber then
+   * gets `loading` until the login has been checked.
+   */
   readonly checksLogin: boolean;
   readonly #source: ViewSource<Item>;
   readonly #readLogin: LoginReader | undefined;
@@ -65,6 +68,8 @@ export class View<Item> {
     checkFunction(listener, 'the listener');
     let seen: ViewSnapshot<Item> | undefined;
     let isChecking = this.checksLogin && this.#running !== undefined;
+    // This listener sees `LOADING` until the login is checked and the snapshot is from the current
+    // watch (invariant 3).
     let isAdmitted = false;
     const notify = (): void => {
       isAdmitted ||= !isChecking && !this.#isStale;
@@ -104,8 +109,9 @@ export class View<Item> {
   };
 
   /**
-   * Restarts the watch if the login has changed. Earlier subscribers keep their snapshot meanwhile:
-   * `loading` could unmount the new subscriber, whose next mount would repeat the cycle.
+   * Restarts the watch if the login has changed. Existing subscribers keep their snapshot during
+   * the restart. If a parent component got `loading`, it might unmount the new subscriber, and
+   * mounting that again would trigger another check, in a loop.
    */
   async #checkLogin(): Promise<void> {
     const running = this.#running;

@@ -1,4 +1,7 @@
-/** The views of `KvClient` and of collections, which are fed by a watch with `current`. */
+/**
+ * Creates the live views of `KvClient` and of collections. Each view is fed by a watch that
+ * delivers the existing entries first, and then their changes.
+ */
 import { checkBoolean, checkMembers, type Rules } from '../checks.ts';
 import type { Entry } from '../entry.ts';
 import { KvError } from '../errors.ts';
@@ -30,8 +33,8 @@ export function watchView<Value>(
   open: (options: WatchOptions) => Watch<Value>,
 ): View<Entry<Value>> {
   checkMembers(options, 'options', RULES);
-  // Test whether `eq` is present: `{ eq: user.id }` must not show everyone's entries if the value
-  // is undefined.
+  // An explicit `eq: undefined` must throw. Otherwise `{ eq: user.id }` would show everyone's
+  // entries when `id` is missing.
   const query = { ...options, ...('eq' in options && { eq: textsOf(options.eq, 'eq') }) };
   const source: ViewSource<Entry<Value>> = async (publish, signal) => {
     const byKey = new Map<string, PutEvent<Value>>();

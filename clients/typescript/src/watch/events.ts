@@ -8,7 +8,10 @@ export interface PutEvent<Value = unknown> {
   readonly revision: number;
   readonly value: Value;
   readonly entry: Entry<Value>;
-  /** Set in a live query. Sorting by this opaque text, then by key, gives the order of the index. */
+  /**
+   * Set in a live query, which is a watch on an index. Sorting by this opaque text, then by key,
+   * gives the order of the index.
+   */
   readonly order?: string;
   /** The previous entry, if the watch has the option `previous`. Undefined if the key did not exist. */
   readonly previous?: Entry<Value> | undefined;

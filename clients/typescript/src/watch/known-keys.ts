@@ -1,6 +1,7 @@
 /**
- * Tracks the keys that a watch with `current` has delivered, so that a later snapshot produces
- * events only for what has changed.
+ * Tracks the keys that a watch has delivered. A watch with the option `current` starts with a
+ * snapshot of all its keys, and takes another one when it cannot resume. Comparing that snapshot
+ * with the known keys gives events only for what has changed.
  */
 import { Entry } from '../entry.ts';
 import { type JsonEvent, putEvent, type WatchEvent } from './events.ts';
@@ -8,7 +9,7 @@ import { type JsonEvent, putEvent, type WatchEvent } from './events.ts';
 type Listed = Omit<JsonEvent, 'type'>;
 
 export class KnownKeys {
-  /** The result of `stateOf` for each key. */
+  /** The last seen state of each key: its revision, plus its position in the index if an index is watched. */
   readonly #states = new Map<string, number | string>();
   /** The known keys that have not appeared in the current snapshot yet. Undefined between snapshots. */
   #unseen: Set<string> | undefined = new Set();
@@ -38,7 +39,8 @@ export class KnownKeys {
     return entries.flatMap((json) => {
       const { key, mod_revision: changedAt = 0 } = json;
       const state = stateOf(json, changedAt);
-      // After a restore, a key may also have gone back to an older value.
+      // Any different state counts, not only a newer one, because a restore can take a key back to
+      // an older value.
       const isNew = changedAt > this.#since && state !== this.#states.get(key);
       this.#unseen?.delete(key);
       this.#states.set(key, state);

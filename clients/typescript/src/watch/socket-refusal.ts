@@ -6,7 +6,7 @@ import { KvError } from '../errors.ts';
 import type { Transport } from '../http/transport.ts';
 
 const READY = { method: 'GET', path: '/readyz', writes: false, needsKey: false };
-/** The codes of Node.js for a certificate that is not trusted. */
+/** Matches an error message that ends with a Node.js code for an untrusted certificate. */
 const UNTRUSTED = /\(\w*(CERT|LEAF_SIGNATURE)\w*\)$/;
 
 /** Returns undefined if the store is down or not ready, which may be temporary. */

@@ -1,11 +1,12 @@
 /**
  * The WebSocket that all watches of a client share. It is opened with the first watch, reopened
  * when it breaks, and closed when the last watch has ended. A watch resumes after the last revision
- * that it received: nothing is lost or delivered twice. Watches fail only if no socket has ever
- * opened, and the cause is permanent.
+ * that it received: nothing is lost or delivered twice. A connection failure ends the watches only
+ * if no socket has ever opened, and the cause is permanent.
  *
- * Invariant: a new watch never uses an outdated login. Before the watch is sent, the token function
- * is called again, and must return the login that the socket was opened with.
+ * Invariant: a new watch never uses an outdated login (the identity behind a token). The token
+ * function is called again before each new watch is sent. If the login has changed, the socket is
+ * reopened first.
  */
 import { Backoff, withJitter } from '../backoff.ts';
 import { clearTimeout, nowMs, setTimeout } from '../clock.ts';
@@ -71,8 +72,9 @@ const LIMITED_PAUSE_MS = 500;
  */
 const POLICY_VIOLATION = 1_008;
 /**
- * The limit of consecutive refusals per gateway. A gateway that is just starting may refuse a
- * socket, and then answer the next request.
+ * The watches fail after this many consecutive refusals per gateway. A refusal is a socket that
+ * does not open although the gateway is up. One is not conclusive: the gateway may have been
+ * starting.
  */
 const REFUSALS_MAX = 3;
 
@@ -127,6 +129,7 @@ export class WatchSocket {
 
   #open(): void {
     const { store, timeoutMs } = this.#transport;
+    // A survey asks all endpoints for their store id, which the socket then sends as a subprotocol.
     const needsSurvey = store?.needsSurvey === true;
     if (this.#token === undefined && !needsSurvey) return this.#connect();
     if (this.#isOpening) return;

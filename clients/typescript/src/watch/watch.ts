@@ -83,9 +83,16 @@ export class Watch<Value = unknown>
   readonly #options: WatchOptions;
   readonly #ready = deferred<number>();
   readonly #subscription: Subscription;
-  /** Set with `current`. */
+  /**
+   * The keys delivered so far, so that a repeated snapshot yields only differences. Set only with
+   * the option `current`.
+   */
   readonly #known: KnownKeys | undefined;
-  /** A live query gets its snapshots from the store, because a listing lacks `order`. Other watches list their keys. */
+  /**
+   * Whether the existing entries (the snapshot) arrive on the socket. That is the case for a watch
+   * on an index, because a listing lacks the index order. Other watches get their snapshot by
+   * listing the range.
+   */
   readonly #getsSnapshots: boolean;
   /** The revision of the last change or snapshot received on the socket. */
   #lastRevision = 0;
@@ -124,7 +131,7 @@ export class Watch<Value = unknown>
       subscribed: (revision) => {
         this.#wasAccepted = true;
         if (!this.#getsSnapshots) this.#ready.resolve(revision);
-        // The store has no position for the watch, so a snapshot follows.
+        // Revision 0 means that the store is not resuming the watch, and will send a snapshot.
         else if (revision === 0) this.#known?.beginSnapshot();
       },
       changed: (revision, events, snapshot) =>
@@ -208,8 +215,9 @@ export class Watch<Value = unknown>
   }
 
   /**
-   * An unreadable large value does not fail the watch, because it may be replaced, and its history
-   * dropped, before it can be read.
+   * Fetches the large values that the event omits. A value may be overwritten and compacted away
+   * before it is fetched. So an unreadable value does not fail the watch: its entry carries the
+   * error instead.
    */
   async #completed(event: WatchEvent<Value>): Promise<WatchEvent<Value>> {
     const complete = async (entry: Entry): Promise<Entry> => {
@@ -306,6 +314,10 @@ export class Watch<Value = unknown>
     this.#pauseIfFull(this.#queue.length - this.#next);
   }
 
+  /**
+   * Starts over with a new snapshot, because the known revisions may be from a different or
+   * restored store.
+   */
   #startInOtherHistory(): void {
     this.#known?.forgetRevisions();
     this.#lastRevision = 0;
@@ -346,8 +358,9 @@ export class Watch<Value = unknown>
   }
 
   /**
-   * Subscribes before listing, which waits out an outage and identifies the store that is listed.
-   * The subscription stays until the listing has ended, so that the socket remains at its gateway.
+   * Lists the range once a temporary subscription, the probe, is accepted. Waiting for the probe
+   * delays the listing until an outage is over, and reveals the id of the store. The probe stays
+   * subscribed during the listing, so that the socket stays open to the same gateway.
    */
   #beginListing(): void {
     if (this.#isDone) return;
