@@ -8,7 +8,7 @@ export function observeBackups(
   service: BackupService,
   clock: Pick<LogClock, 'toUnixMs'>,
 ): void {
-  const seconds = (time: string | number | undefined): number | undefined =>
+  const unixSeconds = (time: string | number | undefined): number | undefined =>
     time === undefined ? undefined : clock.toUnixMs(new Date(time).getTime()) / 1_000;
   const gauge = (name: string, help: string, read: () => number | undefined): void =>
     metrics.gauge(`kvstore_backup_${name}`, help, read);
@@ -18,17 +18,17 @@ export function observeBackups(
   gauge(
     'newest_timestamp_seconds',
     'When the newest good backup was made, as Unix time; absent while there is none.',
-    () => seconds(service.state.newest?.time),
+    () => unixSeconds(service.state.newest?.time),
   );
   gauge(
     'next_timestamp_seconds',
     'When the next backup is due, as Unix time.',
-    () => seconds(service.state.nextAtMs) ?? 0,
+    () => unixSeconds(service.state.nextAtMs) ?? 0,
   );
   gauge(
     'fork_timestamp_seconds',
     'When a copied or restored data directory last began another history in the backup destination, as Unix time; 0 if none did.',
-    () => seconds(service.state.forkedAtMs) ?? 0,
+    () => unixSeconds(service.state.forkedAtMs) ?? 0,
   );
   gauge('running', '1 while a backup is being made, verified or restored.', () =>
     Number(service.state.running !== undefined),
@@ -94,7 +94,7 @@ export function observeBackups(
   gauge(
     'copy_newest_timestamp_seconds',
     'When the newest backup in the copy was made, as Unix time; absent while none is known.',
-    () => seconds(service.state.copy?.newest?.time),
+    () => unixSeconds(service.state.copy?.newest?.time),
   );
 }
 

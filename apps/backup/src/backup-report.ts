@@ -26,7 +26,7 @@ const NODE_SPECIFIC_CODES = new Set<string | undefined>([
   'TARGET_DENIED',
   'TARGET_UNREACHABLE',
 ]);
-const ENTRIES_MAX = 1_000;
+const LISTED_BACKUPS_MAX = 1_000;
 /** An empty list for the reply to a restore request, which does not wait for the real list. */
 const EMPTY_LIST: BackupList = { backups: [], unreadable: [] };
 
@@ -64,7 +64,9 @@ export async function answerBackupRequest(
   return {
     kind: 'backups',
     target,
-    backups: (list?.backups ?? []).slice(0, ENTRIES_MAX).map((each) => entryOf(each, health)),
+    backups: (list?.backups ?? [])
+      .slice(0, LISTED_BACKUPS_MAX)
+      .map((each) => entryOf(each, health)),
     running: running && { job: running.kind, since: iso(running.sinceMs) },
     nextAt: nextAtMs === undefined ? undefined : iso(nextAtMs),
     archiveLagMs: archived === undefined ? undefined : lag.ms,

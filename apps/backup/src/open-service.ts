@@ -97,9 +97,9 @@ export async function openService(
   context: ServiceContext,
 ): Promise<OpenedService> {
   const { lanes, frames, subjects, nodes, clock, timers, clusterId, version, log } = context;
-  const target = await open(settings.target, 'mount.json', context);
+  const target = await openMonitoredTarget(settings.target, 'mount.json', context);
   const copy = settings.copy && {
-    target: await open(settings.copy.target, 'copy-mount.json', context),
+    target: await openMonitoredTarget(settings.copy.target, 'copy-mount.json', context),
     retention: settings.copy.retention,
   };
   const clusterTag = clusterTagOf(clusterId);
@@ -178,7 +178,7 @@ export async function openService(
  * Opens a backup destination. For a folder, the file `mountFile` in the data directory records the
  * mount on which the folder lies.
  */
-async function open(
+async function openMonitoredTarget(
   settings: TargetSettings,
   mountFile: string,
   { dataPath, clusterId, shutdown, clock }: ServiceContext,

@@ -207,7 +207,7 @@ async function clusterIdFrom(
 ): Promise<string> {
   const choice = new ClusterChoice({ diskTag: () => ownTag }, systemClock);
   const listenDeadlineMs = systemClock.monotonicMs() + MARK_LISTEN_MS;
-  const isChosen = (): boolean =>
+  const isDoneListening = (): boolean =>
     (ownTag ?? choice.tag) !== undefined || systemClock.monotonicMs() >= listenDeadlineMs;
   let nodes = founders;
   const marks = lanes.control.subscribe(subjects.mark, ({ payload }) => {
@@ -226,7 +226,7 @@ async function clusterIdFrom(
         STATUS_TIMEOUT_MS,
       );
       const id = status?.clusterId;
-      if (id !== undefined && isChosen() && choice.admits(clusterTagOf(id))) return id;
+      if (id !== undefined && isDoneListening() && choice.admits(clusterTagOf(id))) return id;
       await new Promise((done) => setTimeout(done, POLL_INTERVAL_MS));
     }
   } finally {

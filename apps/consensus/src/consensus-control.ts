@@ -25,7 +25,7 @@ export class ConsensusControl {
   readonly consensus: Consensus;
   readonly #dataPath: string;
   readonly #clock: Clock;
-  readonly #board = new GatewayBoard();
+  readonly #gatewayBoard = new GatewayBoard();
   readonly #protections = new ProtectionBoard(systemClock);
 
   /** `link` is the address at which other members can open direct links to this process. */
@@ -76,7 +76,7 @@ export class ConsensusControl {
     if (protection !== undefined)
       return { ...status, protections: this.#protections.exchange(protection) };
     return {
-      ...this.#board.answer(request, status),
+      ...this.#gatewayBoard.answer(request, status),
       host: hostname(),
       founding: this.consensus.founding,
       foundedBy: this.consensus.foundedBy,

@@ -12,10 +12,10 @@ interface UserAccess {
  * `needed` has the form `service:verb`. Without `key`, returns whether the user has the permission
  * for at least one key.
  */
-export function may(standing: UserAccess, needed: string, key?: string): boolean {
-  if (standing.everything_allowed === true) return true;
-  if (key?.startsWith(standing.namespace_prefix ?? '') === false) return false;
-  return keyPatternsFor(standing, needed).some(
+export function may(access: UserAccess, needed: string, key?: string): boolean {
+  if (access.everything_allowed === true) return true;
+  if (key?.startsWith(access.namespace_prefix ?? '') === false) return false;
+  return keyPatternsFor(access, needed).some(
     (keys) =>
       key === undefined || (keys.endsWith('*') ? key.startsWith(keys.slice(0, -1)) : key === keys),
   );
@@ -25,19 +25,19 @@ export function may(standing: UserAccess, needed: string, key?: string): boolean
  * The default location of a view: the user's first namespace, and the shortest key prefix that the
  * user may list.
  */
-export function firstRange(standing: UserAccess): {
+export function firstRange(access: UserAccess): {
   readonly namespace: string;
   readonly prefix: string;
 } {
-  const shortestFirst = listablePrefixes(standing).toSorted((a, b) => a.length - b.length);
-  const [prefix = standing.namespace_prefix ?? ''] = shortestFirst;
-  return { namespace: standing.namespaces?.[0] ?? 'default', prefix };
+  const shortestFirst = listablePrefixes(access).toSorted((a, b) => a.length - b.length);
+  const [prefix = access.namespace_prefix ?? ''] = shortestFirst;
+  return { namespace: access.namespaces?.[0] ?? 'default', prefix };
 }
 
 /** The prefixes that the user's roles allow listing, sorted. None is a prefix of another. */
-export function listablePrefixes(standing: UserAccess): readonly string[] {
-  const userPrefix = standing.namespace_prefix ?? '';
-  const prefixes = keyPatternsFor(standing, 'kvstore:list')
+export function listablePrefixes(access: UserAccess): readonly string[] {
+  const userPrefix = access.namespace_prefix ?? '';
+  const prefixes = keyPatternsFor(access, 'kvstore:list')
     .flatMap((keys) => (keys.endsWith('*') ? keys.slice(0, -1) : []))
     .map((prefix) => (userPrefix.startsWith(prefix) ? userPrefix : prefix))
     .filter((prefix) => prefix.startsWith(userPrefix));

@@ -29,7 +29,7 @@ const INIT_ROUTE = '/api/v1/admin/init';
  */
 const NO_STORE = failure('UNAVAILABLE', 'This node has no store: see its log.');
 /** Matches an `Authorization` header with a password or a JWT. */
-const LOGIN = /^(Basic |Bearer +eyJ[\w-]+\.)/i;
+const USER_CREDENTIALS = /^(Basic |Bearer +eyJ[\w-]+\.)/i;
 const CONNECTIONS_MAX = 256;
 /** The maximum lifetime of a connection, which carries only one short request. */
 const CONNECTION_TIMEOUT_MS = 30_000;
@@ -39,7 +39,7 @@ const CLOSE_GRACE_MS = 200;
 export class WaitingServer {
   readonly #waiting: Waiting;
   readonly #tokens: TokenAuthenticator | undefined;
-  readonly #port: Server = createPort();
+  readonly #tcpServer: Server = createPort();
   readonly #sockets = new Set<Socket>();
   /** Stops the monitoring of the TLS files without exiting the process. */
   readonly #tlsShutdown = new Shutdown({ log: { event: () => undefined }, exit: () => undefined });
@@ -59,8 +59,8 @@ export class WaitingServer {
   }
 
   async close(): Promise<void> {
-    const closed = once(this.#port, 'close');
-    this.#port.close();
+    const closed = once(this.#tcpServer, 'close');
+    this.#tcpServer.close();
     const timer = setTimeout(() => {
       for (const socket of this.#sockets) socket.destroy();
     }, CLOSE_GRACE_MS);
@@ -80,8 +80,8 @@ export class WaitingServer {
     });
     const serve = (socket: Socket): void => void http.emit('connection', socket);
     const secure = tls?.listener(['http/1.1'], serve);
-    this.#port.maxConnections = CONNECTIONS_MAX;
-    this.#port.on('connection', (socket: Socket) => {
+    this.#tcpServer.maxConnections = CONNECTIONS_MAX;
+    this.#tcpServer.on('connection', (socket: Socket) => {
       this.#sockets.add(socket);
       const timer = setTimeout(() => socket.destroy(), CONNECTION_TIMEOUT_MS);
       socket.once('close', () => {
@@ -92,11 +92,11 @@ export class WaitingServer {
       else secure.accept(socket);
     });
     try {
-      await once(this.#port.listen(config.httpPort, config.host), 'listening');
+      await once(this.#tcpServer.listen(config.httpPort, config.host), 'listening');
     } catch (error) {
       throw listenError(error, 'http_port', config.host, config.httpPort);
     }
-    const { port } = this.#port.address() as AddressInfo;
+    const { port } = this.#tcpServer.address() as AddressInfo;
     log.event('info', 'the node waits for a store', { http_port: port });
   }
 
@@ -127,7 +127,9 @@ export class WaitingServer {
     if (isFailure(caller)) {
       // A password or JWT cannot be verified until the store exists. Answer UNAVAILABLE, so that
       // the client retries instead of concluding that its credentials are wrong.
-      return path !== INIT_ROUTE && LOGIN.test(headers.authorization ?? '') ? NO_STORE : caller;
+      return path !== INIT_ROUTE && USER_CREDENTIALS.test(headers.authorization ?? '')
+        ? NO_STORE
+        : caller;
     }
     if (method !== 'POST' || path !== INIT_ROUTE) return this.#waiting.refusal();
     // Prevent cross-site request forgery: a page of another site can send a POST without a

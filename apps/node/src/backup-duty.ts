@@ -72,7 +72,7 @@ export class BackupDuty {
   #vacantSinceMs: number | undefined;
   #retryAtMs = -Infinity;
   #blockedSinceMs: number | undefined;
-  #handOverAtMs = -Infinity;
+  #earliestHandoverMs = -Infinity;
   #isStopped = false;
 
   constructor(options: BackupDutyOptions) {
@@ -126,7 +126,7 @@ export class BackupDuty {
     } else if (runner !== undefined && runner < node) {
       log.event('info', 'another node makes the backups, and this one stands by', { node: runner });
     } else if (hasCheckedStandby && this.#shouldHandOver) {
-      this.#handOverAtMs = clock.monotonicMs() + HANDOVER_INTERVAL_MS_MIN;
+      this.#earliestHandoverMs = clock.monotonicMs() + HANDOVER_INTERVAL_MS_MIN;
       log.event('warn', 'this node cannot make backups, and hands them over', {
         nodes: standby,
       });
@@ -137,14 +137,16 @@ export class BackupDuty {
   get #shouldHandOver(): boolean {
     const { node, named, clock } = this.#options;
     if (named === node || this.#blockedSinceMs === undefined) return false;
-    return clock.monotonicMs() >= Math.max(this.#blockedSinceMs + BLOCKED_MS, this.#handOverAtMs);
+    return (
+      clock.monotonicMs() >= Math.max(this.#blockedSinceMs + BLOCKED_MS, this.#earliestHandoverMs)
+    );
   }
 
   /**
    * Returns how long this node waits before starting the service, so that better candidates go
    * first. `standby` lists the nodes that could run it, and `troubles` those that report a problem.
    */
-  #yieldMs({ standby, troubles = [] }: BackupDuties): number {
+  #startDelayMs({ standby, troubles = [] }: BackupDuties): number {
     const { node, named, isBlocked } = this.#options;
     if (named === node) return 0;
     if (!isBlocked()) return standby.filter((other) => other < node).length * STAGGER_MS;
@@ -160,14 +162,14 @@ export class BackupDuty {
       log.event('info', 'another node makes the backups, and this one stands by', { node: runner });
       this.#lastRunner = runner;
     }
-    const isReserved = named !== node && isMember(named);
-    if (isRunning || isReserved || !isMember(node) || !cluster.isReady()) {
+    const isReservedForOtherNode = named !== node && isMember(named);
+    if (isRunning || isReservedForOtherNode || !isMember(node) || !cluster.isReady()) {
       this.#vacantSinceMs = undefined;
       return false;
     }
     const nowMs = clock.monotonicMs();
     this.#vacantSinceMs ??= nowMs;
-    const waitMs = (isMember(this.#lastRunner) ? RESTART_GRACE_MS : 0) + this.#yieldMs(others);
+    const waitMs = (isMember(this.#lastRunner) ? RESTART_GRACE_MS : 0) + this.#startDelayMs(others);
     return nowMs >= Math.max(this.#vacantSinceMs + waitMs, this.#retryAtMs);
   }
 

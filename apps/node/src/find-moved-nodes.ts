@@ -19,7 +19,7 @@ import type { ConsensusProcess } from './consensus-process.ts';
 const ROUTE = '/api/v1/admin/status';
 /** Exponential backoff between attempts. */
 const RETRY = { pauseMsMin: 500, pauseMsMax: 10_000 };
-const LINES_MAX = 50;
+const LOG_LINES_MAX = 50;
 const REMEDY = 'specify a running node of this cluster with --join, or the addresses with --peers';
 
 /** Resolves when all nodes are reachable. */
@@ -31,7 +31,7 @@ export async function findMovedNodes(
 ): Promise<void> {
   const logged = new Set<string>();
   const logOnce = (level: 'info' | 'warn', text: string): void => {
-    if (logged.has(text) || logged.size >= LINES_MAX) return;
+    if (logged.has(text) || logged.size >= LOG_LINES_MAX) return;
     logged.add(text);
     if (level === 'warn') log.event(level, text, { remedy: REMEDY });
     else log.event(level, text);

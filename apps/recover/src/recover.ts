@@ -20,7 +20,7 @@ import { copyLog, copyStorage, copyOwnership } from './private-copy.ts';
 import { finish, type Move, putInPlace, UNFINISHED } from './put-in-place.ts';
 import type { RecoverOptions } from './recover-options.ts';
 import { doneText, flagsOf, type Found, findingsText, interruptedText } from './report.ts';
-import { applyRemainingLog, passOverLost } from './rest-of-log.ts';
+import { applyRemainingLog, skipLostRevisions } from './rest-of-log.ts';
 import { findSurvivor, lockedFolders, type Survivor } from './survivor.ts';
 
 /**
@@ -95,7 +95,7 @@ async function build(
         !isOlderCopy && rest !== undefined && others.length === 0 && founders.length > 0;
       // Skip revisions and ids that the lost writes may have used, because clients may still hold
       // them.
-      if (!isWhole) passOverLost(store, machine);
+      if (!isWhole) skipLostRevisions(store, machine);
       const { applied: position } = store;
       return { survivor, stored, rest, ...end, position, others, isWhole };
     });

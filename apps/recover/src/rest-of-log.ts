@@ -62,7 +62,7 @@ export async function applyRemainingLog(
  * remember revisions and ids of lost writes. An old ETag or watch position must not match a new
  * write, and an old lease id must not match a new lease.
  */
-export function passOverLost(store: LsmStore, machine: StateMachine): void {
+export function skipLostRevisions(store: LsmStore, machine: StateMachine): void {
   const { term, chain } = store.applied;
   const first = revision(firstRevisionAfter(machine.revision));
   machine.skipLostEntries(first, idBaseAfter(machine.lastId, randomInt));

@@ -24,7 +24,7 @@ export interface Check {
   readonly revision: number;
 }
 
-const checkIsCheck = rule(
+const validateCheck = rule(
   'an entry, or { key, revision: 0 } for a key that does not exist',
   (value) => typeof value === 'object' && value !== null && !Array.isArray(value),
 );
@@ -65,7 +65,7 @@ export interface TransactionReply {
 export class Atomic {
   readonly #commit: (transaction: Transaction, options: CallOptions) => Promise<TransactionReply>;
   /** Converts an entry of the reply, and fetches its value if that was too large to be included. */
-  readonly #complete: (json: JsonEntry, options: CallOptions) => Entry | Promise<Entry>;
+  readonly #completeEntry: (json: JsonEntry, options: CallOptions) => Entry | Promise<Entry>;
   readonly #namespace: string | undefined;
   readonly #compare: Compare[] = [];
   readonly #success: TransactionOperation[] = [];
@@ -76,7 +76,7 @@ export class Atomic {
     namespace?: string,
   ) {
     this.#commit = commit;
-    this.#complete = complete;
+    this.#completeEntry = complete;
     this.#namespace = namespace;
   }
 
@@ -86,7 +86,7 @@ export class Atomic {
    */
   check(...checks: readonly Check[]): this {
     for (const check of checks) {
-      checkIsCheck(check, 'a check');
+      validateCheck(check, 'a check');
       const key = this.#keyOf(check);
       const { revision } = check;
       checkName(key, 'the key');
@@ -157,7 +157,7 @@ export class Atomic {
       ...(version !== undefined && { version }),
       ...(existed !== undefined && { existed }),
       ...(number !== undefined && { number }),
-      ...(entry && { entry: await this.#complete(entry as JsonEntry, options) }),
+      ...(entry && { entry: await this.#completeEntry(entry as JsonEntry, options) }),
     }));
     return { ok: true, revision, results: await Promise.all(parsed) };
   }

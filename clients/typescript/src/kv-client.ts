@@ -131,7 +131,7 @@ export class KvClient implements AsyncDisposable {
     const { order, gets } = this.#connection;
     const read = order.run(this.#claim(key, false), item.options, () => gets.run(item));
     const entry = (await orAbsent(read)) as Entry<Value> | undefined;
-    return entry === undefined || entry.hasValue ? entry : this.#complete(entry, options);
+    return entry === undefined || entry.hasValue ? entry : this.#withLargeValue(entry, options);
   }
 
   /**
@@ -258,7 +258,7 @@ export class KvClient implements AsyncDisposable {
       for (;;) {
         const found = (await orAbsent(position.step(() => gets.run(read)))) as
           Entry<Value> | undefined;
-        const entry = found && (await this.#complete(found, read.options));
+        const entry = found && (await this.#withLargeValue(found, read.options));
         const value = await position.hold(change(entry?.value, entry));
         if (value === undefined) return undefined;
         const item = putOf(place, value, replacementOptions(entry, value, given));
@@ -410,9 +410,16 @@ export class KvClient implements AsyncDisposable {
         keys,
         extraMs === 0 ? {} : { timeout: `${transport.timeoutMs + extraMs}ms` },
       );
-    const complete = (entry: Entry) => this.#complete(entry, options);
-    const of = { socket, closing, namespace: this.#namespace, range: keys, list, complete };
-    return new Watch<Value>(of, options);
+    const complete = (entry: Entry) => this.#withLargeValue(entry, options);
+    const watchSource = {
+      socket,
+      closing,
+      namespace: this.#namespace,
+      range: keys,
+      list,
+      complete,
+    };
+    return new Watch<Value>(watchSource, options);
   }
 
   /** The live entries of a range or of an index query. Equal arguments return the same view, which watches while it has subscribers. */
@@ -544,14 +551,14 @@ export class KvClient implements AsyncDisposable {
   /** Returns a promise only for a large value, to save one promise per entry in listings. */
   #entryOf<Value>(json: JsonEntry, options: ReadOptions): Entry<Value> | Promise<Entry<Value>> {
     const entry = new Entry<Value>(json);
-    return entry.hasValue ? entry : this.#complete(entry, options);
+    return entry.hasValue ? entry : this.#withLargeValue(entry, options);
   }
 
   /**
    * Fetches a large value, which the store omits from its entry. With `omitLarge`, only makes it
    * streamable.
    */
-  #complete<Value>(entry: Entry<Value>, options: ReadOptions): Promise<Entry<Value>> {
+  #withLargeValue<Value>(entry: Entry<Value>, options: ReadOptions): Promise<Entry<Value>> {
     return this.#connection.large.complete(entry, options) as Promise<Entry<Value>>;
   }
 

@@ -112,7 +112,7 @@ export class Lease implements AsyncDisposable {
   /** Revokes the lease immediately, which deletes its keys and releases its locks. */
   async release(options: CallOptions = {}): Promise<void> {
     checkOptions(options, CALL_RULES);
-    this.#lose('the lease was released');
+    this.#markLost('the lease was released');
     try {
       await this.#call('LeaseRevoke', { lease: this.id }, options);
     } catch (thrown) {
@@ -138,7 +138,7 @@ export class Lease implements AsyncDisposable {
         this.#scheduleExpiry();
       } catch (thrown) {
         if (KvError.is(thrown, 'LEASE_NOT_FOUND'))
-          this.#lose('the lease has expired or was revoked');
+          this.#markLost('the lease has expired or was revoked');
       }
     }
   }
@@ -155,7 +155,7 @@ export class Lease implements AsyncDisposable {
     const abort = (): void => this.#controller.abort(signal?.reason);
     signal?.addEventListener('abort', abort);
     try {
-      await this.#followConnection(client);
+      await this.#renewThroughSocket(client);
     } finally {
       clearTimeout(timer);
       signal?.removeEventListener('abort', abort);
@@ -167,7 +167,7 @@ export class Lease implements AsyncDisposable {
    * gateway has accepted the subscription. The local expiry timer runs only while the subscription
    * is not being served.
    */
-  #followConnection({ socket, namespace }: LeaseClient): Promise<void> {
+  #renewThroughSocket({ socket, namespace }: LeaseClient): Promise<void> {
     const started = deferred<void>();
     let isRenewed = false;
     this.#scheduleExpiry();
@@ -208,11 +208,14 @@ export class Lease implements AsyncDisposable {
   #scheduleExpiry(): void {
     clearTimeout(this.#expiryTimer);
     const leftMs = this.#expiresAt - nowMs();
-    this.#expiryTimer = setTimeout(() => this.#lose('the lease was not renewed in time'), leftMs);
+    this.#expiryTimer = setTimeout(
+      () => this.#markLost('the lease was not renewed in time'),
+      leftMs,
+    );
     unref(this.#expiryTimer);
   }
 
-  #lose(reason: string): void {
+  #markLost(reason: string): void {
     clearTimeout(this.#expiryTimer);
     this.#controller.abort(new KvError('LEASE_NOT_FOUND', reason));
   }

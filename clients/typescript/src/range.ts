@@ -39,12 +39,15 @@ export interface Interval {
  * A sentinel that sorts after the first code unit of any character in `sortable` form. So `prefix +
  * LAST` is an upper bound for all keys with that prefix.
  */
-const LAST = '\uffff';
+const MAX_CODE_UNIT = '\uffff';
 
 /** Intersects the interval of keys that have the prefix with `[start, end)`. */
 export function intervalOf({ prefix = '', start = '', end = '' }: Range): Interval {
-  const [first, from, to] = [sortable(prefix), sortable(start), sortable(end) || LAST];
-  return { from: from > first ? from : first, to: to < first + LAST ? to : first + LAST };
+  const [first, from, to] = [sortable(prefix), sortable(start), sortable(end) || MAX_CODE_UNIT];
+  return {
+    from: from > first ? from : first,
+    to: to < first + MAX_CODE_UNIT ? to : first + MAX_CODE_UNIT,
+  };
 }
 
 export function isWithin(key: string, { from, to }: Interval): boolean {

@@ -140,7 +140,7 @@ function entryOrError(result: JsonResult): Entry | KvError | undefined {
 const BATCHED_BYTES_MAX = 8 * KIB;
 const BATCHED_TEXT_MAX = 64 * KIB;
 /** The store receives larger values in parts, and accepts only a few of them concurrently. */
-const SMALL_MAX = 320 * KIB;
+const SMALL_VALUE_BYTES_MAX = 320 * KIB;
 
 export function putOf(place: Place, value: unknown, options: PutOptions): WriteItem {
   checkName(place.key, 'the key');
@@ -159,10 +159,11 @@ export function putOf(place: Place, value: unknown, options: PutOptions): WriteI
     ...leaseField(options),
   };
   const bytes = encoded.bytes?.length ?? 0;
-  const units = encoded.text?.length ?? 0;
-  const isTooLargeToBatch = bytes > BATCHED_BYTES_MAX || units > BATCHED_TEXT_MAX;
+  const codeUnits = encoded.text?.length ?? 0;
+  const isTooLargeToBatch = bytes > BATCHED_BYTES_MAX || codeUnits > BATCHED_TEXT_MAX;
   const hasWholeSeconds = seconds === undefined || Number.isInteger(seconds);
-  const fitsBatch = () => hasWholeSeconds && !keeps && bytesOf(encoded).length <= SMALL_MAX;
+  const fitsBatch = () =>
+    hasWholeSeconds && !keeps && bytesOf(encoded).length <= SMALL_VALUE_BYTES_MAX;
   // A collection sets this flag, so that a string which a schema refuses as plain text is resent as
   // JSON.
   const mayBeJson = JSON_IF_REQUIRED in options && encoded.text === value;
@@ -170,7 +171,7 @@ export function putOf(place: Place, value: unknown, options: PutOptions): WriteI
     ...itemOf(place, options),
     isAlone: needsOwnRequest(options) || isTooLargeToBatch || !hasWholeSeconds || keeps,
     // A string can take up to three bytes for each UTF-16 code unit.
-    isLarge: bytes > SMALL_MAX || units > SMALL_MAX / 3,
+    isLarge: bytes > SMALL_VALUE_BYTES_MAX || codeUnits > SMALL_VALUE_BYTES_MAX / 3,
     once,
     asJson: mayBeJson
       ? () => putOf(place, value, { ...options, contentType: JSON_TYPE })

@@ -58,15 +58,15 @@ export function findStripped(stored: unknown, output: unknown): Stripped | undef
 }
 
 function findInArray(stored: readonly unknown[], output: readonly unknown[]): Stripped | undefined {
-  const unclaimed = new Set<unknown>(stored.filter(isRecord));
+  const unmatched = new Set<unknown>(stored.filter(isRecord));
   const nested = new Map<string, Stripped>();
   const shown = output.map((item, i) => {
     // Find the stored item that this output item came from. The index alone is not enough, because
     // the schema may have sorted, filtered or changed the items.
     const atPosition = stored.length === output.length ? stored[i] : undefined;
     const isInPlace = atPosition !== undefined && agrees(atPosition, item);
-    const source = isInPlace ? atPosition : take(unclaimed, (each) => agrees(each, item));
-    unclaimed.delete(source);
+    const source = isInPlace ? atPosition : take(unmatched, (each) => agrees(each, item));
+    unmatched.delete(source);
     const inner = findStripped(source ?? atPosition, item);
     if (inner === undefined) return item;
     nested.set(String(i), inner);
@@ -125,8 +125,8 @@ function restoreItems(
   names: ReadonlySet<string>,
 ): unknown[] {
   const origins = items.map(originOf);
-  const unclaimed = new Set(Array.isArray(stripped?.shown) ? stripped.nested.values() : []);
-  for (const origin of origins) if (origin !== undefined) unclaimed.delete(origin);
-  const claim = (item: unknown) => take(unclaimed, ({ shown }) => isSame(shown, item));
-  return items.map((item, i) => restore(item, origins[i] ?? claim(item), names));
+  const unmatched = new Set(Array.isArray(stripped?.shown) ? stripped.nested.values() : []);
+  for (const origin of origins) if (origin !== undefined) unmatched.delete(origin);
+  const matchByContent = (item: unknown) => take(unmatched, ({ shown }) => isSame(shown, item));
+  return items.map((item, i) => restore(item, origins[i] ?? matchByContent(item), names));
 }

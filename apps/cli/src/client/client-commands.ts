@@ -67,11 +67,12 @@ export function allClientCommands(): readonly ClientCommand[] {
 /** `words` starts with the command name, which is one or two words long. */
 export function clientCommandOf(words: readonly string[]): ClientCommand | undefined {
   const [name = '', second = ''] = words;
-  const single = dedicatedCommands.find((each) => each.name === name);
+  const oneWordCommand = dedicatedCommands.find((each) => each.name === name);
   // `lock` is both a command (`lock NAME -- COMMAND`) and the first word of two-word commands. Only
   // `--` tells them apart.
-  const isSingle = single !== undefined && (name !== 'lock' || words.includes('--'));
-  if (isSingle) return single;
+  const isOneWordCommand =
+    oneWordCommand !== undefined && (name !== 'lock' || words.includes('--'));
+  if (isOneWordCommand) return oneWordCommand;
   const all = allClientCommands();
   return (
     all.find((each) => each.name === `${name} ${second}`) ?? all.find((each) => each.name === name)

@@ -21,7 +21,14 @@ import { isSubjectToken } from '@kvstore/contract';
 import { CommandError } from '../command-error.ts';
 import { layoutNote } from './layout-note.ts';
 import { filesOf, filesOfOtherLayout } from './machine-files.ts';
-import { type Layout, LAYOUTS, type Machines, machinesOf, placed, without } from './machines.ts';
+import {
+  type Layout,
+  LAYOUTS,
+  type Machines,
+  machinesOf,
+  placed,
+  withoutMachines,
+} from './machines.ts';
 import {
   openAuthority,
   issueCertificates,
@@ -120,7 +127,7 @@ function configureOnNats(given: Arguments, to: string, previous?: Machines): str
   const [newLayout, backup] = [given.text('layout'), given.text('backup')];
   const empty = { founders: [], nodes: {}, gateways: {}, gone: [] };
   const machines = placed(
-    without(
+    withoutMachines(
       {
         ...(previous ?? empty),
         cluster: clusterOf(given, to, previous?.cluster),
@@ -136,7 +143,10 @@ function configureOnNats(given: Arguments, to: string, previous?: Machines): str
     given.words,
   );
   const { layout = 'services' } = machines;
-  return write(to, machines) + layoutNote(previous && (previous.layout ?? 'services'), layout);
+  return (
+    writeMachineFolders(to, machines) +
+    layoutNote(previous && (previous.layout ?? 'services'), layout)
+  );
 }
 
 function clusterOf(given: Arguments, to: string, cluster: string | undefined): string {
@@ -178,13 +188,13 @@ function readMachines(to: string): Machines | SecurePlan | undefined {
   }
 }
 
-function write(to: string, machines: Machines): string {
+function writeMachineFolders(to: string, machines: Machines): string {
   const secrets = join(to, 'secrets');
   const clusterSecret = secret(join(secrets, 'cluster-secret'));
   // A second secret that processes also accept, while the cluster secret is being rotated. The file
   // is empty otherwise.
-  const also = contentOf(join(secrets, 'cluster-secret-also'));
-  if (also === undefined) replace(join(secrets, 'cluster-secret-also'), '');
+  const secondSecret = contentOf(join(secrets, 'cluster-secret-also'));
+  if (secondSecret === undefined) replace(join(secrets, 'cluster-secret-also'), '');
   const password = (user: string): string => secret(join(secrets, 'nats', user));
   const token = machines.token === true ? secret(join(secrets, 'auth-token')) : undefined;
   const all = machinesOf(machines);
@@ -200,7 +210,7 @@ function write(to: string, machines: Machines): string {
     const files = [
       ...own,
       ['cluster-secret', clusterSecret] as const,
-      ['cluster-secret-also', also ?? ''] as const,
+      ['cluster-secret-also', secondSecret ?? ''] as const,
       ...(token === undefined ? [] : [['auth-token', token] as const]),
       ...(authority === undefined
         ? []

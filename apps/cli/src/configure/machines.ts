@@ -77,7 +77,7 @@ export function placed(machines: Machines, words: readonly string[]): Machines {
 }
 
 /** Removes the named nodes and gateways. */
-export function without(machines: Machines, names: readonly string[]): Machines {
+export function withoutMachines(machines: Machines, names: readonly string[]): Machines {
   const known = [...Object.keys(machines.nodes), ...Object.keys(machines.gateways)];
   const unknown = names.find((name) => !known.includes(name));
   if (unknown !== undefined) {

@@ -82,7 +82,7 @@ export function logSequencerNotice(
     }
     case 'held-back': {
       const { node, by, priority, own } = notice;
-      log.event('warn', `leadership does not go to ${node}: ${OBSTACLES[by]}`, {
+      log.event('warn', `leadership does not go to ${node}: ${LEADERSHIP_OBSTACLES[by]}`, {
         cause: `its priority is ${priority}, and this leader's is ${own}`,
       });
       return;
@@ -152,7 +152,7 @@ export function logSequencerNotice(
   }
 }
 
-const OBSTACLES: Readonly<Record<HeldBack, string>> = {
+const LEADERSHIP_OBSTACLES: Readonly<Record<HeldBack, string>> = {
   silent: 'it does not answer',
   lags: 'its log is behind',
   'disk-full': 'its disk is full or faulty',

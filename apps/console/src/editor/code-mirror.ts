@@ -61,7 +61,7 @@ export function createEditor(host: HTMLElement, onInput: (text: string) => void)
   const root = host.attachShadow({ mode: 'open' });
   const mode = new Compartment();
   let shown: EditorContent | undefined;
-  let isShowing = false;
+  let isUpdatingFromCode = false;
   const extensions = [
     THEME,
     syntaxHighlighting(COLOURS),
@@ -74,14 +74,14 @@ export function createEditor(host: HTMLElement, onInput: (text: string) => void)
     TYPE_OVER_SELECTION,
     EditorView.contentAttributes.of({ 'aria-label': 'Value' }),
     EditorView.updateListener.of(({ docChanged, state }) => {
-      if (docChanged && !isShowing) onInput(state.doc.toString());
+      if (docChanged && !isUpdatingFromCode) onInput(state.doc.toString());
     }),
     mode.of([]),
   ];
   const view = new EditorView({ root, parent: root });
   const show = (content: EditorContent): void => {
     const { text, language, readOnly } = content;
-    isShowing = true;
+    isUpdatingFromCode = true;
     // Start with a fresh state, so that undo cannot go back to the empty document.
     if (shown === undefined) view.setState(EditorState.create({ doc: text, extensions }));
     else if (text !== view.state.doc.toString()) {
@@ -92,7 +92,7 @@ export function createEditor(host: HTMLElement, onInput: (text: string) => void)
       view.dispatch({ effects: mode.reconfigure(parts) });
     }
     shown = content;
-    isShowing = false;
+    isUpdatingFromCode = false;
   };
   return { show, destroy: () => view.destroy() };
 }

@@ -17,11 +17,11 @@ interface HistoryProps {
 }
 
 export function History({ session, place, onRestore }: HistoryProps) {
-  const first = useLoaded(() => fetchVersions(session, place), []);
-  const [more, setMore] = useState<Versions>();
+  const firstPage = useLoaded(() => fetchVersions(session, place), []);
+  const [allLoaded, setAllLoaded] = useState<Versions>();
   const [chosen, setChosen] = useState<{ from?: Entry; to?: Entry }>({});
   const action = useAction();
-  const { entries, cursor } = more ?? first.value ?? {};
+  const { entries, cursor } = allLoaded ?? firstPage.value ?? {};
   const { from = entries?.[1], to = entries?.[0] } = chosen;
   const choice = (side: 'from' | 'to', entry: Entry) => (
     <input
@@ -34,7 +34,7 @@ export function History({ session, place, onRestore }: HistoryProps) {
   );
   const showOlder = async (): Promise<void> => {
     const page = await fetchVersions(session, place, cursor);
-    setMore({ ...page, entries: [...(entries ?? []), ...page.entries] });
+    setAllLoaded({ ...page, entries: [...(entries ?? []), ...page.entries] });
   };
   return (
     <>
@@ -67,7 +67,7 @@ export function History({ session, place, onRestore }: HistoryProps) {
       {cursor !== undefined && (
         <button onClick={() => action.run(showOlder)}>Older versions</button>
       )}
-      <Problem of={first.error ?? action.error} />
+      <Problem of={firstPage.error ?? action.error} />
       {from && to && (
         <section aria-label="Difference">
           <h2>

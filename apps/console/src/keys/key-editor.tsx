@@ -64,7 +64,10 @@ function Editor({ first, module, ...props }: KeyProps & { first: Seen; module: E
   const language = hasSchema
     ? 'JSON'
     : (languageOf(contentType, place.key) ?? (stored?.isJson ? 'JSON' : undefined));
-  const invalid = useMemo(() => stored && syntaxError(module, language, text), [language, text]);
+  const syntaxProblem = useMemo(
+    () => stored && syntaxError(module, language, text),
+    [language, text],
+  );
   const isTtlNeeded = needsTtl({ opened: entry, base });
   const keepsExpiry = (base?.expiresAt ?? base?.lease) && !isTtlNeeded;
   const confirmThen = (answer: string, question: string, onConfirm: () => void): void =>
@@ -76,11 +79,11 @@ function Editor({ first, module, ...props }: KeyProps & { first: Seen; module: E
   const save = (): void => {
     // A syntax error needs confirmation. With a schema there is no point in asking, because the
     // store rejects the value itself.
-    if (invalid === undefined || hasSchema) editing.save();
+    if (syntaxProblem === undefined || hasSchema) editing.save();
     else
       setConfirmation({
         answer: 'save',
-        text: `${invalid}. Save it anyway?`,
+        text: `${syntaxProblem}. Save it anyway?`,
         onConfirm: editing.save,
       });
   };
@@ -103,7 +106,7 @@ function Editor({ first, module, ...props }: KeyProps & { first: Seen; module: E
             module={module}
             text={text}
             language={language}
-            error={entry || text ? invalid : undefined}
+            error={entry || text ? syntaxProblem : undefined}
             violation={entry || text ? violation : undefined}
             notes={[hasSchema && 'has a schema', editable.isOneLine && 'stored on one line']}
             readOnly={!mayWrite || action.isRunning}

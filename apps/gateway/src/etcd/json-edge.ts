@@ -57,8 +57,11 @@ export class JsonEdge {
     const route = this.#routes.get(method);
     if (route === undefined || request.method !== 'POST') {
       const message = route ? 'Method Not Allowed' : 'The server does not implement this method.';
-      const replaced = UNIMPLEMENTED.find((each) => each.route === method);
-      return answerError(response, replaced?.status ?? { code: GrpcStatus.unimplemented, message });
+      const unimplementedMethod = UNIMPLEMENTED.find((each) => each.route === method);
+      return answerError(
+        response,
+        unimplementedMethod?.status ?? { code: GrpcStatus.unimplemented, message },
+      );
     }
     const exchange = new JsonExchange(request, response, callKindOf(method, route));
     if (request.headers.origin !== undefined) return exchange.fail(BROWSER_REQUEST_DENIED);

@@ -36,7 +36,7 @@ export class Endpoints {
 export class GraphqlContext {
   readonly text: AnswerText;
   readonly #endpoints: Endpoints;
-  readonly #document: Call;
+  readonly #documentCall: Call;
   readonly #deadlineMs: number;
   readonly #valueBudget = new ValueRoom();
   readonly #memory: AnswerMemory;
@@ -46,7 +46,7 @@ export class GraphqlContext {
     this.text = new AnswerText(memory, deadlineMs);
     this.#memory = memory;
     this.#endpoints = endpoints;
-    this.#document = document;
+    this.#documentCall = document;
     this.#deadlineMs = deadlineMs;
   }
 
@@ -66,7 +66,7 @@ export class GraphqlContext {
     // waiting for a lock, so that other answers are not held up.
     if (name === 'LockAcquire') this.#memory.settle();
     const answer = await this.#running.run(() => {
-      const { credentials, requestId, socket, forwardedFor } = this.#document;
+      const { credentials, requestId, socket, forwardedFor } = this.#documentCall;
       const timeoutMs = Math.floor(this.#deadlineMs - performance.now());
       return this.#endpoints.of(name)({
         credentials,
@@ -75,7 +75,7 @@ export class GraphqlContext {
         forwardedFor,
         arrivedMs,
         timeoutMs,
-        hasLeft: () => this.#document.hasLeft(),
+        hasLeft: () => this.#documentCall.hasLeft(),
         memory: this.#memory,
         needsValue,
         request() {

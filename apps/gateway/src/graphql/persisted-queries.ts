@@ -11,7 +11,7 @@ import type { GraphQLFormattedError } from 'graphql';
 import { LRUCache } from 'lru-cache';
 
 const BYTES_MAX = 4 * 1024 * 1024;
-const ENTRY_BYTES = 256;
+const ENTRY_OVERHEAD_BYTES = 256;
 const HASH_LENGTH = 64;
 
 /** Some clients recognize this error by its message, and others by the code of `withProtocolCode`. */
@@ -31,7 +31,7 @@ export type TextChannel = ThreadChannel<string, string | undefined>;
 export class PersistedQueries {
   readonly #texts = new LRUCache<string, string>({
     maxSize: BYTES_MAX,
-    sizeCalculation: (text) => ENTRY_BYTES + 2 * text.length,
+    sizeCalculation: (text) => ENTRY_OVERHEAD_BYTES + 2 * text.length,
   });
   readonly #threads: TextChannel | undefined;
   readonly #fetches = new Map<string, Promise<void>>();

@@ -48,7 +48,7 @@ export class GrpcServer {
     this.#service = service;
     this.#server = new RpcServer({
       refusalOf: (metadata, socket) =>
-        this.#storeRefusalOf(metadata) ?? this.#refusalOf(metadata, socket),
+        this.#storeRefusalOf(metadata) ?? this.#credentialsRefusalOf(metadata, socket),
       limits,
       messageBytesMax: MESSAGE_BYTES_MAX,
       bufferedBytesMax: Math.min(BUFFERED_BYTES_MAX, bodiesBytesMax),
@@ -121,7 +121,7 @@ export class GrpcServer {
    * If authentication is asynchronous, the call is let through, and its method awaits the result.
    * Reflection skips that wait, which is harmless because the API's definition is public.
    */
-  #refusalOf(metadata: Metadata, socket: Duplex): Status | undefined {
+  #credentialsRefusalOf(metadata: Metadata, socket: Duplex): Status | undefined {
     const origin = originOfCall({ metadata, socket });
     const caller = this.#service.calls.authenticate(origin.credentials);
     // If the check fails, the method reports the error.

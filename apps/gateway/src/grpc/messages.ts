@@ -65,22 +65,22 @@ interface MutableConditions extends Mutable<Conditions> {
   readonly mod_revision_not_in: number[];
 }
 
-const NONE = new Uint8Array(0);
+const NO_BYTES = new Uint8Array(0);
 /**
  * Lists of tags and revisions are decoded up to this multiple of their API limit, so that
  * validation can report the actual length. Even longer lists are rejected during decoding, to bound
  * memory.
  */
-const SLACK = 64;
-const TAGS_MAX = Limits.tagsMax * SLACK;
-const REVISIONS_MAX = Limits.conditionRevisionsMax * SLACK;
+const LIST_LIMIT_FACTOR = 64;
+const TAGS_MAX = Limits.tagsMax * LIST_LIMIT_FACTOR;
+const REVISIONS_MAX = Limits.conditionRevisionsMax * LIST_LIMIT_FACTOR;
 const { varint: VARINT, bytes: BYTES } = WireType;
 
 export function readPut(bytes: Buffer): PutMessage {
   const message: Mutable<PutMessage> = {
     namespace: '',
-    key: NONE,
-    value: NONE,
+    key: NO_BYTES,
+    value: NO_BYTES,
     content_type: '',
     ttl_seconds: 0,
     tags: undefined,
@@ -96,7 +96,7 @@ export function readPut(bytes: Buffer): PutMessage {
 export function readGet(bytes: Buffer): GetMessage {
   const message: Mutable<GetMessage> = {
     namespace: '',
-    key: NONE,
+    key: NO_BYTES,
     consistency: 0,
     min_revision: 0,
     revision: 0,
@@ -107,7 +107,7 @@ export function readGet(bytes: Buffer): GetMessage {
 export function readDelete(bytes: Buffer): DeleteMessage {
   const message: Mutable<DeleteMessage> = {
     namespace: '',
-    key: NONE,
+    key: NO_BYTES,
     strict: false,
     conditions: undefined,
     idempotency_key: '',

@@ -145,9 +145,9 @@ export function refuseConditions(fields: KeyFields): void {
 function matches(
   tags: EntityTags,
   modRevision: Revision,
-  counts: (tag: EntityTag) => boolean = () => true,
+  isEligible: (tag: EntityTag) => boolean = () => true,
 ): boolean {
-  return tags === '*' || tags.some((tag) => tag.revision === modRevision && counts(tag));
+  return tags === '*' || tags.some((tag) => tag.revision === modRevision && isEligible(tag));
 }
 
 function isStrong(tag: EntityTag): boolean {

@@ -30,7 +30,7 @@ import { ClusterBoard } from './cluster-board.ts';
 import { type GatewayThreadData, linkClient, type ToGatewayThread, Topic } from './messages.ts';
 import { ThreadConnections } from './thread-connections.ts';
 
-const MAIN = 0;
+const MAIN_THREAD_INDEX = 0;
 /**
  * A gateway with `busyReadsMin` recent reads counts as busy, and its ReadIndex requests wait to be
  * batched with others (ADR 33). That threshold is divided among the threads. This floor keeps a
@@ -60,7 +60,7 @@ await runMain(async () => {
   );
   linkClient(client, thread, board);
   const checks = thread.channel<HealthQuery, readonly CheckResult[]>(Topic.health);
-  health.delegate((question) => checks.ask(MAIN, question));
+  health.delegate((question) => checks.ask(MAIN_THREAD_INDEX, question));
   const connections = new ThreadConnections(thread, await gateway.acceptors());
   shutdown.add('client', async () => client.stop());
   shutdown.add('gateway', () => gateway.close(undefined, connections.drained()));
@@ -102,7 +102,8 @@ function identityCalls(data: GatewayThreadData, thread: GatewayThread): Partial<
   return Object.fromEntries(
     data.identityCalls.map((name) => [
       name,
-      (timeoutMs?: number) => thread.channel<unknown, unknown>(name).ask(MAIN, timeoutMs),
+      (timeoutMs?: number) =>
+        thread.channel<unknown, unknown>(name).ask(MAIN_THREAD_INDEX, timeoutMs),
     ]),
   );
 }

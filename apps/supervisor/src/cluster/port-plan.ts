@@ -89,10 +89,10 @@ export async function planPorts(bases: Bases, random = randomInt as Random): Pro
   const places = gateways.map(placeOf);
   const { httpPort, grpcPort, metricsPort, natsPort, backups = false } = bases;
   const services = gateways.length + 2 * nodes;
-  const runs = {
+  const allSeries = {
     http: { base: httpPort, offsets: places.map((place) => place - 1) },
     grpc: { base: grpcPort, offsets: places.map((place) => place - 1) },
-    etcd: etcdRun(bases, places),
+    etcd: etcdSeries(bases, places),
     metrics: { base: metricsPort, offsets: offsets(services + Number(backups)) },
     client: { base: natsPort, offsets: offsets(nats) },
     link: { base: 0, offsets: nats === 0 ? offsets(gateways.length) : [] },
@@ -101,15 +101,15 @@ export async function planPorts(bases: Bases, random = randomInt as Random): Pro
       offsets: offsets(nats > 1 ? nats : 0),
     },
   };
-  const free = await freePorts(Object.values(runs), random);
+  const free = await freePorts(Object.values(allSeries), random);
   const [http, grpc, etcd, metrics, client, link, route] = [
-    numbersOf(runs.http, free),
-    numbersOf(runs.grpc, free),
-    numbersOf(runs.etcd, free),
-    numbersOf(runs.metrics, free),
-    numbersOf(runs.client, free),
-    numbersOf(runs.link, free),
-    numbersOf(runs.route, free),
+    portsOfSeries(allSeries.http, free),
+    portsOfSeries(allSeries.grpc, free),
+    portsOfSeries(allSeries.etcd, free),
+    portsOfSeries(allSeries.metrics, free),
+    portsOfSeries(allSeries.client, free),
+    portsOfSeries(allSeries.link, free),
+    portsOfSeries(allSeries.route, free),
   ];
   const gatewayNames = gateways.map((number) => `gateway-${number}`);
   const names = [
@@ -190,13 +190,13 @@ export async function laterGatewayPorts(
 ): Promise<GatewayPorts> {
   const { host, httpPort, grpcPort } = bases;
   const hasLinks = plan.nats.length === 0;
-  const runs = [
+  const allSeries = [
     ...[httpPort, grpcPort].map((base) => ({ base, offsets: [number - 1] })),
     { base: 0, offsets: hasLinks ? [0] : [] },
-    etcdRun(bases, [number]),
+    etcdSeries(bases, [number]),
   ];
-  const free = await freePorts(runs, randomInt);
-  const [http, grpc, link, etcd] = runs.map((run) => numbersOf(run, free)[0]) as [
+  const free = await freePorts(allSeries, randomInt);
+  const [http, grpc, link, etcd] = allSeries.map((series) => portsOfSeries(series, free)[0]) as [
     number,
     number,
     number | undefined,
@@ -236,7 +236,10 @@ export function withoutNode(plan: PortPlan, number: number, successor?: number):
   return { ...plan, gateways };
 }
 
-function etcdRun({ etcdPort }: Pick<Bases, 'etcdPort'>, gateways: readonly number[]): PortSeries {
+function etcdSeries(
+  { etcdPort }: Pick<Bases, 'etcdPort'>,
+  gateways: readonly number[],
+): PortSeries {
   if (etcdPort === undefined) return { base: 0, offsets: [] };
   return { base: etcdPort, offsets: gateways.map((number) => number - 1) };
 }
@@ -266,7 +269,7 @@ export function allPorts(plan: PortPlan): readonly number[] {
 }
 
 /** Returns the ports of a series. For a base of 0, takes them out of `free`. */
-function numbersOf({ base, offsets }: PortSeries, free: number[]): readonly number[] {
+function portsOfSeries({ base, offsets }: PortSeries, free: number[]): readonly number[] {
   return base === 0 ? free.splice(0, offsets.length) : offsets.map((offset) => base + offset);
 }
 
@@ -328,12 +331,15 @@ async function bindError({
 }
 
 /** Finds free ports for every series with base 0, avoiding the fixed ports of the other series. */
-async function freePorts(runs: readonly PortSeries[], random: Random): Promise<number[]> {
+async function freePorts(allSeries: readonly PortSeries[], random: Random): Promise<number[]> {
   const low = FREE_PORT_MIN;
   const high = firstEphemeralPort();
-  const count = runs.reduce((sum, run) => sum + (run.base === 0 ? run.offsets.length : 0), 0);
+  const count = allSeries.reduce(
+    (sum, series) => sum + (series.base === 0 ? series.offsets.length : 0),
+    0,
+  );
   const isRequested = (port: number): boolean =>
-    runs.some(({ base, offsets }) => base !== 0 && offsets.includes(port - base));
+    allSeries.some(({ base, offsets }) => base !== 0 && offsets.includes(port - base));
   const found: number[] = [];
   // Give up after a few thousand tries, in case the machine has no free ports.
   for (let tries = 0; found.length < count && tries < 5_000; tries++) {

@@ -49,7 +49,7 @@ export class SupervisedProcess {
   #exit: number | string | null = null;
   #restartTimer: NodeJS.Timeout | undefined;
   #shouldRun = false;
-  #reported: string | undefined;
+  #lastNotice: string | undefined;
 
   constructor(options: SupervisedProcessOptions) {
     this.#plan = options.plan;
@@ -204,7 +204,7 @@ export class SupervisedProcess {
     const isShort = uptimeMs < START_ERROR_MS;
     const lastLogLine = exit === 1 ? lastLine(this.plan.log, logOffset) : undefined;
     const fatal = lastLogLine === undefined ? undefined : fatalMessage(lastLogLine);
-    if (!isShort) this.#reported = undefined;
+    if (!isShort) this.#lastNotice = undefined;
     if (isShort && lastLogLine !== undefined)
       this.#reportOnce('cannot start', fatal ?? lastLogLine);
     else this.#reportOnce(`ended (${exit ?? 'unknown'})`, exit === 'SIGKILL' ? KILLED : fatal);
@@ -213,8 +213,8 @@ export class SupervisedProcess {
   #reportOnce(what: string, reason?: string): void {
     const next = this.#options.restart ? 'restarting it' : 'it will not be restarted';
     const line = `${this.plan.name} ${what}; ${next}${reason === undefined ? '' : `: ${reason}`}`;
-    if (this.#reported === line) return;
-    this.#reported = line;
+    if (this.#lastNotice === line) return;
+    this.#lastNotice = line;
     this.#options.notice(line);
   }
 }

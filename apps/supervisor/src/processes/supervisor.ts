@@ -48,7 +48,7 @@ export class Supervisor {
   readonly #options: SupervisorOptions;
   #plan: ClusterPlan;
   #programs: Programs;
-  #renewed: readonly string[] = [];
+  #lastRenewedNames: readonly string[] = [];
   #processes: readonly SupervisedProcess[];
   readonly #sentinel = new Sentinel();
   #starting = false;
@@ -134,7 +134,7 @@ export class Supervisor {
     const older = this.#processes
       .filter(({ plan, program }) => program.join() !== programs[plan.app].join())
       .map(({ plan }) => plan.name);
-    return { older, last: this.#renewed.filter((name) => older.includes(name)) };
+    return { older, last: this.#lastRenewedNames.filter((name) => older.includes(name)) };
   }
 
   /**
@@ -143,7 +143,7 @@ export class Supervisor {
    */
   async renew(names: readonly string[]): Promise<void> {
     const children = names.map((name) => this.#find(name));
-    this.#renewed = names;
+    this.#lastRenewedNames = names;
     for (const each of children) await each.stop(STOP_GRACE_MS);
     for (const each of children) each.reprogram(this.#programs[each.plan.app]);
     for (const name of names.toReversed()) this.ensureStarted(name);

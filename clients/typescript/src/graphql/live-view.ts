@@ -48,7 +48,7 @@ export class LiveView<Event extends KeyEvent = KeyEvent> {
 
   /** Takes every result, in order. Returns whether there is a new state to show. */
   apply(change: WatchChange<Event>): boolean {
-    if (!hasFields(change)) throw new KvError('INVALID_ARGUMENT', MISSING_FIELDS);
+    if (!hasRequiredFields(change)) throw new KvError('INVALID_ARGUMENT', MISSING_FIELDS);
     const { snapshot, events } = change;
     if (!snapshot && events.length === 0) return false;
     if (snapshot?.first === true) this.#loading = new Map();
@@ -68,8 +68,8 @@ export class LiveView<Event extends KeyEvent = KeyEvent> {
   }
 }
 
-function hasFields({ snapshot, events }: Partial<WatchChange>): boolean {
+function hasRequiredFields({ snapshot, events }: Partial<WatchChange>): boolean {
   if (snapshot === undefined || events === undefined) return false;
-  const hasMarks = snapshot === null || ('first' in snapshot && 'last' in snapshot);
-  return hasMarks && events.every((event) => 'type' in event && 'key' in event);
+  const hasPageFlags = snapshot === null || ('first' in snapshot && 'last' in snapshot);
+  return hasPageFlags && events.every((event) => 'type' in event && 'key' in event);
 }

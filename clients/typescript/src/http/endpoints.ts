@@ -56,26 +56,23 @@ export class Endpoints {
     const now = nowMs();
     const cost = (each: Endpoint): number => {
       if (each.avoidedUntil > now) return Number.MAX_VALUE;
-      const measured = each.delayMs * 2 ** ((each.usedAt - now) / HALF_LIFE_MS);
-      return (measured + 1) * (each.inFlight + 1);
+      const decayedLatencyMs = each.delayMs * 2 ** ((each.usedAt - now) / HALF_LIFE_MS);
+      return (decayedLatencyMs + 1) * (each.inFlight + 1);
     };
     // The endpoint with the shortest remaining cooldown wins. The lowest cost breaks a tie.
-    const order = (each: Endpoint): readonly [number, number] => {
+    const rankOf = (each: Endpoint): readonly [number, number] => {
       const cooldownMs =
         Math.max(each.restsUntil - now, 0) + (each === last ? COOLDOWN.pauseMsMin : 0);
       return [cooldownMs, cost(each)];
     };
     let best: Endpoint | undefined;
-    let bestOrder: readonly [number, number] = [Infinity, Infinity];
+    let bestRank: readonly [number, number] = [Infinity, Infinity];
     for (const each of this.all) {
-      const [cooldownMs, endpointCost] = order(each);
-      if (
-        cooldownMs > bestOrder[0] ||
-        (cooldownMs === bestOrder[0] && endpointCost >= bestOrder[1])
-      )
+      const [cooldownMs, endpointCost] = rankOf(each);
+      if (cooldownMs > bestRank[0] || (cooldownMs === bestRank[0] && endpointCost >= bestRank[1]))
         continue;
       best = each;
-      bestOrder = [cooldownMs, endpointCost];
+      bestRank = [cooldownMs, endpointCost];
     }
     return best as Endpoint;
   }

@@ -33,7 +33,7 @@ export class ExpectedStore {
   header = 'none';
   readonly #endpoints: Endpoints;
   readonly #options: SurveyOptions;
-  #ids: Ids = [];
+  #expectedIds: Ids = [];
   #survey: Promise<void> | undefined;
   /** The ids that gateways of other stores have reported since the last request was served. */
   readonly #refusals = new Map<Endpoint, Ids>();
@@ -63,26 +63,26 @@ export class ExpectedStore {
    */
   refused(endpoint: Endpoint, reported: unknown): KvError | undefined {
     const ids = String(reported).split(',');
-    if (areRelated(ids, this.#ids)) {
-      this.#expect([...ids, ...this.#ids]);
+    if (areRelated(ids, this.#expectedIds)) {
+      this.#expect([...ids, ...this.#expectedIds]);
       return undefined;
     }
     this.#refusals.set(endpoint, ids);
-    if (this.#ids.length === 0) {
+    if (this.#expectedIds.length === 0) {
       this.needsSurvey = true;
       return undefined;
     }
-    const [before] = this.#ids;
+    const [expectedId] = this.#expectedIds;
     // If all endpoints refuse, and agree on another store, the store was replaced. Switch to the
     // new one.
-    const isEverywhere = this.#refusals.size === this.#endpoints.all.length;
-    const successor = isEverywhere ? commonStore(this.#refusals) : undefined;
+    const haveAllRefused = this.#refusals.size === this.#endpoints.all.length;
+    const successor = haveAllRefused ? commonStore(this.#refusals) : undefined;
     if (successor !== undefined) {
-      this.#warn(endpoint, `all endpoints now serve the store ${ids[0]} in place of ${before}`);
+      this.#warn(endpoint, `all endpoints now serve the store ${ids[0]} in place of ${expectedId}`);
       this.#expect(successor);
       return undefined;
     }
-    const message = `${endpoint.url} serves the store ${ids[0]}, which is unrelated to ${before}, and is not used. Correct the endpoints, or restart this program if the store was replaced`;
+    const message = `${endpoint.url} serves the store ${ids[0]}, which is unrelated to ${expectedId}, and is not used. Correct the endpoints, or restart this program if the store was replaced`;
     this.#warn(endpoint, message);
     this.#endpoints.setAside(endpoint);
     return new KvError('WRONG_STORE', message, { retryable: true });
@@ -125,8 +125,8 @@ export class ExpectedStore {
   }
 
   #expect(ids: Ids): void {
-    this.#ids = [...new Set(ids)].slice(0, IDS_MAX);
-    this.header = this.#ids.join(',');
+    this.#expectedIds = [...new Set(ids)].slice(0, IDS_MAX);
+    this.header = this.#expectedIds.join(',');
     this.#refusals.clear();
   }
 

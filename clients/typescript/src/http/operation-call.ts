@@ -25,7 +25,7 @@ export type ReplyOf<Name extends OperationName> = Operations[Name]['reply'];
 
 type Fields = Record<string, unknown>;
 
-const ENTRY = 'application/vnd.kvstore.entry+json';
+const ENTRY_MEDIA_TYPE = 'application/vnd.kvstore.entry+json';
 /** These operations change nothing, so they are retried like any read. */
 const READS_WITH_A_BODY: ReadonlySet<OperationName> = new Set([
   'BatchGet',
@@ -127,7 +127,7 @@ export function callOf<Name extends OperationName>(
     const encoding = take('content_encoding');
     if (encoding !== '') headers['content-encoding'] = encoding;
   }
-  if (name === 'Get') headers['accept'] = ENTRY;
+  if (name === 'Get') headers['accept'] = ENTRY_MEDIA_TYPE;
   if (keeps) query.set('ttl', 'keep');
   addConditions(headers, query, remaining['conditions'] as Conditions | undefined);
   delete remaining['conditions'];

@@ -120,11 +120,11 @@ export class Transport {
       this.#timeoutOf(options) + (options.timeout === undefined ? uploadMs(original) : 0);
     const call = original.needsKey ? withKey(original, timeoutMs) : original;
     const endsAt = nowMs() + timeoutMs;
-    if (uploadMs(original) > 0) this.#progress(uploadMs(original));
+    if (uploadMs(original) > 0) this.#recordProgress(uploadMs(original));
     const hasOthers = this.endpoints.all.length > 1;
     /** The start time of the first attempt that may have been applied. */
     let unknownSince: number | undefined;
-    let lastAnswer: KvError | undefined;
+    let lastStoreError: KvError | undefined;
     const backoff = new Backoff(RETRY);
     let endpoint: Endpoint | undefined;
     for (;;) {
@@ -141,17 +141,23 @@ export class Transport {
         if (unknownSince !== undefined) {
           headers['kv-retry-age'] = String(Math.ceil(nowMs() - unknownSince));
         }
-        const answer = await this.#tryInStore(endpoint, { ...call, headers }, attemptMs, signal);
+        const answer = await this.#tryWithStoreId(
+          endpoint,
+          { ...call, headers },
+          attemptMs,
+          signal,
+        );
         const result = readAnswer(read, answer, endpoint);
-        this.#progress();
+        this.#recordProgress();
         return result;
       } catch (thrown) {
         signal?.throwIfAborted();
         if (!(thrown instanceof KvError)) throw thrown;
-        if (thrown.details.code !== undefined || thrown.code === 'WRONG_STORE') lastAnswer = thrown;
+        if (thrown.details.code !== undefined || thrown.code === 'WRONG_STORE')
+          lastStoreError = thrown;
         const isUnknown = thrown.code === 'COMMIT_UNKNOWN';
         if (isUnknown) unknownSince ??= triedAt;
-        if (!thrown.retryable && !isUnknown) this.#progress();
+        if (!thrown.retryable && !isUnknown) this.#recordProgress();
         const isPrimaryElsewhere = hasOthers && thrown.code === 'NOT_PRIMARY';
         const serverDelayMs = isPrimaryElsewhere ? 0 : retryAfterMs(thrown);
         const waitMs = Math.max(withJitter(backoff.nextMs()), serverDelayMs);
@@ -159,7 +165,7 @@ export class Transport {
         // top.
         const isLast = nowMs() + waitMs >= endsAt || thrown.details['promoted'] === true;
         if (!retry || isLast || !(thrown.retryable || isUnknown)) {
-          const error = withAnswer(thrown, lastAnswer);
+          const error = withStoreError(thrown, lastStoreError);
           throw unknownSince !== undefined && error.retryable ? commitUnknownError(error) : error;
         }
         await sleep(waitMs, signal);
@@ -193,7 +199,7 @@ export class Transport {
     return { ...headers, ...(text !== undefined && authorizationOf(text)), ...call.headers };
   }
 
-  #progress(aheadMs = 0): void {
+  #recordProgress(aheadMs = 0): void {
     this.#progressAt = Math.max(this.#progressAt, nowMs() + aheadMs);
   }
 
@@ -210,7 +216,7 @@ export class Transport {
    * A request that is refused for its `KV-Store-Id` was not executed, so sending it again does not
    * count as a retry.
    */
-  async #tryInStore(
+  async #tryWithStoreId(
     endpoint: Endpoint,
     call: HttpCall,
     attemptMs: number,
@@ -291,11 +297,11 @@ function readAnswer<Result>(
     return read(answer);
   } catch (cause) {
     if (cause instanceof KvError) throw cause;
-    throw new KvError('UNAVAILABLE', foreignAnswer(answer, endpoint), { cause });
+    throw new KvError('UNAVAILABLE', describeForeignAnswer(answer, endpoint), { cause });
   }
 }
 
-function foreignAnswer({ status, text }: Answer, { url }: Endpoint): string {
+function describeForeignAnswer({ status, text }: Answer, { url }: Endpoint): string {
   const shown = text.trim().slice(0, 100);
   return `${url} answered ${status}, which did not come from the store: ${JSON.stringify(shown)}`;
 }
@@ -315,7 +321,7 @@ function refusalIn(answer: Answer, endpoint: Endpoint, writes: boolean): KvError
     const seconds = Number(headers.get('retry-after') ?? 0);
     return errorOf({ ...problem, ...(seconds > 0 && { retry_after_seconds: seconds }) });
   }
-  const message = foreignAnswer(answer, endpoint);
+  const message = describeForeignAnswer(answer, endpoint);
   // The error is from a proxy, which either lost the answer or never forwarded the request.
   if (status >= 500 && writes) return new KvError('COMMIT_UNKNOWN', message);
   return new KvError('UNAVAILABLE', message, { retryable: status >= 500 });
@@ -363,7 +369,7 @@ function retryAfterMs({ details }: KvError): number {
  * Adds the store's last response to the final error, so that a gateway that is down does not hide
  * why the other gateways refused.
  */
-function withAnswer(last: KvError, answer: KvError | undefined): KvError {
+function withStoreError(last: KvError, answer: KvError | undefined): KvError {
   if (answer === undefined || answer === last) return last;
   if (answer.code === 'WRONG_STORE' && last.retryable) return answer;
   return new KvError(

@@ -47,7 +47,7 @@ export class View<Item> {
   readonly #readLogin: LoginReader | undefined;
   readonly #listeners = new Set<() => void>();
   #snapshot: ViewSnapshot<Item> = LOADING;
-  #running: AbortController | undefined;
+  #watchController: AbortController | undefined;
   /** The login that the watch has started with. Undefined after a failure. */
   #login: Promise<string | undefined> | undefined;
   /** Whether the snapshot comes from an earlier watch. */
@@ -67,13 +67,13 @@ export class View<Item> {
   readonly subscribe = (listener: (snapshot: ViewSnapshot<Item>) => void): (() => void) => {
     checkFunction(listener, 'the listener');
     let seen: ViewSnapshot<Item> | undefined;
-    let isChecking = this.checksLogin && this.#running !== undefined;
+    let isCheckingLogin = this.checksLogin && this.#watchController !== undefined;
     // This listener sees `LOADING` until the login is checked and the snapshot is from the current
     // watch (invariant 3).
-    let isAdmitted = false;
+    let maySeeSnapshot = false;
     const notify = (): void => {
-      isAdmitted ||= !isChecking && !this.#isStale;
-      const snapshot = isAdmitted ? this.#snapshot : LOADING;
+      maySeeSnapshot ||= !isCheckingLogin && !this.#isStale;
+      const snapshot = maySeeSnapshot ? this.#snapshot : LOADING;
       if (seen === snapshot) return;
       seen = snapshot;
       try {
@@ -85,10 +85,10 @@ export class View<Item> {
     };
     clearTimeout(this.#stopTimer);
     this.#listeners.add(notify);
-    if (this.#running === undefined) this.#start();
-    if (isChecking) {
+    if (this.#watchController === undefined) this.#start();
+    if (isCheckingLogin) {
       this.#checkLogin().then(() => {
-        isChecking = false;
+        isCheckingLogin = false;
         if (this.#listeners.has(notify)) notify();
       }, rethrow);
     }
@@ -114,9 +114,9 @@ export class View<Item> {
    * mounting that again would trigger another check, in a loop.
    */
   async #checkLogin(): Promise<void> {
-    const running = this.#running;
+    const running = this.#watchController;
     const [before, now] = await Promise.all([this.#login, this.#currentLogin()]);
-    if (running === this.#running && (now === undefined || now !== before)) this.#start();
+    if (running === this.#watchController && (now === undefined || now !== before)) this.#start();
   }
 
   /** Ignores an error from the token function: the watch calls that function too, and reports the error. */
@@ -125,11 +125,11 @@ export class View<Item> {
   }
 
   #start(): void {
-    this.#running?.abort();
+    this.#watchController?.abort();
     this.#login = this.#currentLogin();
     this.#isStale = true;
-    this.#running = new AbortController();
-    const { signal } = this.#running;
+    this.#watchController = new AbortController();
+    const { signal } = this.#watchController;
     const publish = (entries: readonly Item[], revision: number): void => {
       if (!signal.aborted)
         this.#setSnapshot({
@@ -150,8 +150,8 @@ export class View<Item> {
   }
 
   #stop(): void {
-    this.#running?.abort();
-    this.#running = undefined;
+    this.#watchController?.abort();
+    this.#watchController = undefined;
     this.#snapshot = LOADING;
   }
 

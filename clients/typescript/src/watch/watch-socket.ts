@@ -65,7 +65,7 @@ const PROGRESS_MS = 5_000;
 const IDLE_TIMEOUT_MS = 4 * PROGRESS_MS;
 const RETRY = { pauseMsMin: 50, pauseMsMax: 5_000 };
 const REFUSED_PAUSE_MS_MIN = 1_000;
-const LIMITED_PAUSE_MS = 500;
+const RATE_LIMITED_PAUSE_MS = 500;
 /**
  * The close code with which the store permanently rejects a socket, such as one from a page of
  * another origin.
@@ -86,7 +86,7 @@ export class WatchSocket {
   readonly #subscriptions = new Map<number, Subscription>();
   readonly #readLogin: LoginReader | undefined;
   /** The subscriptions that wait for a check of the socket's login. */
-  readonly #unchecked = new Set<number>();
+  readonly #awaitingLoginCheck = new Set<number>();
   #socket: WebSocket | undefined;
   #endpoint: Endpoint | undefined;
   /** The token that the socket was opened with. */
@@ -113,7 +113,7 @@ export class WatchSocket {
   add(subscription: Subscription, replaced?: number): number {
     const id = ++this.#lastId;
     this.#subscriptions.set(id, subscription);
-    if (this.#readLogin && !subscription.hasBegun) this.#unchecked.add(id);
+    if (this.#readLogin && !subscription.hasBegun) this.#awaitingLoginCheck.add(id);
     if (replaced !== undefined) this.remove(replaced);
     if (this.#socket === undefined && this.#timer === undefined) this.#open();
     else if (this.#isOpen()) this.#subscribe(id, subscription);
@@ -122,7 +122,7 @@ export class WatchSocket {
 
   remove(id: number): void {
     if (!this.#subscriptions.delete(id)) return;
-    const wasSent = !this.#unchecked.delete(id);
+    const wasSent = !this.#awaitingLoginCheck.delete(id);
     if (this.#subscriptions.size === 0) this.#close();
     else if (wasSent && this.#isOpen()) this.#send({ op: 'unsubscribe', id });
   }
@@ -134,7 +134,7 @@ export class WatchSocket {
     if (this.#token === undefined && !needsSurvey) return this.#connect();
     if (this.#isOpening) return;
     this.#isOpening = true;
-    this.#unchecked.clear();
+    this.#awaitingLoginCheck.clear();
     Promise.all([this.#readToken(), needsSurvey ? store.survey(timeoutMs) : undefined])
       .then(([token]) => {
         this.#isOpening = false;
@@ -252,13 +252,13 @@ export class WatchSocket {
   async #checkLogin(id: number, subscription: Subscription): Promise<void> {
     const socket = this.#socket;
     const login = await this.#readLogin?.();
-    if (socket !== this.#socket || !this.#unchecked.delete(id)) return;
+    if (socket !== this.#socket || !this.#awaitingLoginCheck.delete(id)) return;
     if (login === loginOf(this.#socketToken)) this.#subscribe(id, subscription);
     else this.#reopen();
   }
 
   #subscribe(id: number, subscription: Subscription): void {
-    if (this.#unchecked.has(id)) {
+    if (this.#awaitingLoginCheck.has(id)) {
       this.#checkLogin(id, subscription).catch((error: unknown) => this.#end(id, error));
       return;
     }
@@ -317,7 +317,7 @@ export class WatchSocket {
     if (subscription === undefined || id === undefined) return;
     if (store !== undefined) {
       const { store: expected = store } = subscription;
-      if (store !== expected) return this.#end(id, otherStore(expected, store));
+      if (store !== expected) return this.#end(id, otherStoreError(expected, store));
       subscription.store = store;
     }
     if (op === 'subscribed' || op === 'progress' || op === 'change') subscription.from = revision;
@@ -333,7 +333,7 @@ export class WatchSocket {
     } else if (code === 'RATE_LIMITED' && subscription.hasBegun) {
       // The watch of a lost connection counts toward the user's limit until the gateway notices the
       // loss.
-      this.#subscribeLater(id, subscription, withJitter(LIMITED_PAUSE_MS));
+      this.#subscribeLater(id, subscription, withJitter(RATE_LIMITED_PAUSE_MS));
     } else if (op === 'error') {
       this.#end(id, new KvError(code as KvError['code'], String(detail)));
     }
@@ -355,7 +355,7 @@ export class WatchSocket {
   }
 }
 
-function otherStore(expected: string, found: string): KvError {
+function otherStoreError(expected: string, found: string): KvError {
   const message = `changes are missing: the watch began in the store ${expected}, and has reached the store ${found}`;
   return new KvError('REVISION_COMPACTED', message);
 }

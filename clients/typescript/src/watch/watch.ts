@@ -87,7 +87,7 @@ export class Watch<Value = unknown>
    * The keys delivered so far, so that a repeated snapshot yields only differences. Set only with
    * the option `current`.
    */
-  readonly #known: KnownKeys | undefined;
+  readonly #knownKeys: KnownKeys | undefined;
   /**
    * Whether the existing entries (the snapshot) arrive on the socket. That is the case for a watch
    * on an index, because a listing lacks the index order. Other watches get their snapshot by
@@ -96,13 +96,13 @@ export class Watch<Value = unknown>
   readonly #getsSnapshots: boolean;
   /** The revision of the last change or snapshot received on the socket. */
   #lastRevision = 0;
-  #extraMs = 0;
+  #extraTimeoutMs = 0;
   /** Whether the store has accepted the range since the last failure. */
   #wasAccepted = false;
   #convert: ((event: WatchEvent) => Promise<WatchEvent<Value>>) | undefined;
-  #id: number | undefined;
+  #subscriptionId: number | undefined;
   #queue: WatchEvent<Value>[] = [];
-  #next = 0;
+  #nextEventIndex = 0;
   #error: unknown;
   #isDone = false;
   #isPaused = false;
@@ -114,7 +114,8 @@ export class Watch<Value = unknown>
     checkOptions(options, RULES);
     this.#source = source;
     this.#options = options;
-    this.#known = options.current === true ? new KnownKeys(options.fromRevision ?? 0) : undefined;
+    this.#knownKeys =
+      options.current === true ? new KnownKeys(options.fromRevision ?? 0) : undefined;
     const liveQuery = liveQueryFields(options);
     this.#getsSnapshots = liveQuery !== undefined && options.current === true;
     this.ready = this.#ready.promise;
@@ -132,7 +133,7 @@ export class Watch<Value = unknown>
         this.#wasAccepted = true;
         if (!this.#getsSnapshots) this.#ready.resolve(revision);
         // Revision 0 means that the store is not resuming the watch, and will send a snapshot.
-        else if (revision === 0) this.#known?.beginSnapshot();
+        else if (revision === 0) this.#knownKeys?.beginSnapshot();
       },
       changed: (revision, events, snapshot) =>
         snapshot ? this.#snapshotPage(revision, events, snapshot) : this.#changed(revision, events),
@@ -143,7 +144,7 @@ export class Watch<Value = unknown>
     for (const signal of stopSignals)
       signal?.addEventListener('abort', this.#abort, { once: true });
     if (stopSignals.some((signal) => signal?.aborted)) this.close();
-    else if (this.#known === undefined || this.#getsSnapshots) this.#subscribe();
+    else if (this.#knownKeys === undefined || this.#getsSnapshots) this.#subscribe();
     else this.#beginListing();
   }
 
@@ -159,17 +160,17 @@ export class Watch<Value = unknown>
 
   /** All changes up to this revision have been delivered. */
   get revision(): number {
-    return this.#next < this.#queue.length
-      ? (this.#queue[this.#next] as WatchEvent<Value>).revision - 1
+    return this.#nextEventIndex < this.#queue.length
+      ? (this.#queue[this.#nextEventIndex] as WatchEvent<Value>).revision - 1
       : (this.#subscription.from ?? 0);
   }
 
   async next(): Promise<IteratorResult<WatchEvent<Value>, undefined>> {
     for (;;) {
-      const event = this.#queue[this.#next];
+      const event = this.#queue[this.#nextEventIndex];
       if (event !== undefined) {
-        this.#next++;
-        if (this.#next === this.#queue.length) this.#drained();
+        this.#nextEventIndex++;
+        if (this.#nextEventIndex === this.#queue.length) this.#resetQueueAndResume();
         const isReady = isComplete(event) && this.#convert === undefined;
         return { value: isReady ? event : await this.#prepared(event), done: false };
       }
@@ -186,12 +187,12 @@ export class Watch<Value = unknown>
    */
   async *batches(): AsyncGenerator<WatchBatch<Value>, void, undefined> {
     let events: WatchEvent<Value>[] = [];
-    let isSnapshotPending = this.#known !== undefined;
+    let isSnapshotPending = this.#knownKeys !== undefined;
     try {
       for (;;) {
-        const arrived = this.#queue.slice(this.#next);
-        const isWhole = this.#known?.isPartial !== true;
-        this.#drained();
+        const arrived = this.#queue.slice(this.#nextEventIndex);
+        const isWhole = this.#knownKeys?.isPartial !== true;
+        this.#resetQueueAndResume();
         const { revision } = this;
         for (const event of arrived) events.push(await this.#prepared(event));
         if (isWhole && (isSnapshotPending || events.length > 0)) {
@@ -210,7 +211,7 @@ export class Watch<Value = unknown>
   }
 
   async #prepared(event: WatchEvent<Value>): Promise<WatchEvent<Value>> {
-    const whole = isComplete(event) ? event : await this.#completed(event);
+    const whole = isComplete(event) ? event : await this.#withLargeValues(event);
     return this.#convert ? this.#convert(whole) : whole;
   }
 
@@ -219,7 +220,7 @@ export class Watch<Value = unknown>
    * before it is fetched. So an unreadable value does not fail the watch: its entry carries the
    * error instead.
    */
-  async #completed(event: WatchEvent<Value>): Promise<WatchEvent<Value>> {
+  async #withLargeValues(event: WatchEvent<Value>): Promise<WatchEvent<Value>> {
     const complete = async (entry: Entry): Promise<Entry> => {
       for (;;) {
         try {
@@ -245,7 +246,7 @@ export class Watch<Value = unknown>
     this.#isDone = true;
     this.#source.closing.removeEventListener('abort', this.#abort);
     this.#options.signal?.removeEventListener('abort', this.#abort);
-    if (this.#id !== undefined) this.#source.socket.remove(this.#id);
+    if (this.#subscriptionId !== undefined) this.#source.socket.remove(this.#subscriptionId);
     this.#ready.reject(new KvError('UNAVAILABLE', 'the watch was closed'));
     this.#onQueueSpace?.();
     this.#wakeUp();
@@ -267,7 +268,7 @@ export class Watch<Value = unknown>
   }
 
   #replaceSubscription(subscription: Subscription): void {
-    this.#id = this.#source.socket.add(subscription, this.#id);
+    this.#subscriptionId = this.#source.socket.add(subscription, this.#subscriptionId);
   }
 
   /**
@@ -275,15 +276,15 @@ export class Watch<Value = unknown>
    * buffering more events.
    */
   #pauseIfFull(length: number): void {
-    if (length < EVENTS_MAX || this.#id === undefined) return;
-    this.#source.socket.remove(this.#id);
-    this.#id = undefined;
+    if (length < EVENTS_MAX || this.#subscriptionId === undefined) return;
+    this.#source.socket.remove(this.#subscriptionId);
+    this.#subscriptionId = undefined;
     this.#isPaused = true;
   }
 
-  #drained(): void {
+  #resetQueueAndResume(): void {
     this.#queue = [];
-    this.#next = 0;
+    this.#nextEventIndex = 0;
     this.#onQueueSpace?.();
     if (!this.#isPaused) return;
     this.#isPaused = false;
@@ -292,9 +293,9 @@ export class Watch<Value = unknown>
 
   #changed(revision: number, events: readonly JsonEvent[]): void {
     this.#lastRevision = revision;
-    for (const event of events) this.#known?.changed(event, revision);
+    for (const event of events) this.#knownKeys?.changed(event, revision);
     this.#enqueue(events.map((event) => eventOf(event, revision)));
-    this.#pauseIfFull(this.#queue.length - this.#next);
+    this.#pauseIfFull(this.#queue.length - this.#nextEventIndex);
   }
 
   #snapshotPage(
@@ -302,8 +303,8 @@ export class Watch<Value = unknown>
     events: readonly JsonEvent[],
     { first, last }: SnapshotMarks,
   ): void {
-    const known = this.#known as KnownKeys;
-    if (last && revision < this.#lastRevision) return this.#startInOtherHistory();
+    const known = this.#knownKeys as KnownKeys;
+    if (last && revision < this.#lastRevision) return this.#restartFromSnapshot();
     if (first) known.beginSnapshot();
     this.#enqueue(known.takePage(events));
     if (last) {
@@ -311,15 +312,15 @@ export class Watch<Value = unknown>
       this.#enqueue(known.endSnapshot(revision));
       this.#ready.resolve(revision);
     }
-    this.#pauseIfFull(this.#queue.length - this.#next);
+    this.#pauseIfFull(this.#queue.length - this.#nextEventIndex);
   }
 
   /**
    * Starts over with a new snapshot, because the known revisions may be from a different or
    * restored store.
    */
-  #startInOtherHistory(): void {
-    this.#known?.forgetRevisions();
+  #restartFromSnapshot(): void {
+    this.#knownKeys?.forgetRevisions();
     this.#lastRevision = 0;
     this.#subscription.from = undefined;
     this.#subscription.store = undefined;
@@ -338,16 +339,16 @@ export class Watch<Value = unknown>
   }
 
   #failed(error: unknown): void {
-    this.#id = undefined;
-    if (this.#known === undefined) return this.#fail(error);
+    this.#subscriptionId = undefined;
+    if (this.#knownKeys === undefined) return this.#fail(error);
     const hasGap = KvError.is(error, 'REVISION_COMPACTED');
-    if (this.#getsSnapshots) return hasGap ? this.#startInOtherHistory() : this.#fail(error);
+    if (this.#getsSnapshots) return hasGap ? this.#restartFromSnapshot() : this.#fail(error);
     if (hasGap) return this.#beginListing();
     if (!KvError.is(error, 'INVALID_ARGUMENT') || !this.#wasAccepted) return this.#fail(error);
     // The same request was accepted before with another revision, so the rejected revision belongs
     // to a different or restored store.
     this.#wasAccepted = false;
-    this.#known.forgetRevisions();
+    this.#knownKeys.forgetRevisions();
     return this.#beginListing();
   }
 
@@ -373,7 +374,7 @@ export class Watch<Value = unknown>
       subscribed: () => {
         if (isListing) return;
         isListing = true;
-        if (probe.store !== this.#subscription.store) this.#known?.forgetRevisions();
+        if (probe.store !== this.#subscription.store) this.#knownKeys?.forgetRevisions();
         this.#subscription.store = probe.store;
         this.#subscription.hasBegun = true;
         this.#deliverCurrent().catch(rethrow);
@@ -388,17 +389,17 @@ export class Watch<Value = unknown>
   }
 
   async #listAgain(): Promise<void> {
-    this.#extraMs = Math.min(2 * this.#extraMs || EXTRA_MS.first, EXTRA_MS.max);
+    this.#extraTimeoutMs = Math.min(2 * this.#extraTimeoutMs || EXTRA_MS.first, EXTRA_MS.max);
     await sleep(PAUSE_MS);
     this.#beginListing();
   }
 
   async #deliverCurrent(): Promise<void> {
-    const known = this.#known as KnownKeys;
+    const known = this.#knownKeys as KnownKeys;
     known.beginSnapshot();
     let at = 0;
     try {
-      for await (const { revision, entries } of this.#source.list(this.#extraMs)) {
+      for await (const { revision, entries } of this.#source.list(this.#extraTimeoutMs)) {
         at = revision;
         this.#enqueue(known.takePage(entries));
         if (this.#queue.length >= EVENTS_MAX && !this.#isDone) {
@@ -411,7 +412,7 @@ export class Watch<Value = unknown>
         KvError.is(thrown) && (thrown.retryable || thrown.code === 'REVISION_COMPACTED');
       return isTransient ? this.#listAgain() : this.#fail(thrown);
     }
-    this.#extraMs = 0;
+    this.#extraTimeoutMs = 0;
     this.#enqueue(known.endSnapshot(at));
     this.#subscription.from = at;
     this.#subscribe();

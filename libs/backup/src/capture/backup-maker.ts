@@ -13,10 +13,10 @@ import type { BackupRecord } from '../repository/backup-record.ts';
 import type { Repository } from '../repository/repository.ts';
 import { SnapshotUpload } from './snapshot-upload.ts';
 
-type Receiving = ConstructorParameters<typeof SnapshotReceiver>[0];
+type ReceiverOptions = ConstructorParameters<typeof SnapshotReceiver>[0];
 
 export interface BackupMakerOptions extends Pick<
-  Receiving,
+  ReceiverOptions,
   'bus' | 'frames' | 'subjects' | 'pulls' | 'marked'
 > {
   readonly storages: StoragePeers;
@@ -116,7 +116,7 @@ export class BackupMaker {
       pulls,
       marked,
       store: upload,
-      applied: () => NOTHING,
+      applied: () => NOTHING_APPLIED,
       needs: () => undefined,
       replace: (step) => step(),
     });
@@ -142,7 +142,7 @@ export class BackupMaker {
   }
 }
 
-const NOTHING = logIndex(0);
+const NOTHING_APPLIED = logIndex(0);
 /**
  * How often all storages are tried. A storage must flush before it can send a snapshot, and answers
  * `behind` if that takes over five seconds, as on a busy disk.

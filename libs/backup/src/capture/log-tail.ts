@@ -48,7 +48,7 @@ export class LogTail {
   readonly #options: LogTailOptions;
   #position: LogPosition;
   /** The commit index when `stop` was called. Entries up to it are still read. */
-  #last: LogIndex | undefined;
+  #stopIndex: LogIndex | undefined;
 
   /** `position`: the last entry that is known already. */
   constructor(position: LogPosition, options: LogTailOptions) {
@@ -63,30 +63,34 @@ export class LogTail {
 
   /** Ends the stream after the entries committed so far, as far as they are available without waiting. */
   stop(): void {
-    this.#last ??= this.#options.marked()?.commitIndex ?? logIndex(0);
+    this.#stopIndex ??= this.#options.marked()?.commitIndex ?? logIndex(0);
   }
 
   /** Yields an empty list when idle. Ends after `stop`. Throws `LogGapError` or `LogChainError`. */
   async *read(): AsyncGenerator<readonly LogEntry[]> {
-    let gaps = 0;
+    let gapRounds = 0;
     let pullsLeft = LAST_PULLS;
-    while (this.#last === undefined || (this.#position.index < this.#last && pullsLeft > 0)) {
+    while (
+      this.#stopIndex === undefined ||
+      (this.#position.index < this.#stopIndex && pullsLeft > 0)
+    ) {
       const from = logIndex(this.#position.index + 1);
       const mark = this.#options.marked();
-      const found = mark === undefined || mark.commitIndex < from ? [] : await this.#entries(from);
-      const isWaiting = found === 'gone' || found.length === 0;
-      if (this.#last !== undefined) {
-        if (isWaiting) return;
+      const found =
+        mark === undefined || mark.commitIndex < from ? [] : await this.#pullFromMembers(from);
+      const foundNothing = found === 'gone' || found.length === 0;
+      if (this.#stopIndex !== undefined) {
+        if (foundNothing) return;
         pullsLeft -= 1;
       }
       if (found === 'gone') {
-        const archived = await this.#archived(mark?.epoch ?? 0, from);
-        if (archived.length > 0) yield this.#checked(archived);
-        else if (++gaps === GAP_ROUNDS) throw new LogGapError(from);
+        const archived = await this.#readFromArchive(mark?.epoch ?? 0, from);
+        if (archived.length > 0) yield this.#verifyAndAdvance(archived);
+        else if (++gapRounds === GAP_ROUNDS) throw new LogGapError(from);
         else yield await this.#pause();
       } else if (found.length > 0) {
-        gaps = 0;
-        yield this.#checked(found);
+        gapRounds = 0;
+        yield this.#verifyAndAdvance(found);
       } else {
         yield await this.#pause();
       }
@@ -97,7 +101,7 @@ export class LogTail {
    * Pulls entries from the first member that has `from`. If none has it, returns 'gone' if some
    * member has truncated it, and otherwise an empty list.
    */
-  async #entries(from: LogIndex): Promise<readonly LogEntry[] | 'gone'> {
+  async #pullFromMembers(from: LogIndex): Promise<readonly LogEntry[] | 'gone'> {
     const { pulls } = this.#options;
     let isGone = false;
     for (const node of pulls.nodes) {
@@ -110,7 +114,7 @@ export class LogTail {
     return isGone ? 'gone' : [];
   }
 
-  async #archived(epoch: number, from: LogIndex): Promise<readonly LogEntry[]> {
+  async #readFromArchive(epoch: number, from: LogIndex): Promise<readonly LogEntry[]> {
     const { archive } = this.#options;
     for (const each of epoch > 1 ? [epoch, epoch - 1] : [epoch]) {
       const entries = (await archive?.read(each, from, PULL_BYTES)) ?? [];
@@ -119,7 +123,7 @@ export class LogTail {
     return [];
   }
 
-  #checked(entries: readonly LogEntry[]): readonly LogEntry[] {
+  #verifyAndAdvance(entries: readonly LogEntry[]): readonly LogEntry[] {
     for (const { index, term, kind, body, chain } of entries) {
       const last = this.#position;
       const continues =

@@ -103,16 +103,16 @@ export class Transfer {
   async #copyObject(name: string, bytes?: number): Promise<void> {
     const { target, keys } = this.#source.folder;
     const path = this.#source.folder.pathOf(name);
-    const read: Uint8Array[] = [];
+    const pendingParts: Uint8Array[] = [];
     async function* recorded(): AsyncGenerator<Uint8Array> {
       for await (const part of target.get(path)) {
-        read.push(part);
+        pendingParts.push(part);
         yield part;
       }
     }
     async function* checked(): AsyncGenerator<Uint8Array> {
-      for await (const _ of open(recorded(), { path, keys })) yield* read.splice(0);
-      yield* read;
+      for await (const _ of open(recorded(), { path, keys })) yield* pendingParts.splice(0);
+      yield* pendingParts;
     }
     await this.#copy.folder.put(name, checked(), bytes);
   }

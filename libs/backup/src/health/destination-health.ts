@@ -37,7 +37,7 @@ export class DestinationHealth {
   readonly #options: HealthOptions;
   #repository: Repository | undefined;
   #record = UNCHECKED;
-  #stored = UNCHECKED;
+  #savedRecord = UNCHECKED;
   #outage: BackupError | undefined;
   #queueTail: Promise<unknown> = Promise.resolve();
   /** Time of the last check, on the monotonic clock. */
@@ -81,7 +81,7 @@ export class DestinationHealth {
       this.#adopt(repository, record);
       this.#outage = undefined;
       this.#checkedAtMs = clock.monotonicMs();
-      await this.#store(repository);
+      await this.#saveRecord(repository);
     });
   }
 
@@ -94,9 +94,9 @@ export class DestinationHealth {
   async #load(repository: Repository): Promise<void> {
     if (repository === this.#repository) return;
     const isSameHistory = repository.folder.clusterId === this.#repository?.folder.clusterId;
-    const hasUnsavedChanges = isSameHistory && !isDeepStrictEqual(this.#record, this.#stored);
-    this.#stored = await readHealth(repository.folder);
-    this.#adopt(repository, hasUnsavedChanges ? this.#record : this.#stored);
+    const hasUnsavedChanges = isSameHistory && !isDeepStrictEqual(this.#record, this.#savedRecord);
+    this.#savedRecord = await readHealth(repository.folder);
+    this.#adopt(repository, hasUnsavedChanges ? this.#record : this.#savedRecord);
     this.#checkedAtMs = -Infinity;
   }
 
@@ -106,11 +106,11 @@ export class DestinationHealth {
     repository.files.distrust(Object.keys(record.damage));
   }
 
-  async #store({ folder }: Repository): Promise<void> {
-    if (isDeepStrictEqual(this.#record, this.#stored)) return;
+  async #saveRecord({ folder }: Repository): Promise<void> {
+    if (isDeepStrictEqual(this.#record, this.#savedRecord)) return;
     try {
       await writeHealth(folder, this.#record);
-      this.#stored = this.#record;
+      this.#savedRecord = this.#record;
     } catch (error) {
       // Ignore a failed write. A full destination must still pass the check, because only then does
       // retention free space. The next check tries the write again.

@@ -42,7 +42,7 @@ export class Inspection {
   readonly #damage: Map<string, Fault>;
   /** The files that this check has read. */
   readonly #checkedFiles = new Set<string>();
-  #missing: ReadonlySet<string> = new Set();
+  #missingFiles: ReadonlySet<string> = new Set();
 
   constructor(repository: Repository, previous: HealthRecord) {
     this.#repository = repository;
@@ -61,7 +61,7 @@ export class Inspection {
     const { files, log } = this.#repository;
     const { backups } = await this.#repository.backups.list();
     const [newest] = backups;
-    this.#missing = new Set(await files.missing(backups.flatMap(filesOf)));
+    this.#missingFiles = new Set(await files.missing(backups.flatMap(filesOf)));
     if (trial !== undefined) await this.#applyTrial(trial);
     if (isFull && newest !== undefined) await this.#readFiles(newest);
     // Continue from the point up to which the previous check verified the log. But if the newest
@@ -78,7 +78,7 @@ export class Inspection {
       keyIds: this.#previous.keyIds,
       point: proof?.point,
       fault,
-      damage: Object.fromEntries([...this.#damage].filter(([part]) => needed.has(part))),
+      damage: Object.fromEntries([...this.#damage].filter(([damageKey]) => needed.has(damageKey))),
       damagedBackups: backups.filter((each) => this.#faultOf(each)).map(({ id }) => id),
       damagedEntries: this.#damagedEntries(proof),
       repaired: resolvedFault
@@ -96,7 +96,7 @@ export class Inspection {
 
   async #applyTrial({ backup, error }: Trial): Promise<void> {
     if (error === undefined) {
-      for (const part of damageKeysOf(backup)) this.#damage.delete(part);
+      for (const damageKey of damageKeysOf(backup)) this.#damage.delete(damageKey);
       for (const sha256 of filesOf(backup)) this.#checkedFiles.add(sha256);
       return;
     }
@@ -139,7 +139,7 @@ export class Inspection {
 
   #faultOf(backup: BackupRecord): Fault | undefined {
     const bad = damageKeysOf(backup).find(
-      (part) => this.#damage.has(part) || this.#missing.has(part),
+      (damageKey) => this.#damage.has(damageKey) || this.#missingFiles.has(damageKey),
     );
     if (bad === undefined) return undefined;
     const path = this.#repository.folder.pathOf(fileName(bad));

@@ -25,8 +25,8 @@ export class DestinationGuard {
   readonly #target: BackupTarget;
   readonly #options: GuardOptions;
   #isAdmitted = false;
-  #known: KnownDestination | undefined;
-  #remembered: string | undefined;
+  #registryRecord: KnownDestination | undefined;
+  #recordedBackupId: string | undefined;
   #failures = 0;
   /** Earliest time of the next write, on the monotonic clock. Infinite while a write is in flight. */
   #nextAtMs = -Infinity;
@@ -41,14 +41,17 @@ export class DestinationGuard {
     const { registry, location } = this.#options;
     const { name } = this.#target;
     this.#isAdmitted = false;
-    this.#remembered = undefined;
-    this.#known = (await registry.list()).find(({ place }) => place === name);
-    if (this.#known && (await recognize(this.#target, this.#known, location)) === 'emptied') {
+    this.#recordedBackupId = undefined;
+    this.#registryRecord = (await registry.list()).find(({ place }) => place === name);
+    if (
+      this.#registryRecord &&
+      (await recognize(this.#target, this.#registryRecord, location)) === 'emptied'
+    ) {
       // The destination was emptied, so forget its record now. Otherwise an interrupted first
       // backup would leave a folder that is no longer empty and lacks the recorded backup, and
       // could be refused.
       await registry.delete(name).catch(ignoreBackupError);
-      this.#known = undefined;
+      this.#registryRecord = undefined;
     }
     this.#isAdmitted = true;
   }
@@ -56,12 +59,12 @@ export class DestinationGuard {
   /** Records the id of the newest backup in the registry. Must be called regularly. Rejects only on a bug. */
   async remember(backup: string | undefined): Promise<void> {
     const { clock } = this.#options;
-    if (backup === undefined || backup === this.#remembered) return;
+    if (backup === undefined || backup === this.#recordedBackupId) return;
     if (!this.#isAdmitted || clock.monotonicMs() < this.#nextAtMs) return;
     this.#nextAtMs = Infinity;
     try {
       await this.#store(backup);
-      this.#remembered = backup;
+      this.#recordedBackupId = backup;
       this.#failures = 0;
       this.#nextAtMs = -Infinity;
     } catch (error) {
@@ -83,7 +86,7 @@ export class DestinationGuard {
       writer,
       ...(facts && { folder: facts.identity }),
     };
-    if (!isDeepStrictEqual(known, this.#known)) await registry.set(known);
-    this.#known = known;
+    if (!isDeepStrictEqual(known, this.#registryRecord)) await registry.set(known);
+    this.#registryRecord = known;
   }
 }

@@ -33,20 +33,20 @@ export function logSpans<Backup extends Positioned>(
   archiveEnd: number,
 ): readonly LogSpan<Backup>[] {
   const spans: LogSpan<Backup>[] = [];
-  let end = -1;
-  let next = 0;
+  let spanEnd = -1;
+  let pieceIndex = 0;
   for (const backup of backups) {
-    if (backup.position.index <= end) continue;
-    end = backup.position.index;
+    if (backup.position.index <= spanEnd) continue;
+    spanEnd = backup.position.index;
     let used: LogSpan<Backup>['pieces'];
-    for (; next < pieces.length; next++) {
-      const piece = pieces[next] as LogPiece;
-      if (piece.first > end + 1) break;
-      if (piece.last <= end) continue;
+    for (; pieceIndex < pieces.length; pieceIndex++) {
+      const piece = pieces[pieceIndex] as LogPiece;
+      if (piece.first > spanEnd + 1) break;
+      if (piece.last <= spanEnd) continue;
       used = { first: used?.first ?? piece, last: piece };
-      end = piece.last;
+      spanEnd = piece.last;
     }
-    spans.push({ backup, pieces: used, endsAtGap: archiveEnd > end });
+    spans.push({ backup, pieces: used, endsAtGap: archiveEnd > spanEnd });
   }
   return spans;
 }

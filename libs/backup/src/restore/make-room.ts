@@ -39,14 +39,16 @@ export async function makeRoom(
   const { cluster, clusterId, progress } = options;
   const isFullRestore = range.namespace === undefined;
   const current = await cluster.revision();
-  const old = foreign?.revision ?? current;
+  const oldClusterRevision = foreign?.revision ?? current;
   // The revision jumps ahead only in a full restore or a new cluster. A partial restore into a
   // cluster in use keeps its revisions and its history.
   const startsOver = isFullRestore || (await cluster.isNew());
-  const first = startsOver ? firstRevisionAfter(Math.max(old, current)) : undefined;
+  const firstRevision = startsOver
+    ? firstRevisionAfter(Math.max(oldClusterRevision, current))
+    : undefined;
   // `note` is the checkpoint, whose values a resumed restore reuses. `base` is the revision to jump
   // to, and `undo` is the point to restore in order to undo this restore.
-  const { base = first, undo = { history: clusterId, revision: current } } = progress.note;
+  const { base = firstRevision, undo = { history: clusterId, revision: current } } = progress.note;
   await progress.save({ isChanging: true, undo, base });
   // Detach and pause first. Otherwise sinks and mirrors would get the removal of every key, and
   // none of the restored ones.
@@ -66,7 +68,7 @@ export async function makeRoom(
     }
   }
   const reached = await cluster.revision();
-  if (reached < old) warnings.push(revisionWarning(reached, old));
+  if (reached < oldClusterRevision) warnings.push(revisionWarning(reached, oldClusterRevision));
   progress.update({ warnings: [...(progress.note.state.warnings ?? []), ...warnings] });
   await progress.save({ isEmptied: true });
 }
@@ -101,6 +103,6 @@ async function advanceWhenEmpty(
   await options.cluster.advanceRevision(to);
 }
 
-function revisionWarning(current: Revision, old: Revision): string {
-  return `This cluster is in use, so it keeps its revisions: it is at ${current}, and the old cluster had reached ${old}. Restart the clients that remember a revision of the old cluster, or their watches will miss writes.`;
+function revisionWarning(current: Revision, oldClusterRevision: Revision): string {
+  return `This cluster is in use, so it keeps its revisions: it is at ${current}, and the old cluster had reached ${oldClusterRevision}. Restart the clients that remember a revision of the old cluster, or their watches will miss writes.`;
 }

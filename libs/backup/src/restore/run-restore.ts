@@ -82,7 +82,7 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
     });
     // The last revision and id that the backup's cluster issued, which this cluster must skip. Not
     // needed for its own backups, because a cluster never reuses its own revisions and ids.
-    const foreign =
+    const issuedBySource =
       isEmptied === true || id === options.clusterId
         ? undefined
         : await lastIssued(source, backup, scratch.machine, options.signal);
@@ -104,7 +104,7 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
       );
       await restoreSettings(settingsOf(scratch), options.cluster, progress, planned);
     }
-    if (isEmptied !== true) await makeRoom(options, range, foreign);
+    if (isEmptied !== true) await makeRoom(options, range, issuedBySource);
     progress.begin('copying', keys);
     await copy(options, scratch, at, range);
     if (options.cluster.hasResetMetadata) warnings.push(METADATA_WARNING);

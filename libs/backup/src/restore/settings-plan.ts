@@ -47,25 +47,32 @@ export function planSettings(
   const restoresRules = isFullRestore && own.users.length === 0;
   // If both have a role of the same name, the backup's wins, because restored users must keep their
   // permissions.
-  const ownRoles = own.roles.filter(({ name }) => !old.roles.some((role) => role.name === name));
-  const oldLimits = old.limits.filter(
+  const keptRoles = own.roles.filter(({ name }) => !old.roles.some((role) => role.name === name));
+  const addedLimits = old.limits.filter(
     ({ namespace }) => !own.limits.some((limit) => limit.namespace === namespace),
   );
-  const [hasOldRetention, hasOwnRetention] = [hasRetention(backup), hasRetention(cluster)];
-  const restoresRetention = isFullRestore && !hasOwnRetention && hasOldRetention;
-  const isChanged = restoresRules && old.users.length + old.roles.length + oldLimits.length > 0;
-  const merged = { roles: [...old.roles, ...ownRoles], limits: [...own.limits, ...oldLimits] };
+  const [backupHasRetention, clusterHasRetention] = [
+    hasCustomRetention(backup),
+    hasCustomRetention(cluster),
+  ];
+  const restoresRetention = isFullRestore && !clusterHasRetention && backupHasRetention;
+  const isChanged = restoresRules && old.users.length + old.roles.length + addedLimits.length > 0;
+  const merged = { roles: [...old.roles, ...keptRoles], limits: [...own.limits, ...addedLimits] };
   const { ageMs, revisions } = backup.retention;
   return {
     outcome: {
       users: outcomeOf(old.users.length, own.users.length, restoresRules),
       roles: outcomeOf(
         old.roles.length,
-        (restoresRules ? ownRoles : own.roles).length,
+        (restoresRules ? keptRoles : own.roles).length,
         restoresRules,
       ),
-      limits: outcomeOf(oldLimits.length, own.limits.length, restoresRules),
-      retention: outcomeOf(Number(hasOldRetention), Number(hasOwnRetention), restoresRetention),
+      limits: outcomeOf(addedLimits.length, own.limits.length, restoresRules),
+      retention: outcomeOf(
+        Number(backupHasRetention),
+        Number(clusterHasRetention),
+        restoresRetention,
+      ),
     },
     document: isChanged ? encodeRules({ ...own, ...old, ...merged }) : undefined,
     retention: restoresRetention ? { ageMs, revisions } : undefined,
@@ -82,7 +89,7 @@ export function outcomeOf(old: number, own: number, isRestored: boolean): Settin
   return old > 0 ? 'skipped' : 'none';
 }
 
-function hasRetention({ retention: { ageMs, revisions } }: Settings): boolean {
+function hasCustomRetention({ retention: { ageMs, revisions } }: Settings): boolean {
   return ageMs !== DEFAULT_RETENTION.ageMs || revisions !== DEFAULT_RETENTION.revisions;
 }
 

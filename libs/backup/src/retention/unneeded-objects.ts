@@ -25,16 +25,17 @@ export function unneededObjects(
 ): (name: string) => boolean {
   const files = new Set(kept.flatMap(filesOf));
   const indexes = kept.map(({ position }) => position.index);
-  const oldest = Math.min(...indexes);
-  const own = kept
+  const oldestIndex = Math.min(...indexes);
+  const nonForkIndexes = kept
     .filter((each) => each.position.index > sharedTo || keptByRule.has(each))
     .map(({ position }) => position.index);
-  const oldestOwn = own.length === 0 ? oldest : Math.min(...own);
+  const oldestNonForkIndex =
+    nonForkIndexes.length === 0 ? oldestIndex : Math.min(...nonForkIndexes);
   return (name) => {
     const sha256 = sha256OfName(name);
     if (sha256 !== undefined) return !files.has(sha256) && !unfinished.has(sha256);
     const piece = pieceOfName(name);
     if (piece === undefined || kept.length === 0) return false;
-    return piece.last <= (piece.first > sharedTo ? oldestOwn : oldest);
+    return piece.last <= (piece.first > sharedTo ? oldestNonForkIndex : oldestIndex);
   };
 }

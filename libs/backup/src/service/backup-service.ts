@@ -108,7 +108,7 @@ export class BackupService {
       new DestinationMonitor(options.copy.target, monitoring, () => this.#copier?.state.health);
     const guarded = { ...options, guard: this.#primaryMonitor.guard };
     this.#histories = new Histories(guarded, {
-      chosen: (history, isEmpty) => this.#onChosen(history, isEmpty),
+      chosen: (history, isEmpty) => this.#onHistoryChosen(history, isEmpty),
       lost: (error) => {
         this.#runner.count(error);
         this.#runner.errors.failed('archive', error);
@@ -148,14 +148,14 @@ export class BackupService {
       histories: this.#histories,
       health: this.#health,
       tryRestore: (id) => this.verify(id),
-      check: () => this.#check(),
+      check: () => this.#checkHealth(),
     });
     this.#repairer =
       this.#health &&
       new Repairer({
         health: this.#health,
         timers: options.timers,
-        check: () => this.#check(),
+        check: () => this.#checkHealth(),
         refill: () => this.#archive.restart(),
         backUp: () => this.make().then(() => this.#cycle.followUp),
       });
@@ -182,7 +182,7 @@ export class BackupService {
         error: () => this.#runner.errors.of('archive'),
         retryNow: () => this.#archive.retryNow(),
       },
-      prove: () => this.#prove(),
+      prove: () => this.#verifyAndRepairPrimary(),
     });
   }
 
@@ -284,13 +284,13 @@ export class BackupService {
         async (error: unknown) => {
           if (error instanceof BackupError && isNewest) this.#verifier.tried(error);
           if (error instanceof BackupError && error.code !== 'TARGET_UNREACHABLE') {
-            await this.#check({ trial: { backup, error } });
+            await this.#checkHealth({ trial: { backup, error } });
           }
           throw error;
         },
       );
       if (isNewest) this.#verifier.tried();
-      await this.#check({ trial: { backup } });
+      await this.#checkHealth({ trial: { backup } });
       this.#options.onNotice({ kind: 'verified', backup, compared });
       return compared;
     });
@@ -306,7 +306,7 @@ export class BackupService {
     await this.#verifier.run().catch(this.#options.onFatal);
   }
 
-  async #prove(): Promise<void> {
+  async #verifyAndRepairPrimary(): Promise<void> {
     await this.#jobs.ended;
     // Errors are ignored here, because the repairer's check hits the same error and stores it.
     const [newest] = (await this.#backups().catch(ignoreBackupError)) ?? [];
@@ -316,7 +316,7 @@ export class BackupService {
   }
 
   /** Throws `BackupError`. Starts a repair if it finds a fault. */
-  async #check(options: CheckOptions = {}): Promise<void> {
+  async #checkHealth(options: CheckOptions = {}): Promise<void> {
     const health = this.#health;
     if (health === undefined) return;
     const { repository } = await this.#histories.checked().catch((error: unknown) => {
@@ -331,7 +331,9 @@ export class BackupService {
   }
 
   #recheck(): Promise<void> {
-    return this.#check({ isFull: true }).catch(ignoreBackupError).catch(this.#options.onFatal);
+    return this.#checkHealth({ isFull: true })
+      .catch(ignoreBackupError)
+      .catch(this.#options.onFatal);
   }
 
   /** The newest backup that is not known to be damaged. */
@@ -358,7 +360,7 @@ export class BackupService {
     return { ...this.#history, newest: this.#cycle.last, sharedTo, proven };
   }
 
-  #onChosen(history: History, isEmpty: boolean): void {
+  #onHistoryChosen(history: History, isEmpty: boolean): void {
     const isNewHistory = isEmpty || history.id !== this.#history?.id;
     this.#history = history;
     this.#progress.endMax = 0;

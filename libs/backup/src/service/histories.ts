@@ -74,12 +74,12 @@ export class Histories {
   readonly #options: HistoriesOptions;
   readonly #listener: HistoryListener;
   readonly #writer: Writer;
-  readonly #index: Forks;
+  readonly #forkIndex: Forks;
   #savedClaim: Promise<SavedClaim | undefined> | undefined;
   #choice: Promise<History> | undefined;
   #current: History | undefined;
   /** Why the last claim of this run was lost. */
-  #lost: BackupError | undefined;
+  #lostClaimError: BackupError | undefined;
   #forks: readonly Fork[] = [];
   /**
    * Whether another service has written to the history since this data directory last did.
@@ -91,7 +91,7 @@ export class Histories {
     this.#options = options;
     this.#listener = listener;
     this.#writer = { token: randomUUID(), location: options.location };
-    this.#index = new Forks(options.target, options.clusterId, options.keys);
+    this.#forkIndex = new Forks(options.target, options.clusterId, options.keys);
   }
 
   /** The result of the last `readForks`. */
@@ -101,7 +101,7 @@ export class Histories {
 
   /** Throws `BackupError`. */
   async readForks(): Promise<readonly Fork[]> {
-    return (this.#forks = await this.#index.list());
+    return (this.#forks = await this.#forkIndex.list());
   }
 
   /** Returns the current history, choosing one if none is claimed. Throws `BackupError`. */
@@ -138,8 +138,9 @@ export class Histories {
   async #choose(): Promise<History> {
     const { clusterId, target, notePath } = this.#options;
     // Why: a node that is cut off from its cluster must not take the history back from its successor.
-    const wasTaken = this.#lost?.code === 'SECOND_WRITER';
-    if (wasTaken && (await this.#options.confirmedCommit()) === undefined) throw this.#lost;
+    const wasTaken = this.#lostClaimError?.code === 'SECOND_WRITER';
+    if (wasTaken && (await this.#options.confirmedCommit()) === undefined)
+      throw this.#lostClaimError;
     await this.#options.guard?.admit();
     const saved = await this.#readSavedClaim();
     const candidates: Candidate[] = [];
@@ -148,7 +149,7 @@ export class Histories {
     }
     const previous = candidates.find(({ id }) => id === saved?.history);
     if (saved !== undefined && previous?.writer === undefined && previous?.end === undefined) {
-      this.#lost ??= this.#report(archiveLost(target.name, saved.history));
+      this.#lostClaimError ??= this.#report(archiveLost(target.name, saved.history));
     }
     this.wasTakenOver ??= previous?.writer !== undefined && previous.writer.token !== saved?.token;
     const best = this.#bestOf(candidates, saved);
@@ -157,7 +158,11 @@ export class Histories {
     else await this.#expectUnchanged(best);
     const next = { place: target.name, clusterId, history: history.id, token: this.#writer.token };
     await writeStateFile(notePath, next);
-    [this.#savedClaim, this.#current, this.#lost] = [Promise.resolve(next), history, undefined];
+    [this.#savedClaim, this.#current, this.#lostClaimError] = [
+      Promise.resolve(next),
+      history,
+      undefined,
+    ];
     this.#listener.chosen(history, best?.end === undefined);
     return history;
   }
@@ -172,18 +177,18 @@ export class Histories {
 
   /** Returns undefined if no candidate can be continued. */
   #bestOf(candidates: readonly Candidate[], saved: SavedClaim | undefined): Candidate | undefined {
-    const isUnclaimed = ({ writer }: Candidate): boolean =>
+    const hasNoOtherWriter = ({ writer }: Candidate): boolean =>
       writer === undefined || writer.token === saved?.token || writer.token === this.#writer.token;
     const [furthest] = candidates
       .filter((each) => {
         const ancestry = each.end?.ancestry;
-        return ancestry === 'own' || (ancestry === 'unknown' && isUnclaimed(each));
+        return ancestry === 'own' || (ancestry === 'unknown' && hasNoOtherWriter(each));
       })
       .sort((a, b) => (b.end?.index ?? 0) - (a.end?.index ?? 0));
     if (furthest !== undefined) return furthest;
     // After losing a claim to another service, start a new history. Otherwise the two would keep
     // taking an empty history from each other, and never finish a backup.
-    if (this.#lost?.code === 'SECOND_WRITER') return undefined;
+    if (this.#lostClaimError?.code === 'SECOND_WRITER') return undefined;
     // Reuse an empty history that this data directory has begun. Failing that, use the first
     // history if all are empty.
     const begun = candidates.find(({ id, writer, end }) => id === saved?.history && writer && !end);
@@ -195,7 +200,7 @@ export class Histories {
     const claim = new WriterClaim(this.#open(id).folder, this.#writer, (error) => {
       if (this.#current !== history) return;
       this.forget(history);
-      this.#lost = this.#report(error);
+      this.#lostClaimError = this.#report(error);
     });
     const history: History = { id, claim, repository: new Repository(target, id, keys, claim) };
     await claim.take();
@@ -217,7 +222,7 @@ export class Histories {
   async #fork({ id }: History, parent: Candidate): Promise<void> {
     const { clock, target } = this.#options;
     const fork = { id, parent: parent.id, parentEnd: parent.end?.index ?? 0 };
-    await this.#index.add({ ...fork, sinceMs: clock.wallMs() });
+    await this.#forkIndex.add({ ...fork, sinceMs: clock.wallMs() });
     await this.readForks();
     const why =
       parent.end?.ancestry === 'foreign'

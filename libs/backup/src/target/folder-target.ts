@@ -120,15 +120,15 @@ export class FolderTarget implements BackupTarget {
   async close(): Promise<void> {}
 
   /**
-   * Recursively lists the entries of `directory` whose names begin with `start`. `directory` is
+   * Recursively lists the entries of `directory` whose names begin with `namePrefix`. `directory` is
    * empty or ends with a slash.
    */
-  async *#list(directory: string, start: string, after: string): AsyncGenerator<StoredObject> {
+  async *#list(directory: string, namePrefix: string, after: string): AsyncGenerator<StoredObject> {
     const absolute = join(this.#root, directory);
     const entries = await this.#try('list', () => readdir(absolute, { withFileTypes: true }));
     // Append the slash before sorting, because `a-b` comes before `a/b`.
     const names = entries
-      .filter(({ name }) => name.startsWith(start) && isSegment(name))
+      .filter(({ name }) => name.startsWith(namePrefix) && isSegment(name))
       .flatMap((entry) =>
         entry.isDirectory() ? [`${entry.name}/`] : entry.isFile() ? [entry.name] : [],
       )

@@ -101,7 +101,7 @@ class LogRecovery {
   readonly #directory: string;
   readonly #label: string;
   readonly #keys: OpenedKeys;
-  readonly #markSequence: number;
+  readonly #durableSequence: number;
   readonly #damage: Damage;
   readonly #segments: LogSegment[] = [];
   readonly #index: EntryIndex;
@@ -127,7 +127,7 @@ class LogRecovery {
     this.#directory = directory;
     this.#label = label;
     this.#keys = keys;
-    this.#markSequence = markSequence;
+    this.#durableSequence = markSequence;
     this.#index = new EntryIndex(PLACE_SPACING_BYTES, basePosition(stored));
     this.#nextSequence = stored.firstSequence;
   }
@@ -155,7 +155,7 @@ class LogRecovery {
   }
 
   expectMarkReached(): void {
-    if (this.#nextSequence <= this.#markSequence) {
+    if (this.#nextSequence <= this.#durableSequence) {
       throw this.#corrupt(this.#directory, this.#endsBeforeMarkMessage());
     }
   }
@@ -299,9 +299,9 @@ class LogRecovery {
     end: DecodedRecord,
   ): Promise<void> {
     let proof: RecordHeader | undefined;
-    let known = { index: this.#index.last.index, end: this.#offset };
+    let lastReadable = { index: this.#index.last.index, end: this.#offset };
     const usedEnd = await window.search(this.#offset, (header, at) => {
-      known = { index: header.index, end: at + header.bytes };
+      lastReadable = { index: header.index, end: at + header.bytes };
       if (header.synced < this.#nextSequence) return false;
       proof = header;
       return true;
@@ -310,7 +310,7 @@ class LogRecovery {
       const what = `${describe(end)}, but record ${proof.sequence} after it says that it was durable`;
       throw this.#corrupt(segment.path, what);
     }
-    if (this.#nextSequence <= this.#markSequence) {
+    if (this.#nextSequence <= this.#durableSequence) {
       throw this.#corrupt(segment.path, `${describe(end)}; ${this.#endsBeforeMarkMessage()}`);
     }
     if (this.#acknowledged > this.#index.last.index) {
@@ -321,8 +321,8 @@ class LogRecovery {
     const bytes = usedEnd - this.#offset;
     if (bytes > 0) {
       // Bytes after the last readable header may be further records, each at least a header long.
-      const unknown = Math.ceil(Math.max(0, usedEnd - known.end) / RECORD_HEADER_BYTES);
-      await this.#damage.acceptTornTail(logIndex(known.index + unknown));
+      const unknown = Math.ceil(Math.max(0, usedEnd - lastReadable.end) / RECORD_HEADER_BYTES);
+      await this.#damage.acceptTornTail(logIndex(lastReadable.index + unknown));
       this.#cut = { file: segment.path, offset: this.#offset, bytes };
       await writeZeros(file, this.#offset, bytes);
     }
@@ -335,7 +335,7 @@ class LogRecovery {
    * durable.
    */
   async #rewriteLastGroup(file: DiskFile): Promise<void> {
-    if (this.#markSequence >= this.#nextSequence - 1) return;
+    if (this.#durableSequence >= this.#nextSequence - 1) return;
     for (let at = this.#groupOffset; at < this.#offset; at += REWRITE_CHUNK_BYTES) {
       const length = Math.min(REWRITE_CHUNK_BYTES, this.#offset - at);
       await file.write(at, await file.read(at, length));
@@ -345,7 +345,7 @@ class LogRecovery {
   #endsBeforeMarkMessage(): string {
     return (
       `the log ends after record ${this.#nextSequence - 1}, ` +
-      `but record ${this.#markSequence} was durable`
+      `but record ${this.#durableSequence} was durable`
     );
   }
 

@@ -103,8 +103,8 @@ export class SegmentedLog implements LogStore {
   readonly #note: DurableNote;
   readonly #mark: DurableMark;
   #markTimer: Timer | undefined;
-  #marking: Promise<void> = Promise.resolve();
-  #pumping: Promise<void> | undefined;
+  #markSave: Promise<void> = Promise.resolve();
+  #writeLoop: Promise<void> | undefined;
   /** The cuts and installations in progress. They run one after another. */
   #rebasing: Promise<void> = Promise.resolve();
   #isEncrypting: boolean;
@@ -153,7 +153,7 @@ export class SegmentedLog implements LogStore {
         if (this.#mark.sequence < this.#nextSequence - 1) this.#saveMark();
       }
       await this.#spare.adopt();
-      await this.#marking;
+      await this.#markSave;
       await this.requestSpace();
       if (this.#isEncrypting) await this.encrypt();
       if (this.#failure !== undefined) throw this.#failure;
@@ -217,7 +217,7 @@ export class SegmentedLog implements LogStore {
       await this.#files.encryptBase();
       if (this.#files.staleUpTo !== 'new-segment') return;
       begun = new Promise((resolve) => this.#segmentWaiters.push(resolve));
-      this.#pumping ??= this.#pump();
+      this.#writeLoop ??= this.#runWriteLoop();
     });
     await begun;
     this.#assertUsable();
@@ -232,7 +232,7 @@ export class SegmentedLog implements LogStore {
   async requestSpace(): Promise<void> {
     if (this.#closing !== undefined || this.#failure !== undefined) return;
     this.#retry.retryNow();
-    await this.#retry.doneOrRefused(this.#prepare());
+    await this.#retry.doneOrRefused(this.#prepareSpare());
   }
 
   append(entries: readonly Entry[], acknowledged: LogIndex): Promise<void> {
@@ -240,7 +240,7 @@ export class SegmentedLog implements LogStore {
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
     this.#assertContinues(entries);
     const appended = this.#queue.add(entries, acknowledged);
-    this.#pumping ??= this.#pump();
+    this.#writeLoop ??= this.#runWriteLoop();
     return appended;
   }
 
@@ -296,7 +296,7 @@ export class SegmentedLog implements LogStore {
   install(base: LogBase): Promise<void> {
     assert(this.#queue.isEmpty, 'a base is put in place while an append is under way');
     return this.#rebase(async () => {
-      await this.#pumping;
+      await this.#writeLoop;
       const { position } = base;
       await this.#files.install(base, this.#nextSequence, (firstSequence) => {
         this.#nextSequence = firstSequence;
@@ -318,14 +318,14 @@ export class SegmentedLog implements LogStore {
 
   async #close(): Promise<void> {
     this.#retry.stop();
-    await this.#pumping;
+    await this.#writeLoop;
     await this.#rebasing;
     this.#markTimer?.cancel();
-    await this.#marking;
+    await this.#markSave;
     const durable = this.#nextSequence - 1;
     if (this.#failure === undefined && this.#mark.sequence < durable) {
       this.#saveMark();
-      await this.#marking;
+      await this.#markSave;
     }
     await this.#spare.close();
     await this.#active?.file.close();
@@ -394,7 +394,7 @@ export class SegmentedLog implements LogStore {
 
   // --- writing ----------------------------------------------------------------------------------
 
-  async #pump(): Promise<void> {
+  async #runWriteLoop(): Promise<void> {
     // Why: appends of one event-loop turn share a group.
     await Promise.resolve();
     try {
@@ -405,7 +405,7 @@ export class SegmentedLog implements LogStore {
       this.fail(error);
     }
     for (const resolve of this.#segmentWaiters.splice(0)) resolve();
-    this.#pumping = undefined;
+    this.#writeLoop = undefined;
   }
 
   /**
@@ -481,12 +481,12 @@ export class SegmentedLog implements LogStore {
     this.#files.add(segment);
     this.#active = { segment, file, offset: SEGMENT_HEADER_BYTES };
     this.#pendingSegmentBytes = 0;
-    this.#prepare().catch(crash);
+    this.#prepareSpare().catch(crash);
     return this.#active;
   }
 
   /** Creates the next segment. A non-transient error fails the log. */
-  async #prepare(): Promise<void> {
+  async #prepareSpare(): Promise<void> {
     try {
       await this.#spare.prepare();
     } catch (error) {
@@ -504,7 +504,7 @@ export class SegmentedLog implements LogStore {
   #saveMark(): void {
     const sequence = this.#nextSequence - 1;
     const mark = this.#mark;
-    this.#marking = this.#marking
+    this.#markSave = this.#markSave
       .then(() =>
         this.#retry.run(async () => {
           if (mark.sequence < sequence) await mark.save(sequence);

@@ -61,8 +61,8 @@ export class Voter {
     leader: NodeId | undefined,
   ): boolean {
     const { hardState, log, tornTail } = this.#state;
-    const isFree = hardState.vote === undefined && leader === undefined;
-    if (term === hardState.term && hardState.vote !== from && !isFree) return false;
+    const hasNoVoteOrLeader = hardState.vote === undefined && leader === undefined;
+    if (term === hardState.term && hardState.vote !== from && !hasNoVoteOrLeader) return false;
     if (!log.isUpToDate(lastIndex, lastTerm)) return false;
     // A torn tail that was truncated from this log may have held acknowledged entries, so the
     // candidate's log is checked against that tail too.

@@ -707,14 +707,14 @@ export class Sequencer {
     const { cutPoint, changePoint } = this.#raft.status();
     const { archiveFrom } = this.#cutter;
     this.#cutter.marked(cutPoint, archiveFrom);
-    const forChange = this.#waitsForStorages(changePoint) ? changePoint : 0;
+    const flushForMemberChange = this.#waitsForStorages(changePoint) ? changePoint : 0;
     // Flush first, or storages would pull the entries that the mark announces.
     this.#liveLane?.flush();
     this.#wire.mark({
       commitIndex: this.#commitIndex,
       chain,
       cutPoint,
-      flushTo: logIndex(Math.max(forChange, this.#flushTo)),
+      flushTo: logIndex(Math.max(flushForMemberChange, this.#flushTo)),
       epoch: this.#headers.epoch,
       archiveFrom,
       restMs: this.#ticker.restMs,

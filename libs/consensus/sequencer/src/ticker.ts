@@ -88,12 +88,12 @@ export class Ticker {
    * same moment, so each resumes after random jitter.
    */
   wake(): void {
-    const leads = this.#restMs > 0;
+    const isRestingLeader = this.#restMs > 0;
     this.#idleTicks = 0;
     this.#restMs = 0;
     if (this.#restsUntilMs === 0) return;
     this.#restsUntilMs = 0;
-    this.#schedule(this.#options.clock.monotonicMs() + (leads ? 0 : this.#jitterMs()));
+    this.#schedule(this.#options.clock.monotonicMs() + (isRestingLeader ? 0 : this.#jitterMs()));
   }
 
   #jitterMs(): number {

@@ -92,15 +92,16 @@ export class AuditKey {
   }
 }
 
-let timeMs = 0;
-let start = '';
+let cachedTimeMs = 0;
+let cachedRecordStart = '';
 
 /**
  * Encodes the part of a record that is the same for all destinations. If it is too long, fields are
  * shortened and `truncated` is set.
  */
 export function encodeEntry<Entry extends AuditEntry>(entry: Entry, nowMs = Date.now()): string {
-  if (nowMs !== timeMs) start = `${RECORD_START}${new Date((timeMs = nowMs)).toISOString()}",`;
+  if (nowMs !== cachedTimeMs)
+    cachedRecordStart = `${RECORD_START}${new Date((cachedTimeMs = nowMs)).toISOString()}",`;
   let json = asciiJson(entry);
   for (let max = 1_024; json.length > ENTRY_BYTES_MAX && max >= 1; max /= 2) {
     json = asciiJson({ ...entry, truncated: true }, (_name, value) => {
@@ -108,7 +109,7 @@ export function encodeEntry<Entry extends AuditEntry>(entry: Entry, nowMs = Date
       return Array.isArray(value) ? value.slice(0, Math.ceil(max / 16)) : value;
     });
   }
-  return start + json.slice(1, -1);
+  return cachedRecordStart + json.slice(1, -1);
 }
 
 /** Appends encoded entries to a chain. The same arguments give the same lines. */

@@ -287,10 +287,10 @@ class Verifier {
     const absent = [...this.#anchors.values()].filter(
       (anchor) => seriesOf(anchor) === seriesOf(oldest) && !present.has(anchor.chain),
     );
-    let earlier = oldest.first - 1;
+    let rotatedAwayCount = oldest.first - 1;
     for (const { chain, gateway, started, seq } of absent) {
       if (started < Date.parse(oldest.from)) {
-        earlier += seq;
+        rotatedAwayCount += seq;
         continue;
       }
       const since = new Date(started).toISOString();
@@ -298,9 +298,9 @@ class Verifier {
         `chain ${chain} of ${gateway}, begun at ${since}, is missing: ${recordsText(1, seq)}`,
       );
     }
-    if (earlier === 0) return;
+    if (rotatedAwayCount === 0) return;
     this.#note(
-      `these files lack the records of ${oldest.gateway} before ${oldest.from}, at least ${earlier}`,
+      `these files lack the records of ${oldest.gateway} before ${oldest.from}, at least ${rotatedAwayCount}`,
     );
   }
 

@@ -24,8 +24,8 @@ export function responseHead(status: number, fields: string, length: number | un
 export class ResponseHeadEndings {
   readonly #keepAlive: string;
   #second = 0;
-  #open = '';
-  #last = '';
+  #keepAliveEnding = '';
+  #closingEnding = '';
 
   /** `idleMsMax` is announced in the Keep-Alive header, rounded down to whole seconds as node:http does. */
   constructor(idleMsMax: number) {
@@ -38,9 +38,9 @@ export class ResponseHeadEndings {
     if (second !== this.#second) {
       this.#second = second;
       const date = `Date: ${new Date(second * 1_000).toUTCString()}\r\n`;
-      this.#open = date + this.#keepAlive;
-      this.#last = `${date}Connection: close\r\n\r\n`;
+      this.#keepAliveEnding = date + this.#keepAlive;
+      this.#closingEnding = `${date}Connection: close\r\n\r\n`;
     }
-    return last ? this.#last : this.#open;
+    return last ? this.#closingEnding : this.#keepAliveEnding;
   }
 }

@@ -65,8 +65,8 @@ export class Http1Connection implements AnswerSink {
   #last: Http1Request | undefined;
   #unanswered = 0;
   /** The chunks received so far of an incomplete request. */
-  #parts: Buffer[] = [];
-  #partBytes = 0;
+  #requestChunks: Buffer[] = [];
+  #requestChunkBytes = 0;
   /** A lower bound for the size of the incomplete request. */
   #needBytes = 0;
   #headReads = 0;
@@ -126,8 +126,8 @@ export class Http1Connection implements AnswerSink {
     if (this.socket.writableLength > 0) this.#tickStalled(nowMs, quietMs > idleMsMax);
     else if (this.#state === 'ending') {
       if (quietMs > LINGER_MS) this.destroy();
-    } else if (this.#partBytes > 0) {
-      if (nowMs - this.#requestStartMs > tickMs) this.#startHandover(this.#takeParts());
+    } else if (this.#requestChunkBytes > 0) {
+      if (nowMs - this.#requestStartMs > tickMs) this.#startHandover(this.#takeRequestChunks());
     } else if (!this.#hasReceivedData) {
       if (quietMs > firstByteMsMax) this.#refuse('ERR_HTTP_REQUEST_TIMEOUT');
     } else if (quietMs > idleMsMax + IDLE_MARGIN_MS) this.destroy();
@@ -141,23 +141,23 @@ export class Http1Connection implements AnswerSink {
     const nowMs = performance.now();
     this.#hasReceivedData = true;
     this.#lastActivityMs = nowMs;
-    if (this.#partBytes === 0) {
+    if (this.#requestChunkBytes === 0) {
       this.#requestStartMs = nowMs;
       this.#read(chunk);
       return;
     }
-    this.#parts.push(chunk);
-    this.#partBytes += chunk.length;
-    if (this.#partBytes >= this.#needBytes) this.#read(this.#takeParts());
-    else if (this.#parts.length === this.#owner.limits.requestReadsMax) {
-      this.#startHandover(this.#takeParts());
+    this.#requestChunks.push(chunk);
+    this.#requestChunkBytes += chunk.length;
+    if (this.#requestChunkBytes >= this.#needBytes) this.#read(this.#takeRequestChunks());
+    else if (this.#requestChunks.length === this.#owner.limits.requestReadsMax) {
+      this.#startHandover(this.#takeRequestChunks());
     }
   };
 
-  #takeParts(): Buffer {
-    const bytes = Buffer.concat(this.#parts, this.#partBytes);
-    this.#parts = [];
-    this.#partBytes = 0;
+  #takeRequestChunks(): Buffer {
+    const bytes = Buffer.concat(this.#requestChunks, this.#requestChunkBytes);
+    this.#requestChunks = [];
+    this.#requestChunkBytes = 0;
     return bytes;
   }
 
@@ -167,7 +167,7 @@ export class Http1Connection implements AnswerSink {
     let at = 0;
     // Check the state each time: a synchronous response may have been the connection's last.
     while (at < bytes.length && this.#state === 'open') {
-      if (this.#busy) return this.#hold(bytes.subarray(at));
+      if (this.#busy) return this.#pauseAndUnread(bytes.subarray(at));
       const verdict = head.parse(bytes, at);
       if (verdict === 'partial') return this.#keepHead(bytes.subarray(at));
       if (verdict === 'unusual' || !this.#owner.serves(head.target, head)) {
@@ -175,8 +175,8 @@ export class Http1Connection implements AnswerSink {
       }
       const bodyAt = at + head.headBytes;
       const end = bodyAt + head.bodyBytes;
-      if (end > bytes.length) return this.#keepPart(bytes.subarray(at), end - at);
-      if (this.#mustWait(head.method)) return this.#hold(bytes.subarray(at));
+      if (end > bytes.length) return this.#keepRequestChunk(bytes.subarray(at), end - at);
+      if (this.#mustWait(head.method)) return this.#pauseAndUnread(bytes.subarray(at));
       const body = head.bodyBytes === 0 ? NOTHING : bytes.subarray(bodyAt, end);
       if (!this.#owner.servesBody(head.target, head, body))
         return this.#startHandover(bytes.subarray(at));
@@ -189,12 +189,12 @@ export class Http1Connection implements AnswerSink {
   #keepHead(part: Buffer): void {
     this.#headReads++;
     if (this.#headReads === this.#owner.limits.headReadsMax) this.#startHandover(part);
-    else this.#keepPart(part, 0);
+    else this.#keepRequestChunk(part, 0);
   }
 
-  #keepPart(part: Buffer, needBytes: number): void {
-    this.#parts.push(part);
-    this.#partBytes = part.length;
+  #keepRequestChunk(part: Buffer, needBytes: number): void {
+    this.#requestChunks.push(part);
+    this.#requestChunkBytes = part.length;
     this.#needBytes = needBytes;
   }
 
@@ -226,12 +226,12 @@ export class Http1Connection implements AnswerSink {
    * Pauses the socket and puts `unread` back, which starts at a request boundary. The socket's
    * 'end' event then comes only after these bytes.
    */
-  #hold(unread: Buffer): void {
+  #pauseAndUnread(unread: Buffer): void {
     this.socket.pause();
     this.socket.unshift(unread);
   }
 
-  get #held(): boolean {
+  get #isPaused(): boolean {
     return this.socket.isPaused();
   }
 
@@ -336,7 +336,7 @@ export class Http1Connection implements AnswerSink {
 
   /** Resumes the work that was waiting for responses to be written or for the socket to drain. */
   #proceed(): void {
-    if (this.#state === 'open' && this.#held) {
+    if (this.#state === 'open' && this.#isPaused) {
       if (!this.#busy) this.socket.resume();
     } else if (this.#unanswered > 0 || this.#output !== '') return;
     else if (this.#state === 'leaving') this.#handOver();
@@ -347,7 +347,7 @@ export class Http1Connection implements AnswerSink {
   // --- ends ---------------------------------------------------------------------------------------
 
   get #nothingToDo(): boolean {
-    return this.#unanswered === 0 && this.#partBytes === 0 && !this.#held;
+    return this.#unanswered === 0 && this.#requestChunkBytes === 0 && !this.#isPaused;
   }
 
   get #idle(): boolean {
@@ -357,7 +357,7 @@ export class Http1Connection implements AnswerSink {
   /** Starts the handover to the other server, which will read `unread` first. */
   #startHandover(unread: Buffer): void {
     this.#state = 'leaving';
-    this.#hold(unread);
+    this.#pauseAndUnread(unread);
     this.#proceed();
   }
 
@@ -372,14 +372,14 @@ export class Http1Connection implements AnswerSink {
   }
 
   #endWithPeer(): void {
-    if (this.#partBytes > 0) this.#refuse('HPE_INVALID_EOF_STATE');
+    if (this.#requestChunkBytes > 0) this.#refuse('HPE_INVALID_EOF_STATE');
     else this.#end();
   }
 
   #refuse(code: RefusalCode): void {
     this.#state = 'ending';
     this.#lastActivityMs = performance.now();
-    this.#dropParts();
+    this.#dropRequestChunks();
     this.#owner.refuse(code, this.socket);
   }
 
@@ -397,9 +397,9 @@ export class Http1Connection implements AnswerSink {
     } else if (tooLong) this.destroy();
   }
 
-  #dropParts(): void {
-    this.#parts = [];
-    this.#partBytes = 0;
+  #dropRequestChunks(): void {
+    this.#requestChunks = [];
+    this.#requestChunkBytes = 0;
   }
 
   readonly #onDrain = (): void => {
@@ -424,7 +424,7 @@ export class Http1Connection implements AnswerSink {
 
   readonly #onClose = (): void => {
     this.#state = 'gone';
-    this.#dropParts();
+    this.#dropRequestChunks();
     // Streamed responses that are still queued must be ended too.
     let waiting = this.#isStreaming ? this.#first?.next : this.#first;
     for (; waiting !== undefined; waiting = waiting.next) this.answered(waiting);

@@ -29,7 +29,7 @@ interface Candidate extends FieldName {
   readonly bytes: Buffer;
 }
 
-const OWN: readonly FieldName[] = [
+const BUILT_IN_FIELDS: readonly FieldName[] = [
   { name: 'host', role: FieldRole.host },
   { name: 'content-length', role: FieldRole.contentLength },
   { name: 'connection', role: FieldRole.connection },
@@ -55,7 +55,7 @@ export class FieldNames {
 
   /** `asked` lists the fields that handlers need, in lower case. */
   constructor(asked: readonly string[]) {
-    const names = [...OWN, ...asked.map((name) => ({ name, role: FieldRole.asked }))];
+    const names = [...BUILT_IN_FIELDS, ...asked.map((name) => ({ name, role: FieldRole.asked }))];
     for (const each of names) {
       const { length } = each.name;
       while (this.#byLength.length <= length) this.#byLength.push(NONE);

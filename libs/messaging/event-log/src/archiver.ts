@@ -219,17 +219,19 @@ export class Archiver {
     if (waitMs > 0) return Math.min(waitMs, this.#config.retryMsMax);
     const probed = await this.#streams.probe();
     if (!this.#isStillLeader(tenure)) return NO_PAUSE;
-    return probed.kind === 'unavailable' ? this.#backOff(probed) : this.#beginNextEpoch(tenure, 0);
+    return probed.kind === 'unavailable'
+      ? this.#backOff(probed)
+      : this.#beginEpochFromTail(tenure, 0);
   }
 
   /** Starts an epoch whose stream holds as much of the log's tail as fits into one stream. */
-  #beginNextEpoch(tenure: Tenure, epoch: number): number {
+  #beginEpochFromTail(tenure: Tenure, epoch: number): number {
     this.#budget.begun(this.#nowMs());
     const startIndex = this.#options.source.beginningOf(this.#config.streamBytesMax);
-    return this.#begin(tenure, epoch, startIndex);
+    return this.#beginEpochAt(tenure, epoch, startIndex);
   }
 
-  #begin(tenure: Tenure, epoch: number, startIndex: LogIndex): number {
+  #beginEpochAt(tenure: Tenure, epoch: number, startIndex: LogIndex): number {
     this.#markAvailable(ArchiverPhase.opening);
     this.counters.epochsBegun += 1;
     tenure.asked = epoch + 1;
@@ -244,9 +246,9 @@ export class Archiver {
     if (tenure.tidied < state.epoch) return this.#deleteFormerStreams(tenure, state.epoch);
     // The stream may be created, or created again, if this leader began its epoch and no append has
     // been acknowledged. No reader relies on such a stream.
-    const fresh = tenure.asked === state.epoch && (known === undefined || known.sequence === 0);
+    const mayCreate = tenure.asked === state.epoch && (known === undefined || known.sequence === 0);
     this.counters.inspections += 1;
-    const acknowledged = fresh ? undefined : known;
+    const acknowledged = mayCreate ? undefined : known;
     const verdict = await inspect(this.#streams, this.#options, state, acknowledged);
     if (!this.#isStillLeader(tenure)) return NO_PAUSE;
     switch (verdict.kind) {
@@ -257,7 +259,7 @@ export class Archiver {
       case 'whole':
         return this.#adoptStream(tenure, state, verdict.end);
       case 'new': {
-        if (!fresh) return this.#handleLoss(tenure, state, Loss.emptied);
+        if (!mayCreate) return this.#handleLoss(tenure, state, Loss.emptied);
         const next = logIndex(Math.max(state.firstIndex, tenure.begins));
         return this.#adoptStream(tenure, state, {
           created: verdict.created,
@@ -267,7 +269,7 @@ export class Archiver {
         });
       }
       case 'lost':
-        return fresh && verdict.loss === Loss.missing
+        return mayCreate && verdict.loss === Loss.missing
           ? this.#create(tenure, state)
           : this.#handleLoss(tenure, state, verdict.loss);
     }
@@ -314,7 +316,7 @@ export class Archiver {
     if (waitMs > 0) return Math.min(waitMs, this.#config.retryMsMax);
     this.counters.losses += 1;
     this.#emit({ kind: 'stream-lost', epoch: state.epoch, loss });
-    return this.#beginNextEpoch(tenure, state.epoch);
+    return this.#beginEpochFromTail(tenure, state.epoch);
   }
 
   // --- entries ------------------------------------------------------------------------------------
@@ -325,7 +327,7 @@ export class Archiver {
     const key = isEncrypted ? keyring?.current() : undefined;
     const masterKey = key?.wrapped.masterKey;
     if (stream.sequence > 0 && stream.masterKey !== masterKey) {
-      return this.#begin(tenure, stream.epoch, stream.next);
+      return this.#beginEpochAt(tenure, stream.epoch, stream.next);
     }
     const { messageBytesMax, streamBytesMax, lingerMs } = this.#config;
     const beganAtMs = this.#nowMs();
@@ -340,7 +342,7 @@ export class Archiver {
       return IDLE;
     }
     if (stream.sequence > 0 && stream.bytes + messageBytesMax > streamBytesMax) {
-      return this.#begin(tenure, stream.epoch, stream.next);
+      return this.#beginEpochAt(tenure, stream.epoch, stream.next);
     }
     const frame = sealMessage(frames, tenure.term, entries, key);
     const { epoch, sequence } = stream;

@@ -72,7 +72,7 @@ export class StreamArchive implements EntryArchive {
   readonly #options: StreamArchiveOptions;
   readonly #streams: LogStreams;
   /** The last message of the last read. */
-  #latest: Message | undefined;
+  #lastReadMessage: Message | undefined;
   /** The first entry of the newest stream whose first message has been read. */
   #beginning: StreamStart | undefined;
 
@@ -90,7 +90,7 @@ export class StreamArchive implements EntryArchive {
     let bytes = 0;
     let message = await this.#locate(epoch, from, deadlineMs);
     while (message !== undefined) {
-      this.#latest = message;
+      this.#lastReadMessage = message;
       for (const entry of message.entries.slice(from + found.length - message.first)) {
         bytes += entry.body.length;
         if (found.length > 0 && bytes > maxBytes) return found;
@@ -108,7 +108,10 @@ export class StreamArchive implements EntryArchive {
       // Check again, because the search may have found where the stream begins.
       if (message !== undefined || !this.#isBeforeStreamStart(epoch, from)) return message;
     }
-    const continues = await this.#continues(this.#beginning as StreamStart, deadlineMs);
+    const continues = await this.#continuesPreviousEpoch(
+      this.#beginning as StreamStart,
+      deadlineMs,
+    );
     return continues ? this.#locateIn(epoch - 1, from, deadlineMs) : undefined;
   }
 
@@ -120,7 +123,7 @@ export class StreamArchive implements EntryArchive {
    * Whether the previous epoch's stream holds the entry just before `beginning.entry`, with a
    * matching chain.
    */
-  async #continues(beginning: StreamStart, deadlineMs: number): Promise<boolean> {
+  async #continuesPreviousEpoch(beginning: StreamStart, deadlineMs: number): Promise<boolean> {
     if (beginning.continues === true) return true;
     const { index, term, kind, body, chain } = beginning.entry;
     const before = logIndex(index - 1);
@@ -132,7 +135,7 @@ export class StreamArchive implements EntryArchive {
   }
 
   async #locateIn(epoch: number, from: LogIndex, deadlineMs: number): Promise<Message | undefined> {
-    const latest = this.#latest?.epoch === epoch ? this.#latest : undefined;
+    const latest = this.#lastReadMessage?.epoch === epoch ? this.#lastReadMessage : undefined;
     if (latest === undefined || from < latest.first || from > latest.last + 1) {
       return this.#search(epoch, from, deadlineMs, undefined);
     }

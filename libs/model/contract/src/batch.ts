@@ -14,7 +14,7 @@ import { ByteReader, ByteWriter, DecodeError, logTimeMs, type LogTimeMs } from '
 import { type Batch, type Command, decodeCommand } from '@kvstore/state-machine';
 import { Limits } from './limits.ts';
 
-const FORMAT = 1;
+const BATCH_FORMAT = 1;
 const ENTRY_FORMAT = 2;
 const ENTRY_FORMAT_WITHOUT_EPOCH = 1;
 const ENTRY_FORMAT_CONFIGURATION = 3;
@@ -32,7 +32,7 @@ export interface BatchHeader {
 /** Starts a batch in `writer`; add each command with `appendCommand`. */
 export function beginBatch(writer: ByteWriter, header: BatchHeader): void {
   writer
-    .u8(FORMAT)
+    .u8(BATCH_FORMAT)
     .u64(header.session)
     .u64(header.batchNo)
     .u64(header.doneBelow)
@@ -74,7 +74,7 @@ export function decodeBatch(batch: Uint8Array): Batch {
 }
 
 function header(reader: ByteReader): BatchHeader {
-  if (reader.u8() !== FORMAT) throw new DecodeError('unknown batch format');
+  if (reader.u8() !== BATCH_FORMAT) throw new DecodeError('unknown batch format');
   return {
     session: reader.u64(),
     batchNo: reader.u64(),

@@ -63,7 +63,7 @@ export function decodeBeacon(body: Uint8Array): Beacon {
   const clusterTag = reader.u64();
   const applied = logIndex(reader.u64());
   const durable = logIndex(reader.u64());
-  const at = chain(reader.u64());
+  const appliedChain = chain(reader.u64());
   const due = reader.u64();
   const healthy = reader.flag();
   const wallMs = reader.u64();
@@ -71,5 +71,5 @@ export function decodeBeacon(body: Uint8Array): Beacon {
   reader.end();
   const nextDue = due === 0 ? undefined : logTimeMs(due);
   const needs = needed === 0 ? undefined : logIndex(needed);
-  return { clusterTag, applied, durable, chain: at, nextDue, healthy, wallMs, needs };
+  return { clusterTag, applied, durable, chain: appliedChain, nextDue, healthy, wallMs, needs };
 }

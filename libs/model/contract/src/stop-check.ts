@@ -73,16 +73,16 @@ export async function checkStop(
   }
   const { members = [] } = list;
   if (!members.some((each) => each.node === node)) return undefined;
-  const index = Math.max(...members.map((each) => each.match_index ?? 0));
+  const targetIndex = Math.max(...members.map((each) => each.match_index ?? 0));
   const isCatchingUp = (report: Report): boolean =>
-    faultLineOf(report) === undefined && reachedBy(report) < index;
-  let seen = await status();
+    faultLineOf(report) === undefined && reachedBy(report) < targetIndex;
+  let latestStatus = await status();
   for (const ms of PAUSES_MS) {
-    if (!reportsIn(seen).some(isCatchingUp)) break;
+    if (!reportsIn(latestStatus).some(isCatchingUp)) break;
     await pause(ms);
-    seen = await status();
+    latestStatus = await status();
   }
-  return decideVerdict(node, list, seen, index);
+  return decideVerdict(node, list, latestStatus, targetIndex);
 }
 
 /** Returns the verdict's warning that `node` itself is unfit, if there is one. */
@@ -90,12 +90,17 @@ export function ownFaultIn({ warnings }: StopVerdict, node: string): string | un
   return warnings.find((warning) => warning.startsWith(`${node}: `));
 }
 
-function decideVerdict(node: string, list: Listed, status: Status, index: number): StopVerdict {
+function decideVerdict(
+  node: string,
+  list: Listed,
+  status: Status,
+  targetIndex: number,
+): StopVerdict {
   const { members = [] } = list;
   const voters = members.filter(({ role }) => role === 'voter').map((each) => each.node);
   const others = voters.filter((each) => each !== node);
   const faultLines = (name: string | undefined): readonly string[] => {
-    const fault = unfitReason(reportOf(name, status), index) ?? fullDiskOf(name, status);
+    const fault = unfitReason(reportOf(name, status), targetIndex) ?? fullDiskOf(name, status);
     return fault === undefined ? [] : [`${name}: ${fault}.`];
   };
   const unfit = others.flatMap(faultLines);
@@ -119,12 +124,12 @@ function decideVerdict(node: string, list: Listed, status: Status, index: number
     : { can_stop: false, reasons: [...reasons, ...unfit], warnings };
 }
 
-function unfitReason(report: Report, index: number): string | undefined {
+function unfitReason(report: Report, targetIndex: number): string | undefined {
   const reached = reachedBy(report);
   const lag = report.match_index
-    ? `lags, at entry ${reached} of ${index}`
+    ? `lags, at entry ${reached} of ${targetIndex}`
     : 'no leader has confirmed its log yet';
-  return faultLineOf(report) ?? (reached < index ? lag : undefined);
+  return faultLineOf(report) ?? (reached < targetIndex ? lag : undefined);
 }
 
 /**

@@ -119,19 +119,19 @@ export class DefinitionTable {
     this.#saveTotals(id.kind, -1);
   }
 
-  #write(definition: Omit<Definition, 'version'>, added: number): number {
+  #write(definition: Omit<Definition, 'version'>, countChange: number): number {
     // A restore raises `idBase`, so that versions from before the restore are not reused.
     const version = Math.max(this.#lastVersion, this.#state.idBase) + 1;
     this.#lastVersion = version;
     const writer = new ByteWriter(definition.body.length + 128);
     writeDefinition(writer, { ...definition, version });
     this.#store.put(keyOf(definition.id), writer.finish());
-    this.#saveTotals(definition.id.kind, added);
+    this.#saveTotals(definition.id.kind, countChange);
     return version;
   }
 
-  #saveTotals(kind: string, added: number): void {
-    const count = (this.#counts.get(kind) ?? 0) + added;
+  #saveTotals(kind: string, countChange: number): void {
+    const count = (this.#counts.get(kind) ?? 0) + countChange;
     if (count === 0) this.#counts.delete(kind);
     else this.#counts.set(kind, count);
     const writer = new ByteWriter().u64(this.#lastVersion).u8(this.#counts.size);

@@ -14,7 +14,7 @@ import type { SystemState } from './system-state.ts';
 import { STEP_WORK } from './work/work-meter.ts';
 
 /** How many keys, idempotency keys and stored outcomes of sessions one entry removes. */
-const WorkMax = {
+const ItemsMax = {
   /** Up to feature level 2, for every entry. */
   anyEntry: 1000,
   entryWithCommands: 32,
@@ -39,14 +39,14 @@ export class Expirer {
   /** Returns whether something may be left for the next entry. */
   expireDue(hasCommands: boolean): boolean {
     const { state, expiry, keyspace } = this.#parts;
-    const workMax = workMaxOf(state.featureLevel, hasCommands);
-    let work = this.#expireLeases(workMax, hasCommands);
-    if (work <= 0) return true;
-    for (const item of expiry.due(state.logTime, work)) {
-      work -= this.#expire(item, work);
-      if (work === 0 || keyspace.work.isStepOver) return true;
+    const itemsMax = itemsMaxOf(state.featureLevel, hasCommands);
+    let itemsLeft = this.#expireLeases(itemsMax, hasCommands);
+    if (itemsLeft <= 0) return true;
+    for (const item of expiry.due(state.logTime, itemsLeft)) {
+      itemsLeft -= this.#expire(item, itemsLeft);
+      if (itemsLeft === 0 || keyspace.work.isStepOver) return true;
     }
-    return keyspace.uploads.removeEnded(work) === work;
+    return keyspace.uploads.removeEnded(itemsLeft) === itemsLeft;
   }
 
   /**
@@ -54,31 +54,31 @@ export class Expirer {
    * removed with all its keys, so the last one may exceed the limit. Returns how many more items
    * this entry may remove.
    */
-  #expireLeases(workMax: number, hasCommands: boolean): number {
+  #expireLeases(itemsMax: number, hasCommands: boolean): number {
     const { keyspace } = this.#parts;
-    let work = workMax;
-    while (work > 0) {
+    let itemsLeft = itemsMax;
+    while (itemsLeft > 0) {
       // 'extended' means that the lease was kept alive, and has only been rescheduled.
       const lease = keyspace.leases.firstDue();
-      if (lease === undefined) return work;
+      if (lease === undefined) return itemsLeft;
       // Removing a large lease may take the entry's whole work limit, and so may a command. So such
       // a lease waits for an entry without commands.
       if (hasCommands && lease !== 'extended' && (lease.work ?? 0) > STEP_WORK) return 0;
-      work -= lease === 'extended' ? 1 : 1 + endLease(keyspace, lease, 'expire');
+      itemsLeft -= lease === 'extended' ? 1 : 1 + endLease(keyspace, lease, 'expire');
       if (keyspace.work.isStepOver) return 0;
     }
-    return work;
+    return itemsLeft;
   }
 
-  /** Returns the number of items removed, at most `workMax`. */
-  #expire({ kind, id, dueAt }: ExpiryItem, workMax: number): number {
+  /** Returns the number of items removed, at most `itemsMax`. */
+  #expire({ kind, id, dueAt }: ExpiryItem, itemsMax: number): number {
     const due = dueAt as LogTimeMs;
     switch (kind) {
       case ExpiryKind.key:
         this.#parts.keyspace.expire(id, due);
         return 1;
       case ExpiryKind.session:
-        return this.#parts.sessions.expire(id, due, workMax);
+        return this.#parts.sessions.expire(id, due, itemsMax);
       case ExpiryKind.idempotency:
         this.#parts.idempotency.expire(id, due);
         return 1;
@@ -93,7 +93,7 @@ export class Expirer {
   }
 }
 
-function workMaxOf(featureLevel: number, hasCommands: boolean): number {
-  if (featureLevel < 3) return WorkMax.anyEntry;
-  return hasCommands ? WorkMax.entryWithCommands : WorkMax.clockEntry;
+function itemsMaxOf(featureLevel: number, hasCommands: boolean): number {
+  if (featureLevel < 3) return ItemsMax.anyEntry;
+  return hasCommands ? ItemsMax.entryWithCommands : ItemsMax.clockEntry;
 }

@@ -30,15 +30,15 @@ export class ExpiryIndex {
   readonly #table: ExpiryTable;
   /** Invariant: no entry is before this key. */
   #first: Uint8Array;
-  /** When the first entry is due, or Infinity if there is none. Only a lower bound unless `#exact`. */
+  /** When the first entry is due, or Infinity if there is none. Only a lower bound unless `#isFirstExact`. */
   #earliest = 0;
   /** Whether `#first` is the key of the first entry, or there is no entry. */
-  #exact = false;
+  #isFirstExact = false;
 
-  constructor(store: OrderedStore, of: ExpiryTable = ExpiryTable.others) {
+  constructor(store: OrderedStore, table: ExpiryTable = ExpiryTable.others) {
     this.#store = store;
-    this.#table = of;
-    this.#first = expiryFrom(0, of);
+    this.#table = table;
+    this.#first = expiryFrom(0, table);
   }
 
   insert(dueAt: number, kind: ExpiryKind, id: Uint8Array): void {
@@ -53,12 +53,12 @@ export class ExpiryIndex {
     assert(dueAt >= this.#earliest, 'an expiry entry before the earliest one');
     const key = expiryKey(dueAt, kind, id, this.#table);
     this.#store.delete(key);
-    if (dueAt === this.#earliest && equalBytes(key, this.#first)) this.#exact = false;
+    if (dueAt === this.#earliest && equalBytes(key, this.#first)) this.#isFirstExact = false;
   }
 
   /** When the first entry is due. Undefined if there is none. */
   get earliest(): number | undefined {
-    if (!this.#exact) this.#findFirst();
+    if (!this.#isFirstExact) this.#findFirst();
     return this.#earliest === Infinity ? undefined : this.#earliest;
   }
 
@@ -79,7 +79,7 @@ export class ExpiryIndex {
   }
 
   #findFirst(): void {
-    if (this.#exact) return;
+    if (this.#isFirstExact) return;
     for (const { key } of this.#store.scan({ from: this.#first, to: expiryEnd(this.#table) })) {
       this.#startAt(key.slice());
       return;
@@ -90,6 +90,6 @@ export class ExpiryIndex {
   #startAt(key: Uint8Array | undefined): void {
     this.#first = key ?? expiryEnd(this.#table);
     this.#earliest = key === undefined ? Infinity : dueAtOf(key);
-    this.#exact = true;
+    this.#isFirstExact = true;
   }
 }

@@ -34,10 +34,10 @@ export function expiryKey(
   dueAt: number,
   kind: ExpiryKind,
   id: Uint8Array,
-  of: ExpiryTable = ExpiryTable.others,
+  table: ExpiryTable = ExpiryTable.others,
 ): Uint8Array {
   const bytes = new Uint8Array(EXPIRY_ID_OFFSET + id.length);
-  bytes[1] = of;
+  bytes[1] = table;
   writeU64(bytes, 2, dueAt);
   bytes[10] = kind;
   bytes.set(id, EXPIRY_ID_OFFSET);
@@ -45,15 +45,15 @@ export function expiryKey(
 }
 
 /** The start of an expiry index at `dueAt`. */
-export function expiryFrom(dueAt: number, of: ExpiryTable): Uint8Array {
+export function expiryFrom(dueAt: number, table: ExpiryTable): Uint8Array {
   const bytes = new Uint8Array(10);
-  bytes[1] = of;
+  bytes[1] = table;
   writeU64(bytes, 2, dueAt);
   return bytes;
 }
 
-export function expiryEnd(of: ExpiryTable): Uint8Array {
-  return Uint8Array.of(Space.system, of + 1);
+export function expiryEnd(table: ExpiryTable): Uint8Array {
+  return Uint8Array.of(Space.system, table + 1);
 }
 
 export function dueAtOf(expiryIndexKey: Uint8Array): number {

@@ -23,8 +23,8 @@ const [QUOTE, BACKSLASH, COMMA, COLON] = [0x22, 0x5c, 0x2c, 0x3a];
 const [OPEN_OBJECT, CLOSE_OBJECT, OPEN_ARRAY, CLOSE_ARRAY] = [0x7b, 0x7d, 0x5b, 0x5d];
 const [MINUS, PLUS, DOT, ZERO, LETTER_U] = [0x2d, 0x2b, 0x2e, 0x30, 0x75];
 const LITERALS = ['true', 'false', 'null'].map(encodeUtf8);
-const ESCAPES = encodeUtf8('"\\/bfnrt');
-const ESCAPED = encodeUtf8('"\\/\b\f\n\r\t');
+const ESCAPE_LETTERS = encodeUtf8('"\\/bfnrt');
+const ESCAPE_VALUES = encodeUtf8('"\\/\b\f\n\r\t');
 const NOTHING: Uint8Array = new Uint8Array(0);
 
 export class JsonScanner {
@@ -208,7 +208,7 @@ export function unescaped(bytes: Uint8Array, from: number, to: number): Uint8Arr
     if (bytes[at] !== BACKSLASH) {
       text.push(bytes[at++] as number);
     } else if (bytes[at + 1] !== LETTER_U) {
-      text.push(ESCAPED[ESCAPES.indexOf(bytes[at + 1] as number)] as number);
+      text.push(ESCAPE_VALUES[ESCAPE_LETTERS.indexOf(bytes[at + 1] as number)] as number);
       at += 2;
     } else {
       const unit = hexAt(bytes, at + 2);
@@ -223,9 +223,13 @@ export function unescaped(bytes: Uint8Array, from: number, to: number): Uint8Arr
 }
 
 function pushUtf8(text: number[], code: number): void {
-  const more = code < 0x80 ? 0 : code < 0x800 ? 1 : code < 0x1_0000 ? 2 : 3;
-  text.push(more === 0 ? code : ((0xff80 >> more) & 0xff) | (code >> (6 * more)));
-  for (let n = more - 1; n >= 0; n--) text.push(0x80 | ((code >> (6 * n)) & 0x3f));
+  const continuationBytes = code < 0x80 ? 0 : code < 0x800 ? 1 : code < 0x1_0000 ? 2 : 3;
+  text.push(
+    continuationBytes === 0
+      ? code
+      : ((0xff80 >> continuationBytes) & 0xff) | (code >> (6 * continuationBytes)),
+  );
+  for (let n = continuationBytes - 1; n >= 0; n--) text.push(0x80 | ((code >> (6 * n)) & 0x3f));
 }
 
 function segmentOf(text: string): Segment {
@@ -243,7 +247,7 @@ function digitsEnd(bytes: Uint8Array, from: number): number {
 function escapeLength(bytes: Uint8Array, at: number): number {
   const kind = bytes[at + 1] ?? 0;
   if (kind === LETTER_U) return hexAt(bytes, at + 2) < 0 ? 0 : 6;
-  return ESCAPES.includes(kind) ? 2 : 0;
+  return ESCAPE_LETTERS.includes(kind) ? 2 : 0;
 }
 
 /** Returns the value of four hexadecimal digits, or -1 if they are invalid. */

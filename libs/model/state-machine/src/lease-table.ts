@@ -156,7 +156,7 @@ export class LeaseTable {
    */
   grant(namespace: string, ttlMs: number, principal: string | undefined, wide?: bigint): Lease {
     let id = Math.max(this.#last + 1, this.#state.nextId());
-    while (this.#mayHaveAliases && this.#aliased(namespace, BigInt(id)) !== undefined) id += 1;
+    while (this.#mayHaveAliases && this.#idOfAlias(namespace, BigInt(id)) !== undefined) id += 1;
     this.#last = id;
     const expiresAt = after(this.#state.logTime, ttlMs);
     const owner = this.#state.featureLevel < OWNER_LEVEL ? undefined : principal;
@@ -191,7 +191,7 @@ export class LeaseTable {
       const lease = this.find(id);
       return lease?.namespace === namespace ? lease : undefined;
     }
-    const aliased = this.#mayHaveAliases ? this.#aliased(namespace, id) : undefined;
+    const aliased = this.#mayHaveAliases ? this.#idOfAlias(namespace, id) : undefined;
     if (aliased !== undefined) return this.find(aliased);
     const lease = id > 0 && id <= this.#last ? this.findIn(namespace, Number(id)) : undefined;
     return lease && aliasOf(lease) === undefined ? lease : undefined;
@@ -206,7 +206,7 @@ export class LeaseTable {
     return lease && aliasOf(lease);
   }
 
-  #aliased(namespace: string, alias: bigint): number | undefined {
+  #idOfAlias(namespace: string, alias: bigint): number | undefined {
     const stored = this.#store.get(leaseAliasKey(namespace, alias));
     return stored && readU64(stored, 0);
   }

@@ -92,7 +92,7 @@ export function beginApplied(writer: ByteWriter, count: number): void {
 export function encodeOutcome(writer: ByteWriter, outcome: Outcome): void {
   switch (outcome.kind) {
     case 'put':
-      writeWritten(writer.u8(OutcomeKind.put).u64(outcome.revision), outcome);
+      writeKeyAttributes(writer.u8(OutcomeKind.put).u64(outcome.revision), outcome);
       return;
     case 'deleted':
       writer
@@ -157,7 +157,7 @@ export function encodeOutcome(writer: ByteWriter, outcome: Outcome): void {
   }
 }
 
-function writeWritten(writer: ByteWriter, written: Written): void {
+function writeKeyAttributes(writer: ByteWriter, written: Written): void {
   writer.u64(written.version).u64(written.createRevision);
   writer
     .u64(written.createdAt)
@@ -193,7 +193,7 @@ function writeTransaction(writer: ByteWriter, outcome: TransactionOutcome): void
 function writeResult(writer: ByteWriter, result: OperationResult): void {
   switch (result.kind) {
     case 'put':
-      writeWritten(writer.u8(ResultKind.put), result);
+      writeKeyAttributes(writer.u8(ResultKind.put), result);
       return;
     case 'deleted':
       writer.u8(ResultKind.deleted).u8(result.existed ? 1 : 0);
@@ -203,7 +203,7 @@ function writeResult(writer: ByteWriter, result: OperationResult): void {
       else writer.u8(ResultKind.gotRecord).u64(result.modRevision).bytes32(result.record);
       return;
     case 'added':
-      writeWritten(writeInteger(writer.u8(ResultKind.added), result.value), result);
+      writeKeyAttributes(writeInteger(writer.u8(ResultKind.added), result.value), result);
       return;
     default:
       assertNever(result);
@@ -311,11 +311,12 @@ function decodeOutcome(reader: ByteReader): Outcome {
 
 function readPut(reader: ByteReader): Outcome {
   const at = revision(reader.u64());
-  const { kind, version, createRevision, createdAt, updatedAt, expiresAt } = readWritten(reader);
+  const { kind, version, createRevision, createdAt, updatedAt, expiresAt } =
+    readKeyAttributes(reader);
   return { kind, revision: at, version, createRevision, createdAt, updatedAt, expiresAt };
 }
 
-function readWritten(reader: ByteReader): Extract<OperationResult, { kind: 'put' }> {
+function readKeyAttributes(reader: ByteReader): Extract<OperationResult, { kind: 'put' }> {
   const version = reader.u64();
   const createRevision = revision(reader.u64());
   const createdAt = logTimeMs(reader.u64());
@@ -376,7 +377,7 @@ function readResult(reader: ByteReader): OperationResult {
   const kind = reader.u8();
   switch (kind) {
     case ResultKind.put:
-      return readWritten(reader);
+      return readKeyAttributes(reader);
     case ResultKind.deleted:
       return { kind: 'deleted', existed: reader.flag() };
     case ResultKind.got:
@@ -384,7 +385,7 @@ function readResult(reader: ByteReader): OperationResult {
     case ResultKind.gotRecord:
       return { kind: 'got', modRevision: revision(reader.u64()), record: reader.bytes32() };
     case ResultKind.added:
-      return { value: readInteger(reader), ...readWritten(reader), kind: 'added' };
+      return { value: readInteger(reader), ...readKeyAttributes(reader), kind: 'added' };
     default:
       throw new DecodeError(`unknown result ${kind}`);
   }

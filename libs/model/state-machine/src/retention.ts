@@ -123,9 +123,9 @@ export class Retention {
   reaches(revision: Revision, writtenAt: LogTimeMs): LogTimeMs | undefined {
     const { ageMs } = this.#rule;
     const { logTime, revision: current } = this.#state;
-    const decisive = (revision + this.#extraRevisions) as Revision;
-    if (ageMs === 0 || decisive > current) return undefined;
-    const at = decisive === revision ? writtenAt : this.timeOf(decisive);
+    const revisionToAgeOut = (revision + this.#extraRevisions) as Revision;
+    if (ageMs === 0 || revisionToAgeOut > current) return undefined;
+    const at = revisionToAgeOut === revision ? writtenAt : this.timeOf(revisionToAgeOut);
     const period = Math.max(Math.ceil((at + ageMs) / CHECK_PERIOD_MS), periodOf(logTime) + 1);
     return after(0 as LogTimeMs, period * CHECK_PERIOD_MS);
   }
@@ -150,8 +150,8 @@ export class Retention {
     if (wanted <= watermark) return;
     const oldest = Math.min(wanted, ...this.#hooks().heldRevisions()) as Revision;
     if (oldest <= watermark) return;
-    const youngest = logTime - HISTORY_AGE_MS_MIN;
-    const to = this.timeOf(oldest) <= youngest ? oldest : this.#revisionAt(youngest);
+    const cutoffTime = logTime - HISTORY_AGE_MS_MIN;
+    const to = this.timeOf(oldest) <= cutoffTime ? oldest : this.#revisionAt(cutoffTime);
     if (to <= watermark) return;
     this.#oldestAt = this.timeOf(to);
     this.#state.watermark = to;

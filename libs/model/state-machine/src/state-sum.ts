@@ -74,7 +74,7 @@ export class StateSum {
     this.#at = at;
     this.#limits = limits;
     this.#space = from[0] ?? Space.system;
-    this.#next = this.#begin(from);
+    this.#next = this.#startKey(from);
   }
 
   get pairs(): number {
@@ -114,7 +114,7 @@ export class StateSum {
     return true;
   }
 
-  #begin(from: Uint8Array): Uint8Array {
+  #startKey(from: Uint8Array): Uint8Array {
     const { oldest } = this.#at;
     if (this.#space === Space.changes) {
       const first = changeKey((oldest + 1) as Revision, 0);
@@ -123,8 +123,8 @@ export class StateSum {
     // The previous slice may have ended among the versions of one key. Of the versions up to
     // `oldest`, only the newest is summed. If `from` is below `oldest`, the previous slice has
     // passed that version, so skip the rest of the key.
-    const isInside = this.#space === Space.versions && from.length > VERSIONS_START.length;
-    return isInside && revisionOf(from) < oldest ? withRevision(from, BELOW_ALL) : from;
+    const isWithinVersions = this.#space === Space.versions && from.length > VERSIONS_START.length;
+    return isWithinVersions && revisionOf(from) < oldest ? withRevision(from, BELOW_ALL) : from;
   }
 
   #bounds(): KeyBounds {

@@ -43,7 +43,7 @@ const MoreFlag = {
   leaseAlias: 16,
   restoredAt: 32,
 } as const;
-const MORE_FLAGS = 63;
+const ALL_MORE_FLAGS = 63;
 
 const NOTHING = new Uint8Array(0);
 const NO_VIEW = new DataView(NOTHING.buffer);
@@ -121,7 +121,8 @@ export interface Version {
 /** Undefined for a tombstone. Throws `DecodeError`. */
 export function readVersion(record: Uint8Array): Version | undefined {
   if (!isValueRecord(record)) return undefined;
-  const { lease, chunks } = record[0] === RecordKind.more ? readRest(record) : PLAIN;
+  const { lease, chunks } =
+    record[0] === RecordKind.more ? readLeaseAndChunks(record) : NO_LEASE_OR_CHUNKS;
   return {
     modRevision: readU64(record, 1) as Revision,
     createRevision: readU64(record, 9) as Revision,
@@ -196,10 +197,13 @@ export function readValueLength(record: Uint8Array, at = 0): number {
   return readU32(record, at + 49);
 }
 
-const PLAIN: Pick<Version, 'lease' | 'chunks'> = { lease: undefined, chunks: undefined };
+const NO_LEASE_OR_CHUNKS: Pick<Version, 'lease' | 'chunks'> = {
+  lease: undefined,
+  chunks: undefined,
+};
 
 /** Reads the fields that have no fixed offset. The record must be of kind `more`. */
-function readRest(record: Uint8Array): Pick<Version, 'lease' | 'chunks'> {
+function readLeaseAndChunks(record: Uint8Array): Pick<Version, 'lease' | 'chunks'> {
   const flags = record[VALUE_OFFSET] ?? 0;
   const has = (flag: number): boolean => (flags & flag) !== 0;
   let at = VALUE_OFFSET + 1;
@@ -282,7 +286,8 @@ export function withExpiry(
   >,
 ): Uint8Array {
   const { lease, leaseAlias } = successor;
-  const previousLease = record[0] === RecordKind.more ? readRest(record).lease : undefined;
+  const previousLease =
+    record[0] === RecordKind.more ? readLeaseAndChunks(record).lease : undefined;
   if (lease !== previousLease || isRestored(record)) {
     const before = decodeRecord(record) as ValueRecord;
     return encodeValueRecord({ ...before, ...successor, lease, leaseAlias, restoredAt: undefined });
@@ -458,7 +463,7 @@ export class RecordView {
   #readMore(whole: number): number {
     const bytes = this.#bytes;
     const flags = this.#u8();
-    if (flags === 0 || flags > MORE_FLAGS) throw new DecodeError('unknown flags of a record');
+    if (flags === 0 || flags > ALL_MORE_FLAGS) throw new DecodeError('unknown flags of a record');
     if (flags & MoreFlag.contentEncoding) this.contentEncoding = this.#name();
     if (flags & MoreFlag.lease) this.lease = readU64(bytes, this.#take(8));
     if (flags & MoreFlag.checksum) this.checksum = readU32(bytes, this.#take(4));

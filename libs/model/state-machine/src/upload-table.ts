@@ -90,7 +90,7 @@ export class UploadTable {
   readonly #expiry: ExpiryIndex;
   readonly #hooks: Hooks;
   /** The last id that was assigned. */
-  #last = 0;
+  #lastId = 0;
   #totals: StagedTotals = { uploads: 0, bytes: 0, chunks: 0 };
 
   /** Throws `DecodeError`. */
@@ -103,7 +103,7 @@ export class UploadTable {
     const stored = store.get(UPLOAD_TOTALS_KEY);
     if (stored === undefined) return;
     const reader = new ByteReader(stored);
-    this.#last = reader.u64();
+    this.#lastId = reader.u64();
     this.#totals = { uploads: reader.u32(), bytes: reader.u64(), chunks: reader.u64() };
     reader.end();
   }
@@ -131,12 +131,12 @@ export class UploadTable {
 
   /** `replaces`: size of the value that the key has now. */
   begin(namespace: string, replaces: number): Upload {
-    const id = Math.max(this.#last + 1, this.#state.nextId());
-    this.#last = id;
+    const id = Math.max(this.#lastId + 1, this.#state.nextId());
+    this.#lastId = id;
     const credit = replaces > 0 && this.#hooks().isMetered(namespace) && { replaces };
     const upload = { id, namespace, chunks: 0, bytes: 0, dueAt: this.#dueAt, ...credit };
     this.#write(upload);
-    this.#count({ uploads: 1 });
+    this.#addToTotals({ uploads: 1 });
     return upload;
   }
 
@@ -156,7 +156,7 @@ export class UploadTable {
     const size = bytes + chunk.length;
     const grown = { ...upload, chunks: chunks + 1, bytes: size, dueAt: this.#dueAt };
     this.#write(grown);
-    this.#count({ bytes: chunk.length, chunks: 1 });
+    this.#addToTotals({ bytes: chunk.length, chunks: 1 });
     this.#hooks().uploadCharged(upload.namespace, chargeOf(grown) - chargeOf(upload));
     return grown;
   }
@@ -218,7 +218,7 @@ export class UploadTable {
   /** Removes chunks that no read can reach. Returns their number, at most `workMax`. */
   removeEnded(workMax: number): number {
     const removed = this.ended.remove(workMax);
-    if (removed > 0) this.#count({ chunks: -removed });
+    if (removed > 0) this.#addToTotals({ chunks: -removed });
     return removed;
   }
 
@@ -241,10 +241,10 @@ export class UploadTable {
     this.#hooks().uploadCharged(upload.namespace, -chargeOf(upload));
     this.#store.delete(uploadKey(id));
     this.#expiry.remove(dueAt, ExpiryKind.upload, u64Bytes(id));
-    this.#count({ uploads: -1, bytes: -bytes });
+    this.#addToTotals({ uploads: -1, bytes: -bytes });
   }
 
-  #count({ uploads = 0, bytes = 0, chunks = 0 }: Partial<StagedTotals>): void {
+  #addToTotals({ uploads = 0, bytes = 0, chunks = 0 }: Partial<StagedTotals>): void {
     const before = this.#totals;
     const totals = {
       uploads: before.uploads + uploads,
@@ -253,7 +253,7 @@ export class UploadTable {
     };
     assert(Math.min(totals.uploads, totals.bytes, totals.chunks) >= 0, 'uploads below zero');
     this.#totals = totals;
-    const writer = new ByteWriter(28).u64(this.#last).u32(totals.uploads);
+    const writer = new ByteWriter(28).u64(this.#lastId).u32(totals.uploads);
     this.#store.put(UPLOAD_TOTALS_KEY, writer.u64(totals.bytes).u64(totals.chunks).finish());
   }
 }

@@ -238,7 +238,7 @@ export class RotatingKeyring implements Keyring {
     // outage. Then try `key` once more.
     await verified(this.#options.master, await newKey(this.#options));
     const refusal = await failureOf(master.unwrap(key));
-    return refusal && onlyInMemory(refusal);
+    return refusal && keyOnlyInMemoryError(refusal);
   }
 
   #report(failure: KeyUnavailableError | undefined): void {
@@ -258,7 +258,7 @@ async function failureOf(work: Promise<unknown>): Promise<KeyUnavailableError | 
   }
 }
 
-function onlyInMemory(refusal: KeyUnavailableError): KeyUnavailableError {
+function keyOnlyInMemoryError(refusal: KeyUnavailableError): KeyUnavailableError {
   return new KeyUnavailableError(
     refusal.masterKey,
     `a key of the stored data is left only in memory, so reseal before any restart: ${refusal.message}`,

@@ -9,7 +9,7 @@ export interface DiskRemedy {
   readonly remedy: string;
 }
 
-const REMEDIES: ReadonlyMap<string, DiskRemedy> = new Map([
+const BY_SYSTEM_CODE: ReadonlyMap<string, DiskRemedy> = new Map([
   ['ENOSPC', full('Free space on the disk of data_dir.')],
   ['EDQUOT', full('Free space, or raise the disk quota of this user.')],
   ['EACCES', unusable('Give this user write permission on the data directory')],
@@ -23,7 +23,7 @@ const REMEDIES: ReadonlyMap<string, DiskRemedy> = new Map([
   ['ENOMEM', other('Give this process more memory.')],
 ]);
 
-const BY_CODE: Readonly<Record<DiskError['code'], DiskRemedy>> = {
+const BY_DISK_ERROR_CODE: Readonly<Record<DiskError['code'], DiskRemedy>> = {
   DISK_FULL: full('Free space on the disk of data_dir.'),
   NOT_WRITABLE: unusable('Give this user write permission on the data directory'),
   NO_RESOURCES: other(
@@ -36,7 +36,7 @@ const BY_CODE: Readonly<Record<DiskError['code'], DiskRemedy>> = {
 };
 
 export function diskRemedy(error: DiskError): DiskRemedy {
-  return REMEDIES.get(systemCodeOf(error) ?? '') ?? BY_CODE[error.code];
+  return BY_SYSTEM_CODE.get(systemCodeOf(error) ?? '') ?? BY_DISK_ERROR_CODE[error.code];
 }
 
 function full(remedy: string): DiskRemedy {

@@ -24,7 +24,7 @@ interface Step {
 }
 
 const GRACE_MS_DEFAULT = 10_000;
-const ECHO_MS = 500;
+const DUPLICATE_SIGNAL_MS = 500;
 
 export class Shutdown {
   readonly #log: EventLog;
@@ -59,14 +59,14 @@ export class Shutdown {
 
   /**
    * The first signal starts a graceful shutdown, and a later one exits immediately. A repeat within
-   * `ECHO_MS` is ignored, because npm forwards the Ctrl-C that the terminal has already sent.
+   * `DUPLICATE_SIGNAL_MS` is ignored, because npm forwards the Ctrl-C that the terminal has already sent.
    */
   signal(signal: string): void {
     const nowMs = performance.now();
     if (this.#signalledAtMs === undefined) {
       this.#signalledAtMs = nowMs;
       this.run(signal, 0).catch(crash);
-    } else if (nowMs - this.#signalledAtMs > ECHO_MS) this.#exit(1);
+    } else if (nowMs - this.#signalledAtMs > DUPLICATE_SIGNAL_MS) this.#exit(1);
   }
 
   /** Closes everything and exits with `code`, or with 1 when a step failed or time ran out. */

@@ -44,7 +44,7 @@ export class PolledFiles<Content> {
   #snapshot: Snapshot;
   #pollBeganMs: number | undefined;
   #lastPollMs = 0;
-  #reading: string | undefined;
+  #pathBeingRead: string | undefined;
 
   /** Throws what `parse` throws. */
   constructor(options: PolledOptions<Content>) {
@@ -70,7 +70,7 @@ export class PolledFiles<Content> {
     this.#lastPollMs = nowMs;
     if (this.#pollBeganMs === undefined) return void this.#reload().catch(crash);
     if (wasPaused || nowMs - this.#pollBeganMs < READ_MS_MAX) return;
-    const file = this.#reading ?? 'another certificate or secret';
+    const file = this.#pathBeingRead ?? 'another certificate or secret';
     this.#setFault(`reading ${file} takes more than ${READ_MS_MAX / 1_000} s`);
   }
 
@@ -94,10 +94,10 @@ export class PolledFiles<Content> {
   async #readAll(): Promise<Snapshot> {
     const snapshot = new Map(this.#snapshot);
     for (const path of this.#paths) {
-      this.#reading = path;
+      this.#pathBeingRead = path;
       snapshot.set(path, await readFile(path).catch((error: unknown) => error as Error));
     }
-    this.#reading = undefined;
+    this.#pathBeingRead = undefined;
     return snapshot;
   }
 

@@ -55,7 +55,7 @@ const LOOPS = [
       word.set(n === 0 ? binary(Op.xor, CRC.get, load(AT.get, 0)) : load(AT.get, 4 * n)),
     ),
     CRC.set(
-      WORDS.flatMap((word, n) => bytesOf(word.get, n)).reduce((a, b) => binary(Op.xor, a, b)),
+      WORDS.flatMap((word, n) => lookupsOfWord(word.get, n)).reduce((a, b) => binary(Op.xor, a, b)),
     ),
     AT.set(binary(Op.add, AT.get, constant(SLICES))),
   ),
@@ -74,7 +74,7 @@ const LOOPS = [
 ];
 
 /** The table lookups for the four bytes of the `nth` word in a step. */
-function bytesOf(word: Code, nth: number): readonly Code[] {
+function lookupsOfWord(word: Code, nth: number): readonly Code[] {
   return [0, 8, 16, 24].map((shift, n) =>
     lookUp(SLICES - 1 - 4 * nth - n, lowByte(binary(Op.shiftRight, word, constant(shift)))),
   );

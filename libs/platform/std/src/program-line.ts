@@ -8,15 +8,15 @@ type Environment = Record<string, string | undefined>;
  * An environment variable that the processes of a cluster inherit. It is not an option, so it has
  * no KVSTORE_ prefix.
  */
-const CALLED = 'KV_CALLED';
+const CALLED_BY_VARIABLE = 'KV_CALLED';
 
 /** Records that the user ran `kvstore`. Only that program calls this, before it runs any command. */
 export function markCalledByKvstore(environment: Environment): void {
-  environment[CALLED] = 'kvstore';
+  environment[CALLED_BY_VARIABLE] = 'kvstore';
 }
 
 export function isCalledByKvstore(environment: Readonly<Environment>): boolean {
-  return environment[CALLED] === 'kvstore';
+  return environment[CALLED_BY_VARIABLE] === 'kvstore';
 }
 
 /**

@@ -42,7 +42,7 @@ export function decodeLine(bytes: Uint8Array): string {
   return decodeText(bytes).replace(/\r?\n$/, '');
 }
 
-function decodeError(text: string, first: string, what: string): DecodeError {
-  const line = text.slice(0, text.indexOf(first)).split(/\r\n|\r|\n/).length;
+function decodeError(text: string, badCharacter: string, what: string): DecodeError {
+  const line = text.slice(0, text.indexOf(badCharacter)).split(/\r\n|\r|\n/).length;
   return new DecodeError(`line ${line} ${what}: save the file as UTF-8`);
 }

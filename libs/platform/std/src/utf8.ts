@@ -48,10 +48,10 @@ const nameCache: (CachedName | undefined)[] = Array.from({ length: 2 * CACHED_NA
  */
 export function decodeName(bytes: Uint8Array, at: number, length: number): string {
   if (length === 0) return '';
-  const ends = 7 * (bytes[at] as number) + 31 * (bytes[at + length - 1] as number);
+  const hashOfEndBytes = 7 * (bytes[at] as number) + 31 * (bytes[at + length - 1] as number);
   // Each hash has two cache slots. Otherwise two colliding names that occur in every request would
   // keep evicting each other.
-  const slot = 2 * ((length + ends) % CACHED_NAMES_MAX);
+  const slot = 2 * ((length + hashOfEndBytes) % CACHED_NAMES_MAX);
   const newer = nameCache[slot];
   if (newer !== undefined && matchesAt(bytes, at, length, newer.bytes)) return newer.text;
   const older = nameCache[slot + 1];

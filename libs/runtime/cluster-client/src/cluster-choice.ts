@@ -58,7 +58,7 @@ export class ClusterChoice {
    * served (invariant 3).
    */
   #rival: SeenCluster | undefined;
-  #foreignAtMs = Number.NEGATIVE_INFINITY;
+  #lastForeignMarkAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: ClusterChoiceOptions, clock: Clock) {
     this.#options = options;
@@ -119,13 +119,13 @@ export class ClusterChoice {
     if (isRival) this.#rival = seen;
     // Report two stores only if their marks alternate. A recovered cluster that succeeds the old
     // one is not a fault.
-    const isRecent = seen.heardAtMs - this.#foreignAtMs < CLUSTER_SILENT_MS;
-    if (isRecent && followed.heardAtMs >= this.#foreignAtMs) {
+    const isRecent = seen.heardAtMs - this.#lastForeignMarkAtMs < CLUSTER_SILENT_MS;
+    if (isRecent && followed.heardAtMs >= this.#lastForeignMarkAtMs) {
       this.#options.onOtherStore?.(
         `one store runs on ${followed.members.join(', ')}, and another on ${seen.members.join(', ')}`,
       );
     }
-    this.#foreignAtMs = seen.heardAtMs;
+    this.#lastForeignMarkAtMs = seen.heardAtMs;
     return 'foreign';
   }
 

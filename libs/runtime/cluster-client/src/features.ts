@@ -93,7 +93,7 @@ export class Features {
 
   /** Names of the processes that keep the cluster below this build's level, as last seen. */
   get heldBy(): readonly string[] {
-    if (this.#isDone || this.#view === undefined) return [];
+    if (this.#isAtBuildLevel || this.#view === undefined) return [];
     return namesOf(participantsBelow(this.#view, this.#options.knows));
   }
 
@@ -102,7 +102,7 @@ export class Features {
     if (level <= this.#level) return;
     this.#level = level;
     this.#options.onRisen?.();
-    if (this.#isDone) this.#timer?.cancel();
+    if (this.#isAtBuildLevel) this.#timer?.cancel();
     for (const waiter of this.#waiters) if (waiter.level <= level) this.#settle(waiter, undefined);
   }
 
@@ -145,7 +145,7 @@ export class Features {
     });
   }
 
-  get #isDone(): boolean {
+  get #isAtBuildLevel(): boolean {
     return this.#level >= this.#options.knows;
   }
 
@@ -158,7 +158,7 @@ export class Features {
   }
 
   #pollNow(): void {
-    if (this.#isPolling || this.#isDone || this.#stopped) return;
+    if (this.#isPolling || this.#isAtBuildLevel || this.#stopped) return;
     this.#timer?.cancel();
     this.#isPolling = true;
     this.#poll().then(
@@ -198,7 +198,7 @@ export class Features {
     for (const waiter of this.#waiters) {
       if (this.#isBlocked(waiter.level)) this.#settle(waiter, this.#unavailable(waiter.level));
     }
-    if (this.#isDone || this.#stopped || !this.#shouldRaise) return;
+    if (this.#isAtBuildLevel || this.#stopped || !this.#shouldRaise) return;
     this.#timer = this.#options.timers.after(this.#backoff.nextMs(), () => this.#pollNow());
   }
 

@@ -84,13 +84,14 @@ function bestHome(
 ): NodeId | undefined {
   if (typeof preferred !== 'number' && good.includes(preferred)) return preferred;
   const all = members.toSorted(byName);
-  const number = typeof preferred === 'number' ? preferred : Math.max(0, all.indexOf(preferred));
-  const index = number % all.length;
+  const gatewayNumber =
+    typeof preferred === 'number' ? preferred : Math.max(0, all.indexOf(preferred));
+  const index = gatewayNumber % all.length;
   const first = all[index];
   if (first !== undefined && good.includes(first)) return first;
   // The preferred storage is not good. Gateways that prefer it have the same `index`, but differ in
   // `number / all.length`. Adding that quotient spreads them over the good storages.
-  return good.toSorted(byName)[(index + Math.floor(number / all.length)) % good.length];
+  return good.toSorted(byName)[(index + Math.floor(gatewayNumber / all.length)) % good.length];
 }
 
 /** node-2 comes before node-10. */

@@ -76,8 +76,8 @@ export class Routing {
   #members: readonly NodeId[];
   #leader: NodeId | undefined;
   #term: Term = term(0);
-  #silentAtMs = Number.NEGATIVE_INFINITY;
-  #calledAtMs = Number.NEGATIVE_INFINITY;
+  #leaderExpiresAtMs = Number.NEGATIVE_INFINITY;
+  #lastLeaderCallAtMs = Number.NEGATIVE_INFINITY;
   /** The last result of `storages`. A mark, a beacon or a failure invalidates it. */
   #ordered: readonly NodeId[] = [];
   #orderedUntilMs = Number.NEGATIVE_INFINITY;
@@ -125,7 +125,7 @@ export class Routing {
 
   get leader(): NodeId | undefined {
     if (this.conflict !== undefined) return undefined;
-    return this.#options.clock.monotonicMs() > this.#silentAtMs ? undefined : this.#leader;
+    return this.#options.clock.monotonicMs() > this.#leaderExpiresAtMs ? undefined : this.#leader;
   }
 
   /**
@@ -135,8 +135,8 @@ export class Routing {
   callForLeader(): void {
     const { lanes, frames, subjects, clock } = this.#options;
     const nowMs = clock.monotonicMs();
-    if (nowMs - this.#calledAtMs < LEADER_CALL_INTERVAL_MS) return;
-    this.#calledAtMs = nowMs;
+    if (nowMs - this.#lastLeaderCallAtMs < LEADER_CALL_INTERVAL_MS) return;
+    this.#lastLeaderCallAtMs = nowMs;
     const question = frames.seal(FrameKind.readIndex, this.#term, new Uint8Array(0));
     for (const node of this.#members) {
       lanes.data.publish(subjects.consensus(node, ConsensusOperation.readIndex), question);
@@ -241,7 +241,7 @@ export class Routing {
     const newer = frame.term > this.#term;
     this.#term = frame.term;
     this.#leader = name;
-    this.#silentAtMs =
+    this.#leaderExpiresAtMs =
       this.#options.clock.monotonicMs() + LEADER_SILENT_MS + 2 * received.body.restMs;
     if (newer) this.#options.onNewTerm();
     if (hasOtherMembers) this.#options.onStoragesChanged?.();

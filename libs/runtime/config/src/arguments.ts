@@ -227,10 +227,12 @@ export function checkWords(
   }
   const placeholders = names.flatMap((name) => name.match(/[^\s[\]…]+/g) ?? []);
   // Arguments beyond the placeholders cycle through those of the last group, as in `[KEY VALUE]…`.
-  const repeated = names.at(-1)?.split(' ').length ?? 1;
+  const lastGroupSize = names.at(-1)?.split(' ').length ?? 1;
   for (const [i, word] of words.entries()) {
     const name =
-      placeholders[i] ?? placeholders.at(((i - placeholders.length) % repeated) - repeated) ?? '';
+      placeholders[i] ??
+      placeholders.at(((i - placeholders.length) % lastGroupSize) - lastGroupSize) ??
+      '';
     if (word === '' && !mayBeEmpty.includes(name)) throw new UsageError(`${name} is empty`);
   }
 }

@@ -42,12 +42,14 @@ const DEPENDENCIES: readonly Dependency[] = [
   {
     fields: fieldsOf('encryption.vault'),
     needs: '--encryption-vault-key',
-    isMet: (config) => config.encryptionVaultKey !== undefined || hasPrevious(config, 'vault:'),
+    isMet: (config) =>
+      config.encryptionVaultKey !== undefined || hasPreviousMasterKey(config, 'vault:'),
   },
   {
     fields: fieldsOf('encryption.kms'),
     needs: '--encryption-kms-key',
-    isMet: (config) => config.encryptionKmsKey !== undefined || hasPrevious(config, 'kms:'),
+    isMet: (config) =>
+      config.encryptionKmsKey !== undefined || hasPreviousMasterKey(config, 'kms:'),
   },
   {
     fields: ['auditEvents', 'auditKey', 'auditAnchorInterval'],
@@ -86,7 +88,7 @@ const DEPENDENCIES: readonly Dependency[] = [
  * Dependencies that cause a warning instead of an error if they are unmet. A backup setting must
  * not keep a node from serving, and command lines that worked in earlier releases must still work.
  */
-const TOLERATED: readonly Dependency[] = [
+const WARNING_ONLY_DEPENDENCIES: readonly Dependency[] = [
   {
     fields: ['backupPrefix', 'backupEndpoint', 'backupRegion', 'backupBucket'],
     needs: 'backups in S3: these go to a folder',
@@ -167,11 +169,12 @@ export function standaloneFlagWarning(argv: readonly string[]): string | undefin
 }
 
 export function unusedFlagWarnings(config: Config, argv: readonly string[]): readonly string[] {
-  const warnings = TOLERATED.filter(({ isMet }) => !isMet(config)).flatMap(({ fields, needs }) =>
-    fields
-      .map((field) => flagOf(CORE_OPTIONS[field]))
-      .filter((flag) => hasFlag(argv, flag))
-      .map((flag) => `flag ${flag} has no effect without ${needs}`),
+  const warnings = WARNING_ONLY_DEPENDENCIES.filter(({ isMet }) => !isMet(config)).flatMap(
+    ({ fields, needs }) =>
+      fields
+        .map((field) => flagOf(CORE_OPTIONS[field]))
+        .filter((flag) => hasFlag(argv, flag))
+        .map((flag) => `flag ${flag} has no effect without ${needs}`),
   );
   // `--backup-name` is exempt: even without a destination, a gateway uses it to reach the backup
   // service of another process.
@@ -189,7 +192,7 @@ function backupTypeOf({ backupType, backupFolder, backupBucket }: Config): Confi
   return backupBucket === undefined ? undefined : 's3';
 }
 
-function hasPrevious({ encryptionPrevious = [] }: Config, prefix: string): boolean {
+function hasPreviousMasterKey({ encryptionPrevious = [] }: Config, prefix: string): boolean {
   return encryptionPrevious.some((key) => key.startsWith(prefix));
 }
 

@@ -109,11 +109,11 @@ export class MetricRegistry {
   /** `name` ends in `_total`. */
   counter(name: string, help: string, labels: Labels = {}): Counter {
     assert(name.endsWith('_total'), `counter ${name} must end in _total`);
-    return this.#stored(name, help, 'counter', labels, () => new Counter());
+    return this.#getOrCreateMetric(name, help, 'counter', labels, () => new Counter());
   }
 
   histogram(name: string, help: string, bounds: readonly number[], labels: Labels = {}): Histogram {
-    return this.#stored(name, help, 'histogram', labels, () => new Histogram(bounds));
+    return this.#getOrCreateMetric(name, help, 'histogram', labels, () => new Histogram(bounds));
   }
 
   /**
@@ -127,7 +127,7 @@ export class MetricRegistry {
   /** A gauge of which each thread measures its own part, so that the process reports their sum. */
   additiveGauge(name: string, help: string, read: () => number, labels: Labels = {}): void {
     this.gauge(name, help, read, labels);
-    this.#family(name, help, 'gauge').isAdditive = true;
+    this.#getOrCreateFamily(name, help, 'gauge').isAdditive = true;
   }
 
   /** A total kept elsewhere; it may not decrease while the process lives. `name` ends in `_total`. */
@@ -148,7 +148,7 @@ export class MetricRegistry {
     help: string,
     read: () => Iterable<Observation>,
   ): void {
-    this.#family(name, help, kind).observed.push(read);
+    this.#getOrCreateFamily(name, help, kind).observed.push(read);
   }
 
   /** Returns the current values, calling every observer. */
@@ -169,14 +169,14 @@ export class MetricRegistry {
     });
   }
 
-  #stored<M extends Counter | Histogram>(
+  #getOrCreateMetric<M extends Counter | Histogram>(
     name: string,
     help: string,
     kind: MetricKind,
     labels: Labels,
     create: () => M,
   ): M {
-    const family = this.#family(name, help, kind);
+    const family = this.#getOrCreateFamily(name, help, kind);
     const identity = JSON.stringify(Object.entries(labels).sort());
     const found = family.stored.get(identity);
     // Invariant: one name has one kind, so the stored metric is of the requested class.
@@ -186,7 +186,7 @@ export class MetricRegistry {
     return metric;
   }
 
-  #family(name: string, help: string, kind: MetricKind): Family {
+  #getOrCreateFamily(name: string, help: string, kind: MetricKind): Family {
     assert(METRIC_NAME.test(name), `metric name ${name} is not [a-z][a-z0-9_]*`);
     const found = this.#families.get(name);
     if (found !== undefined) {

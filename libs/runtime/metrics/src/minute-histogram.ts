@@ -8,9 +8,9 @@ export const MINUTE_SECONDS = 60;
 /** One extra slot holds the current, incomplete second. */
 const SLOTS = MINUTE_SECONDS + 1;
 const SHORTEST_MS = 0.016;
-const PER_DOUBLING = 4;
+const BUCKETS_PER_DOUBLING = 4;
 /** The buckets cover durations up to 67 s. */
-const BUCKETS = 22 * PER_DOUBLING;
+const BUCKETS = 22 * BUCKETS_PER_DOUBLING;
 
 export function secondOf(nowMs: number): number {
   return Math.floor(nowMs / 1_000);
@@ -39,7 +39,7 @@ export class Durations {
     if (this.count === 0) return undefined;
     let left = Math.ceil(quantile * this.count);
     const bucket = this.buckets.findIndex((count) => (left -= count) <= 0);
-    const middleMs = SHORTEST_MS * 2 ** ((bucket + 0.5) / PER_DOUBLING);
+    const middleMs = SHORTEST_MS * 2 ** ((bucket + 0.5) / BUCKETS_PER_DOUBLING);
     return Math.round(1_000 * Math.min(middleMs, this.maxMs));
   }
 }
@@ -55,7 +55,7 @@ export class MinuteHistogram {
     const second = secondOf(nowMs);
     const slot = second % SLOTS;
     if (this.#seconds[slot] !== second) this.#clear(slot, second);
-    const bucket = Math.floor(Math.log2(durationMs / SHORTEST_MS) * PER_DOUBLING);
+    const bucket = Math.floor(Math.log2(durationMs / SHORTEST_MS) * BUCKETS_PER_DOUBLING);
     const at = slot * BUCKETS + (bucket > 0 ? Math.min(bucket, BUCKETS - 1) : 0);
     this.#buckets[at] = (this.#buckets[at] as number) + 1;
     if (hasFailed) this.#failed[slot] = (this.#failed[slot] as number) + 1;

@@ -111,8 +111,8 @@ export function runService<Values>(
     );
     const memory = memoryOf(outcome.config, outcome.set, { ...machine, parts, gatewayThreads });
     if (memory.isShort) reExecForLowMemory();
-    const ownLog = process.env[OWN_LOG_VARIABLE];
-    if (ownLog !== undefined) rotateOwnLog(ownLog).catch(crash);
+    const logFilePath = process.env[OWN_LOG_VARIABLE];
+    if (logFilePath !== undefined) rotateOwnLog(logFilePath).catch(crash);
     const log = serviceLogger(outcome.config);
     // Why: otherwise Node prints the line that threw, which in a bundle is the whole file.
     process.on('uncaughtException', stopOn(log));
@@ -133,8 +133,8 @@ export function runService<Values>(
     if (memory.isShort) tuneHeaps(memory);
     const shutdown = new Shutdown({ log });
     shutdown.onSignals();
-    const isGateway = parts.includes('gateway') && !isNode;
-    const keyring = isGateway ? undefined : await openKeyring(config, log);
+    const isGatewayOnly = parts.includes('gateway') && !isNode;
+    const keyring = isGatewayOnly ? undefined : await openKeyring(config, log);
     const threads =
       gatewayThreads > 1 &&
       (await import('./gateway-threads/join-threads.ts')).prepareThreads(gatewayThreads, log);

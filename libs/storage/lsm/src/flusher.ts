@@ -156,11 +156,11 @@ export class Flusher {
     const { valueBytesMax, olderBytes } = memtable;
     // A value file takes large values, and the values of superseded versions, whose total size is
     // `olderBytes`. Only segment format 2 supports value files.
-    const hasValues =
+    const wantsValueFile =
       valueBytesMax >= config.valueThreshold || justifiesValueFile(config, olderBytes);
     const ids = (this.#ids ??= {
       segment: this.#options.nextId(),
-      values: owner.format === 2 && hasValues ? this.#options.nextId() : undefined,
+      values: owner.format === 2 && wantsValueFile ? this.#options.nextId() : undefined,
     });
     const options = {
       formatVersion: owner.format,

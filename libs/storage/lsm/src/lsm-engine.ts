@@ -87,7 +87,7 @@ export class LsmEngine {
   #sealWanted = false;
   #lastSealed: LogPosition | undefined;
   #waiters: Waiter[] = [];
-  #ended: Error | undefined;
+  #endReason: Error | undefined;
   #closing: Promise<void> | undefined;
 
   private constructor(options: LsmOptions, caches: SegmentCaches, live: LiveSegments) {
@@ -352,14 +352,14 @@ export class LsmEngine {
   }
 
   async #close(): Promise<void> {
-    if (this.#ended === undefined && this.#hasUnsealed()) this.#seal();
+    if (this.#endReason === undefined && this.#hasUnsealed()) this.#seal();
     await this.#live.stop();
     await this.#flusher.stop();
     this.#ageTimer?.cancel();
     await this.#options.manifest.close();
     await this.#options.segments.close();
     this.#live.close();
-    const failure = this.#ended;
+    const failure = this.#endReason;
     this.#end(failure ?? new Error('the engine is closed'));
     if (failure !== undefined) throw failure;
   }
@@ -386,7 +386,7 @@ export class LsmEngine {
 
   #sealWhenPossible(): void {
     this.#sealWanted = true;
-    if (this.#withinEntry || this.stalled || this.#ended !== undefined) return;
+    if (this.#withinEntry || this.stalled || this.#endReason !== undefined) return;
     if (this.#closing !== undefined) return;
     if (this.#hasUnsealed()) this.#seal();
     this.#sealWanted = false;
@@ -433,7 +433,8 @@ export class LsmEngine {
     this.#applyOwnerState(sealed.owner);
     this.#live.flushed(segments, edit);
     this.#version = this.#version.goLive(sealed.memtable, this.#live.levels);
-    if (this.#ended === undefined) this.#garbage.flushed(sealed.memtable.bytes, sealed.logBytes);
+    if (this.#endReason === undefined)
+      this.#garbage.flushed(sealed.memtable.bytes, sealed.logBytes);
     if (this.#sealWanted) this.#sealWhenPossible();
     this.#resizeCache();
     this.#settleWaiters();
@@ -461,7 +462,7 @@ export class LsmEngine {
   }
 
   #end(error: Error): void {
-    this.#ended ??= error;
+    this.#endReason ??= error;
     this.#burst.stop();
     this.#garbage.stop();
     this.#settleWaiters();
@@ -479,7 +480,7 @@ export class LsmEngine {
     this.#waiters = [];
     for (const waiter of waiting) {
       if (waiter.ready()) waiter.resolve();
-      else if (this.#ended !== undefined) waiter.reject(this.#ended);
+      else if (this.#endReason !== undefined) waiter.reject(this.#endReason);
       else this.#waiters.push(waiter);
     }
   }

@@ -53,7 +53,7 @@ export class LsmStore {
   onDurable: () => void = () => undefined;
   readonly #options: LsmStoreOptions;
   readonly #snapshots = new Set<HeldSnapshot>();
-  #open: OpenFiles;
+  #openFiles: OpenFiles;
   #engine: LsmEngine;
   #scrubber: Scrubber;
   #damage: Error | undefined;
@@ -63,7 +63,7 @@ export class LsmStore {
 
   private constructor(options: LsmStoreOptions, open: OpenFiles, engine: LsmEngine) {
     this.#options = options;
-    this.#open = open;
+    this.#openFiles = open;
     this.#engine = this.#forwardDurable(engine);
     this.#scrubber = this.#startScrubber();
   }
@@ -83,7 +83,7 @@ export class LsmStore {
     const store = new LsmStore(options, open, engine);
     const { fenced } = options.files;
     store.#damage = damage ?? (fenced === undefined ? undefined : new Error(fenced));
-    fatal.current = (error) => store.#failed(engine, error);
+    fatal.current = (error) => store.#onEngineFailure(engine, error);
     return store;
   }
 
@@ -203,7 +203,7 @@ export class LsmStore {
    * are allowed meanwhile.
    */
   verify(): Promise<void> {
-    return this.#open.segments.verify(this.#engine.live.segments);
+    return this.#openFiles.segments.verify(this.#engine.live.segments);
   }
 
   async close(): Promise<void> {
@@ -217,7 +217,7 @@ export class LsmStore {
         // Discard instead of closing: closing would flush, and data that must not be served need
         // not become durable.
         await this.#engine.discard();
-        await closeFiles(this.#open);
+        await closeFiles(this.#openFiles);
       }
     } finally {
       await this.#options.files.close();
@@ -228,7 +228,7 @@ export class LsmStore {
   snapshot(): HeldSnapshot {
     assert(this.#replacing === undefined, 'a snapshot of a store that is replaced');
     const { live, release } = this.#engine.hold();
-    const snapshot = new HeldSnapshot(live, this.#open.segments, () => {
+    const snapshot = new HeldSnapshot(live, this.#openFiles.segments, () => {
       this.#snapshots.delete(snapshot);
       release();
     });
@@ -276,7 +276,7 @@ export class LsmStore {
     await this.fence(reason);
     return this.#replace(async () => {
       const { files } = this.#options;
-      await closeFiles(this.#open);
+      await closeFiles(this.#openFiles);
       await files.incoming.clear();
       await files.setAside();
     });
@@ -284,13 +284,13 @@ export class LsmStore {
 
   #install(state: SnapshotState): Promise<void> {
     return this.#replace(async () => {
-      const { manifest } = this.#open;
+      const { manifest } = this.#openFiles;
       try {
         if (this.#damage !== undefined) await this.#options.files.keepAside();
         const adopted = await this.#options.files.incoming.adopt(state.segments);
         await manifest.replace({ ...state, segments: adopted });
       } finally {
-        await closeFiles(this.#open);
+        await closeFiles(this.#openFiles);
       }
     });
   }
@@ -343,8 +343,8 @@ export class LsmStore {
     const fatal = { current: this.#options.onFatal };
     const opened = await openOrSetAside(this.#options, (error) => fatal.current(error));
     const { open, engine, damage } = opened;
-    fatal.current = (error) => this.#failed(engine, error);
-    this.#open = open;
+    fatal.current = (error) => this.#onEngineFailure(engine, error);
+    this.#openFiles = open;
     this.#engine = this.#forwardDurable(engine);
     this.#scrubber = this.#startScrubber();
     if (damage === undefined) return;
@@ -358,16 +358,16 @@ export class LsmStore {
   }
 
   #startScrubber(): Scrubber {
-    const [engine, { segments }] = [this.#engine, this.#open];
+    const [engine, { segments }] = [this.#engine, this.#openFiles];
     return new Scrubber({
       timers: this.#options.timers,
       live: () => engine.live.segments,
       verify: (some) => segments.verify(some),
-      onDamage: (error) => this.#failed(engine, error),
+      onDamage: (error) => this.#onEngineFailure(engine, error),
     });
   }
 
-  #failed(engine: LsmEngine, error: Error): void {
+  #onEngineFailure(engine: LsmEngine, error: Error): void {
     const isReplaced = engine !== this.#engine || this.#replacing !== undefined;
     // Ignore damage to data that was replaced or is not served. A failed sync is still fatal.
     if ((isReplaced || this.#damage !== undefined) && isDamage(error)) return;

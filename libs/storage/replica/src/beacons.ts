@@ -50,7 +50,7 @@ export class Beacons {
   #sentAtMs = Number.NEGATIVE_INFINITY;
   /** The time until which the leader has announced that it may be silent. */
   #restsUntilMs = Number.NEGATIVE_INFINITY;
-  #isBehind = false;
+  #isExpiryBehind = false;
   #stopped = false;
 
   constructor(options: BeaconsOptions) {
@@ -88,7 +88,7 @@ export class Beacons {
    * append another entry.
    */
   behind(): void {
-    this.#isBehind = true;
+    this.#isExpiryBehind = true;
     this.#publishIfDue(UNCHANGED_MS);
   }
 
@@ -106,7 +106,7 @@ export class Beacons {
     }
     this.#sentAtMs = clock.monotonicMs();
     this.#lastSummary = this.#summary();
-    this.#isBehind = false;
+    this.#isExpiryBehind = false;
     bus.publish(subjects.beacon, frames.seal(FrameKind.beacon, term(0), encodeBeacon(beacon)));
   }
 
@@ -126,7 +126,7 @@ export class Beacons {
   }
 
   get #changeDueMs(): number {
-    return this.#sentAtMs + (this.#isBehind ? BEHIND_MS : CHANGED_MS);
+    return this.#sentAtMs + (this.#isExpiryBehind ? BEHIND_MS : CHANGED_MS);
   }
 
   /** Sets the timer for the next beacon, in case no mark arrives first. */

@@ -39,7 +39,7 @@ export class CatchUp {
   #target: LogIndex = logIndex(0);
   #appliedWhenArmed: LogIndex | undefined;
   #pulling = false;
-  #source = 0;
+  #sourceIndex = 0;
   #stopped = false;
   /** The number of consecutive rounds in which the needed entry was already compacted. */
   #compactedRounds = 0;
@@ -129,38 +129,39 @@ export class CatchUp {
   /** Pulls until the target is reached or no source has more. */
   async #pullAll(): Promise<void> {
     let failedSources = 0;
-    let cutAt: LogIndex | undefined;
+    let lowestFirstIndex: LogIndex | undefined;
     while (!this.#stopped && !this.#options.paused() && this.#options.applied() < this.#target) {
       const before = this.#options.applied();
       const firstIndex = await this.#pullOnce(logIndex(before + 1));
       if (this.#options.applied() !== before) {
         failedSources = 0;
-        cutAt = undefined;
+        lowestFirstIndex = undefined;
         this.#compactedRounds = 0;
         continue;
       }
       const isCompacted = firstIndex !== undefined && firstIndex > before + 1;
-      if (isCompacted && (cutAt === undefined || firstIndex < cutAt)) cutAt = firstIndex;
-      this.#source = (this.#source + 1) % this.#sourceCount;
+      if (isCompacted && (lowestFirstIndex === undefined || firstIndex < lowestFirstIndex))
+        lowestFirstIndex = firstIndex;
+      this.#sourceIndex = (this.#sourceIndex + 1) % this.#sourceCount;
       failedSources += 1;
-      if (failedSources >= this.#sourceCount) return this.#endRound(cutAt);
+      if (failedSources >= this.#sourceCount) return this.#endRound(lowestFirstIndex);
     }
   }
 
   /**
-   * Ends a round in which no source had the needed entry. `cutAt` is the earliest start of the logs
+   * Ends a round in which no source had the needed entry. `lowestFirstIndex` is the earliest start of the logs
    * that have compacted the entry away, if any.
    *
    * One such round is not enough to request a snapshot: a consensus process that has just started
    * may have the entry, but not yet know that it is committed. And rounds do not count before the
    * first mark, because the archive cannot be read without its epoch.
    */
-  async #endRound(cutAt: LogIndex | undefined): Promise<void> {
+  async #endRound(lowestFirstIndex: LogIndex | undefined): Promise<void> {
     if (this.#options.archive !== undefined && this.#epoch === undefined) return;
-    this.#compactedRounds = cutAt === undefined ? 0 : this.#compactedRounds + 1;
-    if (cutAt === undefined || this.#compactedRounds < ROUNDS_BEFORE_SNAPSHOT) return;
+    this.#compactedRounds = lowestFirstIndex === undefined ? 0 : this.#compactedRounds + 1;
+    if (lowestFirstIndex === undefined || this.#compactedRounds < ROUNDS_BEFORE_SNAPSHOT) return;
     this.#compactedRounds = 0;
-    await this.#options.overtaken(cutAt);
+    await this.#options.overtaken(lowestFirstIndex);
   }
 
   /** The number of sources: the consensus nodes, then the archive. */
@@ -172,7 +173,7 @@ export class CatchUp {
   /** Pulls from the current source. Returns the first index in the source's log, if the source reports it. */
   async #pullOnce(from: LogIndex): Promise<LogIndex | undefined> {
     const { pulls, archive, offer } = this.#options;
-    const node = pulls.nodes[this.#source];
+    const node = pulls.nodes[this.#sourceIndex];
     if (node !== undefined) {
       const reply = await pulls.pull(node, from, Limits.entryBytesMax);
       if (reply !== undefined) await offer(reply.entries, node);

@@ -326,18 +326,18 @@ export class Comparison {
     if (tag === undefined || !served.serves()) return undefined;
     const { index } = served.reached();
     const { revision: now, oldest } = served.stateMachine().retained;
-    const leftOut = Math.ceil((now - oldest) / SKIPPED_HISTORY_DIVISOR);
-    const isExact = hasNoRevision(from);
+    const skippedRevisions = Math.ceil((now - oldest) / SKIPPED_HISTORY_DIVISOR);
+    const needsExactIndex = hasNoRevision(from);
     return {
       kind: 'sum',
       clusterTag: tag,
       // For an exact index, the request must reach the others before they apply that entry. So look
       // ahead by as many entries as were applied during the pause.
-      index: isExact ? logIndex(index + Math.max(0, index - before)) : index,
+      index: needsExactIndex ? logIndex(index + Math.max(0, index - before)) : index,
       revision: now,
-      oldest: revision(oldest + leftOut),
+      oldest: revision(oldest + skippedRevisions),
       from,
-      ...(isExact ? SLICE_WITHOUT_REVISION : SLICE),
+      ...(needsExactIndex ? SLICE_WITHOUT_REVISION : SLICE),
     };
   }
 

@@ -111,8 +111,8 @@ export class EntryPace {
         const content = contentOf(entry);
         this.#decoded = { entry, content };
         const keys = keysOf(content);
-        const isWanted = this.#toReadAhead > 0 || this.#isSlowToRead(keys, machine);
-        this.#reading = { chain, keys: isWanted ? keys : [] };
+        const shouldReadAhead = this.#toReadAhead > 0 || this.#isSlowToRead(keys, machine);
+        this.#reading = { chain, keys: shouldReadAhead ? keys : [] };
       }
       const { keys } = this.#reading;
       const { fileReads } = this.#store;

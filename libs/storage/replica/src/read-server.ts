@@ -81,8 +81,8 @@ export class ReadServer {
     // After this time, the gateway asks another storage.
     const deadlineMs = this.#clock.monotonicMs() + batch.waitMs;
     const takes = this.#queue.later((startMs) => {
-      const isWanted = startMs < deadlineMs && isReached(this.#served, awaited);
-      if (isWanted) this.#answerRead(message, batch, startMs);
+      const canStillAnswer = startMs < deadlineMs && isReached(this.#served, awaited);
+      if (canStillAnswer) this.#answerRead(message, batch, startMs);
       else this.#refuseRead(message, ReadStatus.behind);
     });
     if (!takes) this.#refuseRead(message, ReadStatus.overloaded);

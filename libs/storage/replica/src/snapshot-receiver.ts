@@ -144,9 +144,9 @@ export class SnapshotReceiver {
         transfer = opened.transfer;
         if (position.index < from) throw new AttemptAborted(ReceiveOutcome.behind);
         const incoming = await this.#fetchFiles(source, opened, generation);
-        const mayRenew = round < ROUNDS_MAX && this.#isLarge(incoming);
-        const base = mayRenew ? await this.#logBaseAbove(position.index) : undefined;
-        this.#checkWanted(position, generation);
+        const mayFetchNewer = round < ROUNDS_MAX && this.#isLarge(incoming);
+        const base = mayFetchNewer ? await this.#logBaseAbove(position.index) : undefined;
+        this.#abortIfObsolete(position, generation);
         if (base === undefined) {
           await this.#options.replace(() => incoming.install());
           return ReceiveOutcome.installed;
@@ -174,7 +174,7 @@ export class SnapshotReceiver {
     return files.reduce((sum, { bytes }) => sum + bytes, 0) >= largeBytes;
   }
 
-  #checkWanted({ index }: LogPosition, generation: number): void {
+  #abortIfObsolete({ index }: LogPosition, generation: number): void {
     const isUseless = index <= this.#options.applied();
     if (isUseless || generation !== this.#generation)
       throw new AttemptAborted(ReceiveOutcome.givenUp);
@@ -206,10 +206,10 @@ export class SnapshotReceiver {
     const { store, needs } = this.#options;
     const fetch: Fetch = async (file, offset, length) => {
       const piece = await this.#piece(source, transfer, file, offset, length);
-      this.#checkWanted(position, generation);
+      this.#abortIfObsolete(position, generation);
       return piece;
     };
-    this.#checkWanted(position, generation);
+    this.#abortIfObsolete(position, generation);
     needs(logIndex(position.index + 1));
     await this.#confirm(position);
     if (manifestBytes > MANIFEST_BYTES_MAX) throw new AttemptAborted(ReceiveOutcome.damaged);

@@ -145,7 +145,7 @@ export class SegmentDirectory implements SegmentStore {
   }
 
   async read({ file }: SegmentMetadata, offset: number, length: number): Promise<Uint8Array> {
-    const handle = await this.#handle(file);
+    const handle = await this.#openFile(file);
     try {
       return await handle.read(offset, length);
     } finally {
@@ -294,7 +294,7 @@ export class SegmentDirectory implements SegmentStore {
   }
 
   async #size(file: string): Promise<number> {
-    const handle = await this.#handle(file);
+    const handle = await this.#openFile(file);
     try {
       return await handle.size();
     } finally {
@@ -302,7 +302,7 @@ export class SegmentDirectory implements SegmentStore {
     }
   }
 
-  async #handle(file: string): Promise<DiskFile> {
+  async #openFile(file: string): Promise<DiskFile> {
     try {
       return await this.#disk.open(this.#path(file));
     } catch (error) {

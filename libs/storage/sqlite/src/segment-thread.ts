@@ -51,7 +51,7 @@ export class SegmentThread {
    * Controls the pauses of builds, which leave CPU time for requests. `begin` turns the pauses off,
    * `end` turns them on again, and `isWanted` is true in between. Each merge has its own control.
    */
-  readonly #hurry = new WorkControl();
+  readonly #buildControl = new WorkControl();
   readonly #mergeControls = new Set<WorkControl>();
   /** The additional workers, keyed by compaction part number, starting at 1. */
   readonly #helpers = new Map<number, SegmentThread>();
@@ -65,30 +65,32 @@ export class SegmentThread {
     options: SegmentOptions,
     secret?: Uint8Array,
   ): Promise<readonly BuiltSegment[]> {
-    const hurry = this.#hurry.shared;
+    const hurry = this.#buildControl.shared;
     const result = await this.#enqueue({ kind: 'build', memtable, options, secret, hurry });
     if (result.kind === 'built') return result.segments;
-    throw unexpected(result);
+    throw errorOfResult(result);
   }
 
   /**
    * `directory` is the absolute path of the segments. Pauses like `build`, and fails at its next
-   * step if `merging` is cancelled. Also rejects with `SegmentError` or `DiskError`.
+   * step if `mergeControl` is cancelled. Also rejects with `SegmentError` or `DiskError`.
    */
   async merge(
     merge: MergeTask,
     directory: string,
-    merging = new WorkControl(),
+    mergeControl = new WorkControl(),
     secrets?: MergeSecrets,
   ): Promise<BuiltMerge> {
-    if (this.#hurry.isWanted) merging.begin();
-    this.#mergeControls.add(merging);
-    const hurry = merging.shared;
+    if (this.#buildControl.isWanted) mergeControl.begin();
+    this.#mergeControls.add(mergeControl);
+    const hurry = mergeControl.shared;
     const task = { kind: 'merge', merge, directory, secrets, hurry } as const;
     const thread = this.#threadOf(merge.part ?? 0);
-    const result = await thread.#enqueue(task).finally(() => this.#mergeControls.delete(merging));
+    const result = await thread
+      .#enqueue(task)
+      .finally(() => this.#mergeControls.delete(mergeControl));
     if (result.kind === 'merged') return result.merge;
-    throw unexpected(result);
+    throw errorOfResult(result);
   }
 
   /**
@@ -96,8 +98,8 @@ export class SegmentThread {
    * after it.
    */
   hurry(): void {
-    this.#hurry.begin();
-    for (const merging of this.#mergeControls) merging.begin();
+    this.#buildControl.begin();
+    for (const mergeControl of this.#mergeControls) mergeControl.begin();
   }
 
   /**
@@ -107,7 +109,7 @@ export class SegmentThread {
   async hash(path: string): Promise<string> {
     const result = await this.#enqueue({ kind: 'hash', path });
     if (result.kind === 'hashed') return result.sha256;
-    throw unexpected(result);
+    throw errorOfResult(result);
   }
 
   /**
@@ -115,8 +117,8 @@ export class SegmentThread {
    * terminated: stopping a thread within a call into SQLite can crash the whole process.
    */
   async close(): Promise<void> {
-    this.#hurry.giveUp();
-    for (const merging of this.#mergeControls) merging.giveUp();
+    this.#buildControl.giveUp();
+    for (const mergeControl of this.#mergeControls) mergeControl.giveUp();
     await Promise.all([this, ...this.#helpers.values()].map((thread) => thread.#end()));
   }
 
@@ -155,7 +157,7 @@ export class SegmentThread {
         reject(error);
       }
       const isHurryOver = task.kind !== 'hash' && this.#queues.build.length === 0;
-      if (isHurryOver) this.#hurry.end();
+      if (isHurryOver) this.#buildControl.end();
     }
     this.#isBusy = false;
   }
@@ -204,7 +206,7 @@ export class SegmentThread {
   }
 }
 
-function unexpected(result: SegmentTaskResult): SegmentThreadError | SegmentError | DiskError {
+function errorOfResult(result: SegmentTaskResult): SegmentThreadError | SegmentError | DiskError {
   if (result.kind !== 'failed') return new SegmentThreadError('unexpected answer');
   const { message, disk, segment } = result;
   if (segment !== undefined) return new SegmentError(segment.code, segment.file, segment.detail);

@@ -72,7 +72,9 @@ const now: ClientCommand = {
     }
     const known = new Set(before.entries.map(({ id }) => id));
     await session.kv.call('Backup', {});
-    const made = await untilDone(session, (entries) => entries.find(({ id }) => !known.has(id)));
+    const made = await pollUntilDone(session, (entries) =>
+      entries.find(({ id }) => !known.has(id)),
+    );
     await session.output.rows([rowOf(made)]);
   },
 };
@@ -86,11 +88,12 @@ const verify: ClientCommand = {
   async run(session, { words: [id] }) {
     if (id === undefined) return verifyAll(session);
     const { entries: before, health } = await fetchBackups(session);
-    const last = before.find((each) => each.id === id)?.verified_at;
+    const previouslyVerifiedAt = before.find((each) => each.id === id)?.verified_at;
     await session.kv.call('BackupVerify', { id });
-    const verified = await untilDone(
+    const verified = await pollUntilDone(
       session,
-      (entries) => entries.find((each) => each.id === id && each.verified_at !== last),
+      (entries) =>
+        entries.find((each) => each.id === id && each.verified_at !== previouslyVerifiedAt),
       (after) => repairSince(health, after),
     );
     await session.output.rows([rowOf(verified)]);
@@ -218,7 +221,7 @@ function formatHealth({ target, restorable_to: time, backup, trouble }: Destinat
  * Polls until `find` returns the backup that the job has made or verified. If the job ends with
  * neither a result nor an error, `explain` may derive the error from the destination's health.
  */
-async function untilDone(
+async function pollUntilDone(
   session: Session,
   find: (entries: readonly Entry[]) => Entry | undefined,
   explain: (health: Backups['health']) => Backups['trouble'] = () => undefined,

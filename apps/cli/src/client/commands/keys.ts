@@ -134,23 +134,23 @@ const put: ClientCommand = {
         return given.has('json') ? validatedJson(value, `the value of ${key}`) : value;
       }),
     );
-    const untyped: string[] = [];
+    const jsonLikeKeys: string[] = [];
     const written = await Promise.allSettled(
       keys.map(async (key, i): Promise<Row> => {
         const value = values[i] as string | Uint8Array;
         // Send bytes, because a string with a JSON content type would be encoded as a JSON string.
         const isTyped = type !== undefined && typeof value === 'string';
         const result = await kv.put(key, isTyped ? Buffer.from(value) : value, options);
-        const stored =
+        const storedType =
           type ?? (typeof value === 'string' ? 'text/plain' : 'application/octet-stream');
-        const hasWarned = await warnOfNewType(kv, key, stored, result);
-        if (!hasWarned && type === undefined && looksLikeJson(value)) untyped.push(key);
+        const hasWarned = await warnOfNewType(kv, key, storedType, result);
+        if (!hasWarned && type === undefined && looksLikeJson(value)) jsonLikeKeys.push(key);
         return { key, version: result.version, revision: result.revision };
       }),
     );
-    if (untyped.length > 0) {
+    if (jsonLikeKeys.length > 0) {
       notice(
-        `hint: ${untyped[0]} looks like JSON, but programs will read it as text or bytes. Write JSON with --json, and text with --content-type text/plain`,
+        `hint: ${jsonLikeKeys[0]} looks like JSON, but programs will read it as text or bytes. Write JSON with --json, and text with --content-type text/plain`,
       );
     }
     const done = written.filter((each) => each.status === 'fulfilled');

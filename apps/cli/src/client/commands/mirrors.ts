@@ -51,13 +51,13 @@ const follow: ClientCommand = {
         discard: given.has('discard'),
         ...(isDryRun && { dry_run: true }),
       })
-      .catch(explainVersion);
+      .catch(explainOldGateway);
     // A mirror reports `age_ms`, the age of its data, only once it has copied all keys.
     while (given.has('wait') && reply.mirror?.state && typeof reply.mirror.age_ms !== 'number') {
       const { state, detail } = reply.mirror;
       if (state === 'failing') throw new CommandError(`${detail} The mirror retries automatically`);
       await sleep(POLL_MS);
-      reply = await session.kv.call('MirrorStatus', {}).catch(explainLogin);
+      reply = await session.kv.call('MirrorStatus', {}).catch(explainLostLogin);
     }
     await show(session, reply);
   },
@@ -83,7 +83,7 @@ const promote: ClientCommand = {
       ...(given.has('skip-sinks') && { skip_sinks: true }),
       ...(given.has('dry-run') && { dry_run: true }),
     };
-    const call = () => session.kv.call('MirrorPromote', request).catch(explainVersion);
+    const call = () => session.kv.call('MirrorPromote', request).catch(explainOldGateway);
     await show(session, await afterIndexBuilds(call));
   },
 };
@@ -176,7 +176,7 @@ async function reportDifferingSettings({ kv }: Session): Promise<void> {
   }
 }
 
-function explainVersion(error: unknown): never {
+function explainOldGateway(error: unknown): never {
   const field = ['dry_run', 'skip_sinks'].find((each) => lacksField(error, each));
   if (field === undefined) throw error;
   throw new CommandError(
@@ -188,7 +188,7 @@ function explainVersion(error: unknown): never {
  * A new mirror takes over the users of its primary, which can invalidate this command's credentials
  * while it waits.
  */
-function explainLogin(error: unknown): never {
+function explainLostLogin(error: unknown): never {
   if (!KvError.is(error, 'UNAUTHENTICATED') && !KvError.is(error, 'PERMISSION_DENIED')) throw error;
   throw new CommandError(
     'this store is now a mirror, and has the users of its primary. To wait for the keys, run the command again as one of those users, without --discard',

@@ -130,7 +130,7 @@ export function decodeValue(bytes: Uint8Array): string | undefined {
   }
 }
 
-const TTL = '15s';
+const DEFAULT_LOCK_TTL = '15s';
 const GRACE_MS = 5_000;
 
 const LOCK_OPTIONS: Options = {
@@ -140,7 +140,7 @@ const LOCK_OPTIONS: Options = {
   },
   ttl: {
     value: 'DURATION',
-    text: `how long the lock stays held if this command is killed, ${TTL} by default`,
+    text: `how long the lock stays held if this command is killed, ${DEFAULT_LOCK_TTL} by default`,
   },
   grace: {
     value: 'DURATION',
@@ -164,7 +164,7 @@ const lock: ClientCommand = {
     const { words, program } = given;
     const [name = ''] = words;
     const [wait, value] = [given.text('wait'), given.text('value')];
-    const ttl = secondsOf(given.text('ttl') ?? TTL, '--ttl');
+    const ttl = secondsOf(given.text('ttl') ?? DEFAULT_LOCK_TTL, '--ttl');
     const graceMs = graceOf(given, ttl);
     const waitMs = wait === undefined ? undefined : millisecondsOf(durationOf(wait));
     const notALockMessage = `${name} is an ordinary key, not a lock: delete it, or choose another name`;

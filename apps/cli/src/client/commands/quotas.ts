@@ -85,12 +85,15 @@ export function namespaceArgument(
 
 export function quotaRow(quota: Quota): Row {
   const { namespace, keys, bytes, used_keys = 0, used_bytes = 0, upload_bytes = 0 } = quota;
-  const of = (used: number, limit: number | undefined, text: (amount: number) => string): string =>
-    typeof limit === 'number' ? `${text(used)} of ${text(limit)}` : text(used);
+  const formatUsage = (
+    used: number,
+    limit: number | undefined,
+    text: (amount: number) => string,
+  ): string => (typeof limit === 'number' ? `${text(used)} of ${text(limit)}` : text(used));
   return {
     namespace,
-    keys: of(used_keys, keys, String),
-    bytes: of(used_bytes + upload_bytes, bytes, sizeText),
+    keys: formatUsage(used_keys, keys, String),
+    bytes: formatUsage(used_bytes + upload_bytes, bytes, sizeText),
     used: quota.counting === true ? 'counting' : `${quota.used_percent ?? 0} %`,
   };
 }

@@ -57,7 +57,7 @@ export function findHeader(previews: readonly Preview[], options: HeaderOptions)
   if (best === undefined) throw noHeaderError(previews, keyColumn);
   const { preview, written } = best;
   const header = withFirstColumn(written, preview, firstColumn);
-  warnOfRecord(written, preview, options);
+  warnIfHeaderMayBeData(written, preview, options);
   return { separator: preview.separator, header, written, firstLine: written.line };
 }
 
@@ -117,7 +117,7 @@ function withFirstColumn(written: Row, preview: Preview, name: string | undefine
  * The header is found by the key column's name, but a data row may contain the same text: `id` is
  * also the country code of Indonesia. This function warns if the chosen row may be such a data row.
  */
-function warnOfRecord(header: Row, preview: Preview, options: HeaderOptions): void {
+function warnIfHeaderMayBeData(header: Row, preview: Preview, options: HeaderOptions): void {
   const { line, cells } = header;
   const { keyColumn, skipLines, warn } = options;
   if (skipLines === line - 1) return;

@@ -105,7 +105,7 @@ export class DecimalMarkDetector {
    */
   #pointMayGroupThousands: boolean;
   #decimal: Decimal | undefined;
-  #hasCommas = false;
+  #hasAmbiguousCommas = false;
   #otherColumnsUsePoints = false;
   /** The first cell that is a valid number with either decimal mark, such as `1,234`. */
   #firstAmbiguous: { readonly cell: string; readonly line: number } | undefined;
@@ -123,7 +123,7 @@ export class DecimalMarkDetector {
     if (comma === undefined) this.#decimal = 'point';
     else if (point === undefined) this.#decimal = 'comma';
     else {
-      this.#hasCommas ||= cell.includes(',');
+      this.#hasAmbiguousCommas ||= cell.includes(',');
       this.#firstAmbiguous ??= { cell, line };
     }
   }
@@ -148,7 +148,7 @@ export class DecimalMarkDetector {
       this.#firstAmbiguous === undefined ||
       this.#decimal !== undefined ||
       this.#otherColumnsUsePoints ||
-      this.#isAmbiguous
+      this.#needsUserChoice
     )
       return undefined;
     const { cell, line } = this.#firstAmbiguous;
@@ -157,7 +157,8 @@ export class DecimalMarkDetector {
 
   /** Returns the column's decimal mark. Throws `Unreadable` if the mark is ambiguous. */
   result(): Decimal {
-    if (!this.#isAmbiguous || this.#firstAmbiguous === undefined) return this.#decimal ?? 'point';
+    if (!this.#needsUserChoice || this.#firstAmbiguous === undefined)
+      return this.#decimal ?? 'point';
     const { cell, line } = this.#firstAmbiguous;
     throw new Unreadable(
       `line ${line}`,
@@ -165,7 +166,9 @@ export class DecimalMarkDetector {
     );
   }
 
-  get #isAmbiguous(): boolean {
-    return this.#decimal === undefined && (this.#pointMayGroupThousands || this.#hasCommas);
+  get #needsUserChoice(): boolean {
+    return (
+      this.#decimal === undefined && (this.#pointMayGroupThousands || this.#hasAmbiguousCommas)
+    );
   }
 }

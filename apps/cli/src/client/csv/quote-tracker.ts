@@ -8,14 +8,14 @@
  */
 import type { CsvOptions } from './options.ts';
 
-const NONE = new Uint8Array();
+const NO_QUOTED_CELLS = new Uint8Array();
 
 export class QuoteTracker {
   readonly #separator: string;
   readonly #options: CsvOptions;
   /** Complete rows that the parser has not reported yet. */
   readonly #rows: Uint8Array[] = [];
-  #flags = NONE;
+  #currentRowFlags = NO_QUOTED_CELLS;
   #column = 0;
   #state: 'plain' | 'quoted' | 'escaped' = 'plain';
   #previous = '';
@@ -40,7 +40,7 @@ export class QuoteTracker {
    * the row in progress, because the last row of a file may have no line break.
    */
   takeRow(): Uint8Array {
-    return this.#rows.shift() ?? this.#flags;
+    return this.#rows.shift() ?? this.#currentRowFlags;
   }
 
   #readPlain(char: string): void {
@@ -50,19 +50,19 @@ export class QuoteTracker {
       this.#state = 'quoted';
       this.#markCell();
     } else if (char === '\r' || (char === '\n' && this.#previous !== '\r')) {
-      this.#rows.push(this.#flags);
-      this.#flags = NONE;
+      this.#rows.push(this.#currentRowFlags);
+      this.#currentRowFlags = NO_QUOTED_CELLS;
       this.#column = 0;
     }
   }
 
   #markCell(): void {
     if (this.#column >= this.#options.cellsMax) return;
-    if (this.#column >= this.#flags.length) {
+    if (this.#column >= this.#currentRowFlags.length) {
       const longer = new Uint8Array(2 * (this.#column + 1));
-      longer.set(this.#flags);
-      this.#flags = longer;
+      longer.set(this.#currentRowFlags);
+      this.#currentRowFlags = longer;
     }
-    this.#flags[this.#column] = 1;
+    this.#currentRowFlags[this.#column] = 1;
   }
 }

@@ -33,18 +33,18 @@ export class Migration {
   /** Copies the changes until the user answers the prompt and etcd is quiet. */
   async follow(prompt: (text: string) => AbortSignal): Promise<void> {
     const copy = this.#copy;
-    await this.#step(() => this.#catchUpAndCompare());
+    await this.#withCompleteCopy(() => this.#catchUpAndCompare());
     const equalAt = copy.revision;
-    await this.#step(() => copy.catchUp());
+    await this.#withCompleteCopy(() => copy.catchUp());
     const answered = prompt(
       `both sides were equal at etcd's revision ${equalAt}, and changes are being copied`,
     );
     let comparedAt = performance.now();
     while (!answered.aborted) {
       await sleep(POLL_MS);
-      await this.#step(() => copy.catchUp());
+      await this.#withCompleteCopy(() => copy.catchUp());
       if (performance.now() - comparedAt < COMPARE_EVERY_MS) continue;
-      await this.#step(() => this.#catchUpAndCompare());
+      await this.#withCompleteCopy(() => this.#catchUpAndCompare());
       comparedAt = performance.now();
     }
     await this.#untilQuiet();
@@ -53,7 +53,7 @@ export class Migration {
   /** Throws `CommandError` if programs still write to etcd. Then the import stays unfinished. */
   async handOver() {
     const copy = this.#copy;
-    const { keys, leases, missed } = await this.#step(async () => {
+    const { keys, leases, missed } = await this.#withCompleteCopy(async () => {
       const [compared] = await Promise.all([copy.compare(), sleep(QUIET_MS)]);
       return {
         keys: compared,
@@ -82,7 +82,7 @@ export class Migration {
 
   async #untilQuiet(): Promise<void> {
     for (;;) {
-      const missed = await this.#step(async () => {
+      const missed = await this.#withCompleteCopy(async () => {
         await this.#copy.catchUp();
         await sleep(QUIET_MS);
         return this.#copy.missedKey();
@@ -98,7 +98,7 @@ export class Migration {
    * Copies all keys if that is still needed, then runs `work`. If either fails because a revision
    * has been compacted, both are repeated at a newer revision.
    */
-  async #step<Result>(work: () => Promise<Result>): Promise<Result> {
+  async #withCompleteCopy<Result>(work: () => Promise<Result>): Promise<Result> {
     for (let compactions = 1; ; compactions++) {
       try {
         if (this.#needsCopy) await this.#copy.copy();

@@ -37,15 +37,15 @@ export async function* checked(
 ): AsyncGenerator<Imported> {
   // All records must come from one namespace: the target's, or that of the first record if the user
   // named the target explicitly.
-  let source = target.isNamespaceGiven ? undefined : target.namespace;
+  let sourceNamespace = target.isNamespaceGiven ? undefined : target.namespace;
   let previous: Imported | undefined;
   for await (const given of records) {
     const record = { ...given, key: target.prefix + given.key };
     const { place, key, namespace, expiresAt, revision = Infinity } = record;
-    source ??= namespace;
-    if (namespace !== undefined && namespace !== source) {
+    sourceNamespace ??= namespace;
+    if (namespace !== undefined && namespace !== sourceNamespace) {
       const cause = target.isNamespaceGiven
-        ? `earlier keys belong to ${quoted(source ?? '')}: import each namespace separately`
+        ? `earlier keys belong to ${quoted(sourceNamespace ?? '')}: import each namespace separately`
         : 'name the namespace to import into with --namespace';
       throw new Unreadable(
         place,

@@ -71,12 +71,12 @@ export class ImportWriter {
     const waiting = [...records.keys()];
     let size = records.length;
     while (waiting.length > 0) {
-      const places = waiting.splice(0, size);
+      const recordIndexes = waiting.splice(0, size);
       const settled = await Promise.allSettled(
-        places.map((n) => this.#write(records[n] as Imported)),
+        recordIndexes.map((n) => this.#write(records[n] as Imported)),
       );
-      for (const [at, n] of places.entries()) results[n] = settled[at] as Written;
-      const timedOut = places.filter((n) => hasTimedOut(results[n] as Written));
+      for (const [at, n] of recordIndexes.entries()) results[n] = settled[at] as Written;
+      const timedOut = recordIndexes.filter((n) => hasTimedOut(results[n] as Written));
       if (timedOut.length === 0) continue;
       if (size <= RETRY_DIVISOR) break;
       size = Math.ceil(size / RETRY_DIVISOR);

@@ -35,14 +35,14 @@ const ROW_NUMBER_NAME = /^(?:entry|row|record|event|sample)[ _]?id$/i;
 export class Labels {
   readonly #layout: Layout;
   readonly #name: string;
-  readonly #unused: readonly number[];
+  readonly #unusedColumns: readonly number[];
   /**
    * Maps each series name to the lengths of its labels. The labels `a/b`, `c` and the labels `a`,
    * `b/c` both give the name `a/b/c`, and the lengths reveal that collision.
    */
-  readonly #names = new Map<string, string>();
+  readonly #labelLengthsBySeries = new Map<string, string>();
   /** Maps each series to the checksum of the first label in each unused column. */
-  readonly #firstLabels = new Map<string, number[]>();
+  readonly #firstLabelChecksums = new Map<string, number[]>();
   /** Maps each column to the first label that differs from an earlier label of the same series. */
   readonly #changes = new Map<number, { readonly cell: string; readonly line: number }>();
 
@@ -51,7 +51,7 @@ export class Labels {
     this.#name = series;
     const used = new Set([...layout.time, layout.value, ...layout.labels]);
     const length = ignoresLabels ? 0 : Math.min(widthOf(layout.first), COMPARED_MAX);
-    this.#unused = Array.from({ length }, (_, column) => column).filter(
+    this.#unusedColumns = Array.from({ length }, (_, column) => column).filter(
       (column) => !used.has(column),
     );
   }
@@ -67,8 +67,8 @@ export class Labels {
       );
     const name = [this.#name.replace(/\/$/, ''), ...labels].join('/');
     const lengths = labels.map(({ length }) => length).join();
-    if (this.#names.get(name) === lengths) return name;
-    if (this.#names.has(name)) {
+    if (this.#labelLengthsBySeries.get(name) === lengths) return name;
+    if (this.#labelLengthsBySeries.has(name)) {
       throw new Unreadable(
         `line ${line}`,
         `other labels in an earlier row also map to the series ${quoted(name)}: replace the "/" in these labels, or change the order in --series-column`,
@@ -80,7 +80,7 @@ export class Labels {
         `${quoted(name)} cannot name a series: use at most ${NAME_BYTES_MAX} bytes, and no /@samples`,
       );
     }
-    if (this.#names.set(name, lengths).size <= SERIES_MAX) return name;
+    if (this.#labelLengthsBySeries.set(name, lengths).size <= SERIES_MAX) return name;
     throw new UsageError(
       `--series-column gives more than ${SERIES_MAX} series: choose another column, or split the file`,
     );
@@ -88,11 +88,11 @@ export class Labels {
 
   /** Records the labels of a row during the first pass. */
   note(series: string, { cells, line }: Row): void {
-    if (!this.#firstLabels.has(series) && this.#firstLabels.size < COMPARED_MAX)
-      this.#firstLabels.set(series, []);
-    const firstLabels = this.#firstLabels.get(series);
+    if (!this.#firstLabelChecksums.has(series) && this.#firstLabelChecksums.size < COMPARED_MAX)
+      this.#firstLabelChecksums.set(series, []);
+    const firstLabels = this.#firstLabelChecksums.get(series);
     if (firstLabels === undefined) return;
-    for (const column of this.#unused) {
+    for (const column of this.#unusedColumns) {
       const cell = cells[column] ?? '';
       if (this.#changes.has(column) || FRACTION.test(cell)) continue;
       const sum = crc32(cell);

@@ -94,10 +94,13 @@ class Hour {
     if (this.#timesEntered > 1) return undefined;
     // With one sample per hour, the jump shows as two equal times: 02:00, 02:00.
     const isHourly = this.#back.count + this.#forward.count === 0;
-    const ascending = isHourly ? this.#equal : this.#back;
-    const descending = isHourly ? this.#equal : this.#forward;
-    if (this.#mayAscend && ascending.count === 1) return position >= ascending.position;
+    const jumpsIfAscending = isHourly ? this.#equal : this.#back;
+    const jumpsIfDescending = isHourly ? this.#equal : this.#forward;
+    if (this.#mayAscend && jumpsIfAscending.count === 1)
+      return position >= jumpsIfAscending.position;
     const isDescending = this.#mayDescend && (!this.#mayAscend || this.#back.count > 1);
-    return isDescending && descending.count === 1 ? position < descending.position : undefined;
+    return isDescending && jumpsIfDescending.count === 1
+      ? position < jumpsIfDescending.position
+      : undefined;
   }
 }

@@ -85,7 +85,7 @@ class SampleFile {
   readonly #options: SampleOptions;
   readonly #times: TimeReader;
   readonly #labels: Labels;
-  readonly #hours = new RepeatedHours();
+  readonly #repeatedHours = new RepeatedHours();
   readonly #repeats = new Repeats<number>();
   /** The first line whose ambiguous time was resolved by the order of the rows. */
   #orderedLine: number | undefined;
@@ -100,7 +100,7 @@ class SampleFile {
   /** Returns whether any append was yielded. */
   async *appends(): AsyncGenerator<Append, boolean> {
     const { decimal, rowCount } = await this.#firstPass();
-    const skipped = rowCount - (await this.#check(decimal));
+    const skipped = rowCount - (await this.#secondPass(decimal));
     if (skipped > 0) this.#options.warn(`left out ${skipped} rows without a value`);
     this.#warnOfTimes();
     const samples: SeriesSample[] = [];
@@ -127,7 +127,7 @@ class SampleFile {
         if (!layout.isChosen(row)) continue;
         const instants = this.#instantsOf(row, ++position);
         const series = this.#labels.seriesOf(row);
-        this.#hours.note(series, instants, position);
+        this.#repeatedHours.note(series, instants, position);
         const value = this.#valueOf(row);
         if (value === undefined) continue;
         decimals.note(value, row.line);
@@ -153,20 +153,20 @@ class SampleFile {
    * The second pass: validates the values, and reports the first duplicate time. Returns the number
    * of samples.
    */
-  async #check(decimal: Decimal): Promise<number> {
+  async #secondPass(decimal: Decimal): Promise<number> {
     let count = 0;
-    let isRepeatKnown = this.#options.keepsLast === true;
-    if (!isRepeatKnown) await this.#repeats.narrow(() => this.#identities(decimal));
+    let skipsRepeatCheck = this.#options.keepsLast === true;
+    if (!skipsRepeatCheck) await this.#repeats.narrow(() => this.#identities(decimal));
     for await (const rows of this.#rows(decimal)) {
       for (const row of rows) {
         this.#numberOf(row, decimal);
         count += 1;
-        const earlier = isRepeatKnown
+        const earlier = skipsRepeatCheck
           ? undefined
           : this.#repeats.earlier(identityOf(row), row.line);
         if (earlier === undefined) continue;
         this.#reportRepeat(row.line, earlier);
-        isRepeatKnown = true;
+        skipsRepeatCheck = true;
       }
     }
     return count;
@@ -221,7 +221,7 @@ class SampleFile {
   #timeOf(row: Row, series: string, position: number): number {
     const instants = this.#instantsOf(row, position);
     if (instants[1] === undefined) return instants[0];
-    const time = this.#hours.instantOf(series, instants, position);
+    const time = this.#repeatedHours.instantOf(series, instants, position);
     if (time === undefined)
       return this.#times.choose(instants, this.#timeText(row), `line ${row.line}: the time`);
     this.#orderedLine ??= row.line;

@@ -16,14 +16,14 @@ export interface TimePartOptions extends CsvOptions {
 
 const TIME_OF_DAY = /^\d\d?(?::\d\d|\s?[AP]\.?M\b)/i;
 const HAS_TIME_OF_DAY = /:|\d\s?[AP]\.?M\b/i;
-const TWELVE_HOUR_END = /(?:^|[\sT])(?:0?\d|1[0-2]):[\d:.,]+$/;
-const LOCAL_END = /(?:^|[\sT])\d\d?:[\d:.,]+(?:\s?[AP]M)?$/i;
+const ENDS_IN_TWELVE_HOUR_TIME = /(?:^|[\sT])(?:0?\d|1[0-2]):[\d:.,]+$/;
+const ENDS_WITHOUT_ZONE = /(?:^|[\sT])\d\d?:[\d:.,]+(?:\s?[AP]M)?$/i;
 const MIDNIGHT = /[\sT]0?0:00(?::00(?:\.0+)?)?Z?$/;
 const AM_PM = /^[AP]\.?M\.?$/i;
 /** Matches a date such as 20261227, or a spreadsheet's serial day number. */
 const DAY_NUMBER = /^(?:\d{8}|\d{5})$/;
 const CLOCK_NAME = /^(?:time(?:[ _]of[ _]day)?|hour|hh:?mm|(?:uhr)?zeit|heure|hora)(?: ?\(.*)?$/i;
-const DETAIL_NAME = /^(?:second|ms|millis(?:econds?)?|tz|time[ _]?zone|utc[ _]?offset)$/i;
+const SECONDS_OR_ZONE_NAME = /^(?:second|ms|millis(?:econds?)?|tz|time[ _]?zone|utc[ _]?offset)$/i;
 
 /**
  * Returns the columns that make up the time, in order: the column `start`, then those with the time
@@ -37,7 +37,8 @@ export function timeParts(
   const clock = timeOfDayColumn(table, start, options);
   const parts = clock === undefined ? [start] : [start, clock];
   const times = cellsOf(table, clock ?? start).filter((cell) => cell.includes(':'));
-  if (times.length === 0 || !times.every((cell) => TWELVE_HOUR_END.test(cell))) return parts;
+  if (times.length === 0 || !times.every((cell) => ENDS_IN_TWELVE_HOUR_TIME.test(cell)))
+    return parts;
   const amPmColumns = columnsExcept(table, parts).filter((column) => hasCell(table, column, AM_PM));
   const amPmColumn = amPmColumns.find((column) => column > (clock ?? start)) ?? amPmColumns[0];
   return amPmColumn === undefined ? parts : [...parts, amPmColumn];
@@ -56,11 +57,11 @@ export function checkTimeParts(
 ): void {
   const unused = columnsExcept(table, [...time, value]);
   const hasOnlyDays = time.every((column) => areDays(cellsOf(table, column)));
-  const isLocal = time.some((column) => hasCell(table, column, LOCAL_END));
+  const isLocal = time.some((column) => hasCell(table, column, ENDS_WITHOUT_ZONE));
   const missed = unused.find((column) => {
     const name = nameOf(table, column);
     if (hasOnlyDays) return CLOCK_NAME.test(name) || hasCell(table, column, TIME_OF_DAY);
-    return isLocal && DETAIL_NAME.test(name);
+    return isLocal && SECONDS_OR_ZONE_NAME.test(name);
   });
   if (missed === undefined) {
     if (hasOnlyDays && unused.length > 0)

@@ -3,7 +3,7 @@ import { UsageError } from '@kvstore/config';
 import { quoted } from '../json-scanner.ts';
 
 const DAY_MS = 86_400_000;
-const DAYS_MAX = 50_000;
+const CACHED_DAYS_MAX = 50_000;
 /**
  * Zone abbreviations are rejected: `Intl` reads BST as Bangladesh, and applies summer time to PST
  * but not to EST.
@@ -59,7 +59,7 @@ export class TimeZone {
     let offsets = this.#offsets.get(day);
     if (offsets === undefined) {
       offsets = [...new Set([day - 1, day + 2].map((each) => this.#offsetAt(each * DAY_MS)))];
-      if (this.#offsets.size === DAYS_MAX) this.#offsets.clear();
+      if (this.#offsets.size === CACHED_DAYS_MAX) this.#offsets.clear();
       this.#offsets.set(day, offsets);
     }
     return offsets;

@@ -76,7 +76,7 @@ export class TimeReader {
   /** Decides between two instants by `--repeated-hour`. Throws `UsageError` without it. */
   choose([first, second]: Instants, text: string, what: string): number {
     if (second === undefined) return first;
-    const occurrence = this.#option('repeatedHour');
+    const occurrence = this.#useOption('repeatedHour');
     if (occurrence !== undefined) return occurrence === 'first' ? first : second;
     throw new UsageError(
       `${what} is ${quoted(text)}: the clocks of that zone repeat this time, so add --repeated-hour first for ${isoOf(first)}, or --repeated-hour second for ${isoOf(second)}`,
@@ -113,7 +113,7 @@ export class TimeReader {
     return isUnused('dateOrder') ? '--date-order has no effect: no date needs it' : undefined;
   }
 
-  #option<Name extends keyof TimeOptions>(name: Name): TimeOptions[Name] {
+  #useOption<Name extends keyof TimeOptions>(name: Name): TimeOptions[Name] {
     this.#used.add(name);
     return this.#options[name];
   }
@@ -122,14 +122,14 @@ export class TimeReader {
   #withSeparators(text: string): string {
     const [, year, month, day, clock] = COMPACT_DATE_AND_CLOCK.exec(text) ?? [];
     if (clock === undefined) return text;
-    if (this.#option('unit') !== 'date')
+    if (this.#useOption('unit') !== 'date')
       throw new BadTime('if it begins with YYYYMMDD, add --time-unit date');
     const isCompact = /^(?:\d{4}|\d{6})$/.test(clock);
     return `${year}-${month}-${day} ${isCompact ? clock.replaceAll(/\d\d(?!$)/g, '$&:') : clock}`;
   }
 
   #parseNumber(whole: string, fraction: string, what: string): Instants {
-    const unit = this.#option('unit');
+    const unit = this.#useOption('unit');
     if (unit === undefined) {
       this.doubt ??= unitWarning(whole, what);
       return [Number(fraction) === 0 ? Number(whole) : NaN];
@@ -188,7 +188,7 @@ export class TimeReader {
    */
   #day({ year = '', month = '', day = '', mark }: Readonly<Record<string, string>>): string {
     if (mark !== undefined) {
-      const order = this.#option('dateOrder') ?? (mark === '.' ? 'dmy' : undefined);
+      const order = this.#useOption('dateOrder') ?? (mark === '.' ? 'dmy' : undefined);
       if (order === undefined)
         throw new BadTime(
           'say whether the day or the month is first, with --date-order dmy or --date-order mdy',
@@ -202,7 +202,7 @@ export class TimeReader {
 
   #resolveLocal(local: number): Instants {
     if (!(local < Limits.seriesTimeEndMs)) return [NaN];
-    const zone = this.#option('zone');
+    const zone = this.#useOption('zone');
     if (zone === undefined)
       throw new BadTime('it has no zone, so add --time-zone, such as UTC or Europe/Berlin');
     const [time, other] = zone.instantsOf(local);

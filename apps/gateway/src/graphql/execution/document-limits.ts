@@ -68,7 +68,7 @@ export const PAGE_SIZE = 100;
  * An introspection field counts as a listing of this many entries. A full introspection returns a
  * few thousand fields.
  */
-const INTROSPECTION = 100;
+const INTROSPECTION_ENTRIES = 100;
 
 /** Throws `FailureException`, or `GraphQLError` if the text is not a valid document. */
 export function parseWithinLimits(text: string): ParsedDocument {
@@ -228,7 +228,7 @@ class Walk {
 
 /** The highest number of entries that a root field can return. */
 function entriesOf({ name, arguments: given = [] }: FieldNode, variables: Variables): number {
-  if (name.value === '__schema' || name.value === '__type') return INTROSPECTION;
+  if (name.value === '__schema' || name.value === '__type') return INTROSPECTION_ENTRIES;
   const argument = (wanted: string): unknown => {
     const found = given.find((each) => each.name.value === wanted);
     const value = found && valueFromASTUntyped(found.value, variables);
@@ -242,11 +242,11 @@ function entriesOf({ name, arguments: given = [] }: FieldNode, variables: Variab
   if (writes.length > 0) return Math.max(1, ...writes.map(({ length }) => length));
   if (Array.isArray(keys)) return Math.max(1, keys.length);
   if (typeof first === 'number' && first >= 0) return Math.max(1, first);
-  return PAGED.includes(name.value) ? PAGE_SIZE : 1;
+  return PAGED_FIELDS.includes(name.value) ? PAGE_SIZE : 1;
 }
 
 const ROOT_TYPES = ['Query', 'Mutation', 'Subscription'];
-const PAGED = ['keys', 'history', 'index', 'traverse'];
+const PAGED_FIELDS = ['keys', 'history', 'index', 'traverse'];
 
 function defaultsOf({ variableDefinitions = [] }: OperationDefinitionNode): Variables {
   return Object.fromEntries(

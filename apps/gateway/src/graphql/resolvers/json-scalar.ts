@@ -105,7 +105,7 @@ export function withPlainNumbers(
   definitions: readonly VariableDefinitionNode[],
   given: Variables,
 ): Variables {
-  if (!needsTypes(given, INPUT_DEPTH_MAX)) return given;
+  if (!needsConversion(given, INPUT_DEPTH_MAX)) return given;
   const types = new Map(
     definitions.map(({ variable, type }) => [variable.name.value, typeFromAST(schema, type)]),
   );
@@ -115,10 +115,10 @@ export function withPlainNumbers(
 /** No input type of the schema has more levels, apart from `JSON`. */
 const INPUT_DEPTH_MAX = 8;
 
-function needsTypes(value: unknown, levels: number): boolean {
+function needsConversion(value: unknown, levels: number): boolean {
   if (typeof value !== 'object' || value === null || levels === 0) return false;
   if (isExactNumber(value) || value instanceof JsonSource) return true;
-  return Object.values(value).some((each) => needsTypes(each, levels - 1));
+  return Object.values(value).some((each) => needsConversion(each, levels - 1));
 }
 
 /** Parses the outer level of a value that is still text. Throws `FailureException`. */
@@ -131,16 +131,16 @@ export function opened(value: unknown): unknown {
   }
 }
 
-function plain(value: unknown, type: GraphQLType | undefined, levels: number): unknown {
+function toPlainValue(value: unknown, type: GraphQLType | undefined, levels: number): unknown {
   if (typeof value !== 'object' || value === null || levels === 0) return value;
   const named = getNamedType(type);
   const isJson = named?.name === JsonScalar.name;
   if (named === undefined || (isJson && !isListType(getNullableType(type)))) return value;
   // The type is a list of `JSON`: parse the list, but leave its items unchanged.
   if (isJson) return opened(value);
-  if (value instanceof JsonSource) return plain(opened(value), type, levels);
+  if (value instanceof JsonSource) return toPlainValue(opened(value), type, levels);
   if (isExactNumber(value)) return Number(value.rawJSON);
-  if (Array.isArray(value)) return value.map((item) => plain(item, named, levels - 1));
+  if (Array.isArray(value)) return value.map((item) => toPlainValue(item, named, levels - 1));
   if (!isInputObjectType(named)) return value;
   return plainMembers(value, (name) => named.getFields()[name]?.type, levels);
 }
@@ -151,6 +151,9 @@ function plainMembers(
   levels: number,
 ): Variables {
   return Object.fromEntries(
-    Object.entries(value).map(([name, each]) => [name, plain(each, typeOf(name), levels - 1)]),
+    Object.entries(value).map(([name, each]) => [
+      name,
+      toPlainValue(each, typeOf(name), levels - 1),
+    ]),
   );
 }

@@ -36,7 +36,7 @@ export class MutationResolver {
     @Args('input') input: ValueInput,
     @Context() context: GraphqlContext,
   ): Promise<ReplyOf<'Put'>> {
-    return context.run('Put', withConditions(withValue(input)));
+    return context.run('Put', withCheckedConditions(withValue(input)));
   }
 
   @Mutation()
@@ -44,7 +44,7 @@ export class MutationResolver {
     @Args('input') input: Input & { readonly patch: JsonInput },
     @Context() context: GraphqlContext,
   ): Promise<ReplyOf<'Patch'>> {
-    return context.run('Patch', withConditions({ ...input, patch: input.patch.jsonText }));
+    return context.run('Patch', withCheckedConditions({ ...input, patch: input.patch.jsonText }));
   }
 
   @Mutation()
@@ -52,7 +52,7 @@ export class MutationResolver {
     @Args('input') input: Input,
     @Context() context: GraphqlContext,
   ): Promise<ReplyOf<'Delete'> & KeyLocation> {
-    const reply = await context.run('Delete', withConditions(input));
+    const reply = await context.run('Delete', withCheckedConditions(input));
     return { ...reply, namespace: input['namespace'], key: input['key'] };
   }
 
@@ -86,7 +86,7 @@ export class MutationResolver {
     @Args('input') input: Input,
     @Context() context: GraphqlContext,
   ): Promise<ReplyOf<'SetTtl'>> {
-    return context.run('SetTtl', withConditions(input));
+    return context.run('SetTtl', withCheckedConditions(input));
   }
 
   @Mutation()
@@ -183,7 +183,7 @@ function withSchemaConditionNames(
  * Refuses an empty `modRevisionIn`. A request message cannot distinguish an empty list from a
  * missing one, so the write would become unconditional.
  */
-function withConditions(input: Input): Input {
+function withCheckedConditions(input: Input): Input {
   const { modRevisionIn } = (input['conditions'] ?? {}) as { modRevisionIn?: unknown[] | null };
   if (modRevisionIn?.length === 0) refuse('The list modRevisionIn is empty: no key could match.');
   return input;

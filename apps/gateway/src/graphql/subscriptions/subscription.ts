@@ -67,7 +67,7 @@ export class Subscription implements WatchOutput, Sending {
   #isPaused = false;
   #watching: Watching | undefined;
   #isClosed = false;
-  #asksForStore = false;
+  #wantsStoreId = false;
   /**
    * The store id to attach to the first result, if the client asked for it in `extensions.store`.
    * Cleared once sent.
@@ -89,7 +89,7 @@ export class Subscription implements WatchOutput, Sending {
   start(extensions: unknown): void {
     try {
       const store = storeIn(extensions);
-      this.#asksForStore = store !== undefined;
+      this.#wantsStoreId = store !== undefined;
       const args = argumentsOf(this.#field, this.#selection.variables);
       const message = watchRequestOf({ ...args, progressMs: PROGRESS_MS });
       const request = {
@@ -115,7 +115,7 @@ export class Subscription implements WatchOutput, Sending {
   }
 
   open(revision: Revision, store?: string): void {
-    if (this.#asksForStore) this.#storeToReport = store;
+    if (this.#wantsStoreId) this.#storeToReport = store;
     this.progress(revision);
   }
 

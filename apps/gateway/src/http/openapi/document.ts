@@ -151,7 +151,7 @@ function operationsOf(name: OperationName, route: Route, schemas: Schemas): read
         schemas,
         request,
         queryFields(request, route).table,
-        inQuery(route, example),
+        queryExampleOf(route, example),
       ),
       ...headerParameters(headersOf(request, route)),
     ],
@@ -186,7 +186,7 @@ function textsOf(name: OperationName): Schema {
 }
 
 /** Returns the example values for query parameters: none if the body holds the whole request (`*`). */
-const inQuery = ({ body }: Route, example: Fields): Fields => (body === '*' ? {} : example);
+const queryExampleOf = ({ body }: Route, example: Fields): Fields => (body === '*' ? {} : example);
 
 function headersOf({ byName }: MessageSchema, { body }: Route): readonly HeaderName[] {
   const hasConditions = body !== '*' && byName.has('conditions');

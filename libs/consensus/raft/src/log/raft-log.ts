@@ -67,7 +67,7 @@ export class RaftLog {
   /** The indexes up to which `takeAppend` and `takeCommitted` have handed out entries. */
   #appendTaken: LogIndex;
   #commitTaken: LogIndex;
-  #isInstalled = false;
+  #isInstallPending = false;
   #settledBytes = 0;
   #unsettledBytes = 0;
 
@@ -256,13 +256,13 @@ export class RaftLog {
     this.#appendTaken = position.index;
     this.#settledIndex = position.index;
     this.#commitIndex = position.index;
-    this.#isInstalled = true;
+    this.#isInstallPending = true;
   }
 
   /** A base to make durable in place of the whole log, handed out once. */
   takeInstall(): LogBase | undefined {
-    if (!this.#isInstalled) return undefined;
-    this.#isInstalled = false;
+    if (!this.#isInstallPending) return undefined;
+    this.#isInstallPending = false;
     const { index, term } = this.#base.position;
     this.#writes.add(index, term);
     return this.#base;
@@ -290,7 +290,7 @@ export class RaftLog {
   }
 
   get hasInstall(): boolean {
-    return this.#isInstalled;
+    return this.#isInstallPending;
   }
 
   get hasAppend(): boolean {

@@ -38,7 +38,7 @@ export class Membership {
   #quorum: JointQuorum;
   #cutPoint = logIndex(0);
   /** No earlier leader has published a cut point above this. */
-  #inheritedIndex = logIndex(0);
+  #earlierCutPointsMax = logIndex(0);
 
   constructor(configurations: ConfigurationLog) {
     this.#configurations = configurations;
@@ -105,7 +105,7 @@ export class Membership {
    * record of earlier cut points after a restart.
    */
   cutPoint({ base, commitIndex }: LogBounds): LogIndex {
-    const held = Math.min(commitIndex, this.#heldBy(this.quorum));
+    const held = Math.min(commitIndex, this.#indexStoredBy(this.quorum));
     this.#cutPoint = logIndex(Math.max(this.#cutPoint, base.position.index, held));
     return this.#cutPoint;
   }
@@ -119,7 +119,7 @@ export class Membership {
    */
   beginLeading(lastIndex: LogIndex): void {
     this.#cutPoint = logIndex(0);
-    this.#inheritedIndex = lastIndex;
+    this.#earlierCutPointsMax = lastIndex;
   }
 
   /**
@@ -127,15 +127,15 @@ export class Membership {
    * ones. Meaningful only on a leader.
    */
   changePoint(log: LogBounds): LogIndex {
-    return logIndex(Math.max(this.cutPoint(log), this.#inheritedIndex));
+    return logIndex(Math.max(this.cutPoint(log), this.#earlierCutPointsMax));
   }
 
   /** Whether a quorum of storages would hold the change point if `next` were in effect. */
   holdsChangePoint(next: Configuration, log: LogBounds): boolean {
-    return this.#heldBy(quorumFor(next)) >= this.changePoint(log);
+    return this.#indexStoredBy(quorumFor(next)) >= this.changePoint(log);
   }
 
-  #heldBy(quorum: JointQuorum): number {
+  #indexStoredBy(quorum: JointQuorum): number {
     return quorum.reached((voter) => this.storageOf(voter));
   }
 }

@@ -84,8 +84,8 @@ export class Steering {
     if (next === undefined) return { kind: 'refused', reason: 'invalid' };
     // Check invariant 4 for both the joint configuration and the final one. If `next` is not joint,
     // the voters are unchanged and need no check.
-    const halves = isJoint(next) ? [next, leaveJoint(next)] : [];
-    if (!halves.every((half) => membership.holdsChangePoint(half, log))) {
+    const stages = isJoint(next) ? [next, leaveJoint(next)] : [];
+    if (!stages.every((stage) => membership.holdsChangePoint(stage, log))) {
       return { kind: 'refused', reason: 'storages-behind' };
     }
     return { kind: 'appended', ...this.#append(next) };

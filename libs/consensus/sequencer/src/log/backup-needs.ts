@@ -27,27 +27,27 @@ export class BackupNeeds {
   /** The last report of each service, oldest first. */
   readonly #reports = new Map<string, { readonly needs: LogIndex; readonly atMs: number }>();
   #holdAllUntilMs = -Infinity;
-  #isExpected = false;
+  #mayHaveService = false;
 
   /** Starts in the absent state, in which it is unknown whether a backup service exists. */
   beginAbsent(): void {
-    this.#isExpected = true;
+    this.#mayHaveService = true;
   }
 
   isAbsent(nowMs: number): boolean {
-    return this.#isExpected && this.lowest(nowMs) === undefined;
+    return this.#mayHaveService && this.lowest(nowMs) === undefined;
   }
 
   /** Releases the hold on the log until a service reports again. */
   release(): void {
-    this.#isExpected = false;
+    this.#mayHaveService = false;
     this.#holdAllUntilMs = -Infinity;
     this.#reports.clear();
   }
 
   /** Holds the whole log, for a service whose position is unknown. */
   holdEverything(nowMs: number): void {
-    this.#isExpected = true;
+    this.#mayHaveService = true;
     this.#holdAllUntilMs = nowMs + SILENT_MS;
   }
 
@@ -56,7 +56,7 @@ export class BackupNeeds {
    * its position from the backup destination. For 0, its last known position is used.
    */
   hear(service: string, needs: LogIndex, nowMs: number): void {
-    this.#isExpected = true;
+    this.#mayHaveService = true;
     const known = needs > 0 ? needs : this.#reports.get(service)?.needs;
     if (known === undefined) {
       this.holdEverything(nowMs);

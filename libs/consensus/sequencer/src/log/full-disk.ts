@@ -20,7 +20,7 @@ export class FullDisk {
   readonly #disks: MemberDisks;
   readonly #graceMs: number;
   #state: DiskState = 'ok';
-  #fullAtMs: number | undefined;
+  #lastFullAtMs: number | undefined;
   #handsOverTo: NodeId | undefined;
 
   constructor(
@@ -43,10 +43,11 @@ export class FullDisk {
   tick(): void {
     const { node, log, probe, clock } = this.#options;
     const nowMs = clock.monotonicMs();
-    const wasFull = this.#fullAtMs !== undefined;
-    if (log.spaceError !== undefined) this.#fullAtMs = nowMs;
-    else if (wasFull && nowMs - (this.#fullAtMs ?? 0) >= this.#graceMs) this.#fullAtMs = undefined;
-    const state = probe?.fault ?? (this.#fullAtMs === undefined ? 'ok' : 'disk-full');
+    const wasFull = this.#lastFullAtMs !== undefined;
+    if (log.spaceError !== undefined) this.#lastFullAtMs = nowMs;
+    else if (wasFull && nowMs - (this.#lastFullAtMs ?? 0) >= this.#graceMs)
+      this.#lastFullAtMs = undefined;
+    const state = probe?.fault ?? (this.#lastFullAtMs === undefined ? 'ok' : 'disk-full');
     if (state !== this.#state) this.#disks.set(node, state);
     this.#state = state;
   }

@@ -126,7 +126,7 @@ export class LogCutter {
     const readers = this.#readers(nowMs);
     const limit = this.#limit(commitIndex);
     const index =
-      cutIndex(log, this.#sizes(nowMs), limit, readers) ??
+      cutIndex(log, this.#effectiveConfig(nowMs), limit, readers) ??
       this.#cutIndexInReserve(limit, readers, nowMs);
     const beginsAt = logIndex((index ?? raft.status().baseIndex) + 1);
     for (const reader of readers) this.#reportIfOvertaken(reader, beginsAt);
@@ -158,7 +158,7 @@ export class LogCutter {
     backupHold?.save(this.#backups.lowest(nowMs) !== undefined).catch(onError);
   }
 
-  #sizes(nowMs: number): SequencerConfig {
+  #effectiveConfig(nowMs: number): SequencerConfig {
     const { config, log } = this.#options;
     // Do not fill the log, and so block writes, for a backup service that may not exist.
     const isNearlyFull = log.sizeBytes >= config.logBytesMax * NEARLY_FULL;
@@ -172,12 +172,12 @@ export class LogCutter {
     nowMs: number,
   ): LogIndex | undefined {
     if (this.#withoutReserveTo === 0 || this.#backups.isAbsent(nowMs)) return undefined;
-    const unneeded = Math.min(
+    const lastUnneeded = Math.min(
       limit,
       this.#withoutReserveTo,
       ...readers.map(({ needs }) => needs - 1),
     );
-    return this.#options.log.cutPlace(logIndex(Math.max(0, unneeded)), 0);
+    return this.#options.log.cutPlace(logIndex(Math.max(0, lastUnneeded)), 0);
   }
 
   #limit(commitIndex: LogIndex): LogIndex {
@@ -258,10 +258,10 @@ export function cutIndex(
   readers: readonly LogReader[],
 ): LogIndex | undefined {
   const needed = Math.min(...readers.map(({ needs }) => needs));
-  const unneeded = logIndex(Math.max(0, Math.min(limit, needed - 1)));
+  const lastUnneeded = logIndex(Math.max(0, Math.min(limit, needed - 1)));
   // `cutPlace` returns the highest possible cut, up to the given index, that leaves the given
   // number of bytes in the log.
-  const kind = log.cutPlace(unneeded, logReserveBytes);
+  const kind = log.cutPlace(lastUnneeded, logReserveBytes);
   const hard = log.cutPlace(limit, Math.max(logReserveBytes, logLagBytesMax));
   return hard === undefined || (kind !== undefined && kind > hard) ? kind : hard;
 }

@@ -19,7 +19,7 @@ export class LogWriter {
   #pendingStep: Promise<void> | undefined;
   /** The newest append. The store completes appends in order. */
   #lastAppend: Promise<void> = Promise.resolve();
-  #unfinished = 0;
+  #pendingWriteCount = 0;
   #resolveIdle: (() => void) | undefined;
 
   constructor(
@@ -51,7 +51,7 @@ export class LogWriter {
 
   /** Resolves when nothing is being written. */
   async idle(): Promise<void> {
-    if (this.#unfinished === 0) return;
+    if (this.#pendingWriteCount === 0) return;
     assert(this.#resolveIdle === undefined, 'one waiter for idle');
     await new Promise<void>((resolve) => {
       this.#resolveIdle = resolve;
@@ -89,18 +89,18 @@ export class LogWriter {
   }
 
   #track(work: Promise<void>): void {
-    this.#unfinished += 1;
-    work.then(this.#finished, (error: unknown) => {
+    this.#pendingWriteCount += 1;
+    work.then(this.#onWriteFinished, (error: unknown) => {
       try {
         this.#onFatal(error);
       } finally {
-        this.#finished();
+        this.#onWriteFinished();
       }
     });
   }
 
-  readonly #finished = (): void => {
-    this.#unfinished -= 1;
-    if (this.#unfinished === 0) this.#resolveIdle?.();
+  readonly #onWriteFinished = (): void => {
+    this.#pendingWriteCount -= 1;
+    if (this.#pendingWriteCount === 0) this.#resolveIdle?.();
   };
 }

@@ -36,11 +36,11 @@ export class ClusterMonitor {
   #hasLeader = false;
   #leaderlessSinceMs: number | undefined;
   #majorityLoss: MajorityLoss | undefined;
-  #members: Configuration;
+  #lastSettledConfiguration: Configuration;
 
   constructor(options: ClusterMonitorOptions) {
     this.#options = options;
-    this.#members = options.members.inForce;
+    this.#lastSettledConfiguration = options.members.inForce;
   }
 
   /** Whether this member has no leader and cannot reach a majority. */
@@ -75,16 +75,16 @@ export class ClusterMonitor {
   /** Called when a new configuration may have been committed. */
   followMembers(): void {
     const { settled } = this.#options.members;
-    if (settled === undefined || settled.configuration === this.#members) return;
-    const before = this.#members;
-    this.#members = settled.configuration;
+    if (settled === undefined || settled.configuration === this.#lastSettledConfiguration) return;
+    const before = this.#lastSettledConfiguration;
+    this.#lastSettledConfiguration = settled.configuration;
     for (const node of this.#lastSeenMs.keys()) {
       if (!this.#options.members.all.includes(node)) this.#lastSeenMs.delete(node);
     }
     // A member that was just admitted knew no others before.
     if (before.voters.length === 0) return;
-    const changes = [...changesOf(before, this.#members)];
-    const { voters } = this.#members;
+    const changes = [...changesOf(before, this.#lastSettledConfiguration)];
+    const { voters } = this.#lastSettledConfiguration;
     if (changes.length > 0) this.#options.onNotice?.({ kind: 'members-changed', changes, voters });
   }
 

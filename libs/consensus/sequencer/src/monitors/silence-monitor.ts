@@ -39,7 +39,7 @@ interface Silence extends SilentPart {
 export class SilenceMonitor {
   readonly #options: SilenceMonitorOptions;
   /** When this node became leader or last resumed after a stall. Silence before that time does not count. */
-  #sinceMs = 0;
+  #observingSinceMs = 0;
   #tickedAtMs = Number.NEGATIVE_INFINITY;
   /** When each member was first seen. A new member's silence counts only from then. */
   #memberSinceMs: ReadonlyMap<NodeId, number> = new Map();
@@ -63,7 +63,7 @@ export class SilenceMonitor {
 
   /** Called on each tick while this node leads. */
   tick(nowMs: number): void {
-    if (nowMs - this.#tickedAtMs > TICK_MS_MAX) this.#sinceMs = nowMs;
+    if (nowMs - this.#tickedAtMs > TICK_MS_MAX) this.#observingSinceMs = nowMs;
     this.#tickedAtMs = nowMs;
     const { all } = this.#options.members;
     const before = this.#memberSinceMs;
@@ -81,20 +81,25 @@ export class SilenceMonitor {
   }
 
   #checkSilence(
-    each: SilentPart,
+    memberProcess: SilentPart,
     reported: Silence | undefined,
     nowMs: number,
   ): Silence | undefined {
-    const lastSeenMs = this.#options.heardAtMs(each.part, each.node) ?? Number.NEGATIVE_INFINITY;
+    const lastSeenMs =
+      this.#options.heardAtMs(memberProcess.part, memberProcess.node) ?? Number.NEGATIVE_INFINITY;
     if (reported !== undefined && lastSeenMs <= reported.sinceMs) return reported;
     if (reported !== undefined) {
-      this.#options.onNotice({ kind: 'heard-again', ...each, silentMs: nowMs - reported.sinceMs });
+      this.#options.onNotice({
+        kind: 'heard-again',
+        ...memberProcess,
+        silentMs: nowMs - reported.sinceMs,
+      });
     }
-    const memberSinceMs = this.#memberSinceMs.get(each.node) ?? nowMs;
-    const sinceMs = Math.max(lastSeenMs, this.#sinceMs, memberSinceMs);
+    const memberSinceMs = this.#memberSinceMs.get(memberProcess.node) ?? nowMs;
+    const sinceMs = Math.max(lastSeenMs, this.#observingSinceMs, memberSinceMs);
     const silentMs = nowMs - sinceMs;
-    if (silentMs <= TIMEOUTS_MS[each.part]) return undefined;
-    this.#options.onNotice({ kind: 'silent', ...each, silentMs });
-    return { ...each, sinceMs };
+    if (silentMs <= TIMEOUTS_MS[memberProcess.part]) return undefined;
+    this.#options.onNotice({ kind: 'silent', ...memberProcess, silentMs });
+    return { ...memberProcess, sinceMs };
   }
 }

@@ -55,9 +55,9 @@ export class SuccessionMonitor {
     const { configuration } = status.configuration;
     if (configuration !== this.#configuration) this.reset();
     this.#configuration = configuration;
-    const all = prospects(status, this.#time);
-    for (const node of this.#seen.keys()) if (!all.has(node)) this.#seen.delete(node);
-    for (const [node, prospect] of all) {
+    const predictions = prospects(status, this.#time);
+    for (const node of this.#seen.keys()) if (!predictions.has(node)) this.#seen.delete(node);
+    for (const [node, prospect] of predictions) {
       if (!this.#shouldReport(node, prospect, nowMs)) continue;
       const priority = priorityOf(configuration, node);
       const own = priorityOf(configuration, status.leader as NodeId);

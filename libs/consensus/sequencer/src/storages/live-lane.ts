@@ -59,7 +59,7 @@ export class LiveLane {
   /** For each follower that was notified early, how many of the buffered entries it already knows about. */
   readonly #notified = new Map<NodeId, number>();
   #sentAtMs = Number.NEGATIVE_INFINITY;
-  #readUntilMs = Number.NEGATIVE_INFINITY;
+  #hasReadersUntilMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: LiveLaneOptions) {
     this.#options = options;
@@ -71,7 +71,8 @@ export class LiveLane {
     this.#buffered.push({ entry, routes });
     this.#bufferedBytes += entry.body.length;
     const nowMs = clock.monotonicMs();
-    const dueMs = this.#sentAtMs + (nowMs < this.#readUntilMs ? PAUSE_MS : NO_READERS_PAUSE_MS);
+    const dueMs =
+      this.#sentAtMs + (nowMs < this.#hasReadersUntilMs ? PAUSE_MS : NO_READERS_PAUSE_MS);
     if (dueMs <= nowMs || this.#bufferedBytes > BUFFERED_BYTES_MAX) return this.flush();
     if (this.#buffered.length === 1) this.#flushAlarm.set(dueMs);
     for (const { home } of routes) {
@@ -98,7 +99,7 @@ export class LiveLane {
   /** Called when the storage of `node` reports readers. */
   hasReaders(node: string): void {
     if (node === this.#options.node) return;
-    this.#readUntilMs = this.#options.clock.monotonicMs() + READERS_MS;
+    this.#hasReadersUntilMs = this.#options.clock.monotonicMs() + READERS_MS;
     this.flush();
   }
 

@@ -34,11 +34,11 @@ export const aggregate: Handler<'Aggregate'> = async (request, context) => {
   const { prefix, revision, field, group_by: groupBy, cursor } = request;
   const totals = new Totals(request);
   const query = entriesQuery(request);
-  const listing = ['aggregate', query.namespace, prefix, field, groupBy, revision];
+  const cursorScope = ['aggregate', query.namespace, prefix, field, groupBy, revision];
   const scan = new Scan(request, context, 'raise it, or set paged and follow next_cursor');
   // A paged request returns a cursor when its deadline is near (`isLate`).
   const shouldEndPage = (): boolean => request.paged && scan.isLate;
-  let { at, resumeAt } = cursor === '' ? query : decodeCursor(cursor, listing, readPosition);
+  let { at, resumeAt } = cursor === '' ? query : decodeCursor(cursor, cursorScope, readPosition);
   do {
     const slice: RangeResult = await scan.ask({ ...query, at, resumeAt });
     ({ at, resumeAt } = slice);
@@ -47,7 +47,7 @@ export const aggregate: Handler<'Aggregate'> = async (request, context) => {
     slice.release();
   } while (resumeAt !== undefined && !shouldEndPage());
   const position = resumeAt && writePoint(new ByteWriter(), at).bytes16(resumeAt).finish();
-  const next_cursor = position && encodeCursor(listing, position);
+  const next_cursor = position && encodeCursor(cursorScope, position);
   return { ...totals.reply(), revision: at.revision, next_cursor };
 };
 

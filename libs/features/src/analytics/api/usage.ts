@@ -50,9 +50,9 @@ export const usage: Handler<'Usage'> = async (request, context) => {
   const { prefix, delimiter, cursor } = request;
   const largest = new LargestGroups(limitOf(request.limit, GROUPS_DEFAULT, GROUPS_MAX));
   const query = queryOf(request);
-  const listing = ['usage', query.namespace, prefix, delimiter, request.revision];
+  const cursorScope = ['usage', query.namespace, prefix, delimiter, request.revision];
   const scan = new Scan(request, context, 'raise it, or set paged and follow next_cursor');
-  const start = cursor === '' ? undefined : decodeCursor(cursor, listing, decodePosition);
+  const start = cursor === '' ? undefined : decodeCursor(cursor, cursorScope, decodePosition);
   // A paged request returns a cursor when its deadline is near (`isLate`).
   const shouldEndPage = (): boolean => request.paged && scan.isLate;
 
@@ -74,7 +74,7 @@ export const usage: Handler<'Usage'> = async (request, context) => {
 
   let nextCursor: string | undefined;
   if (resumeAt === undefined) largest.add(openGroup);
-  else nextCursor = encodeCursor(listing, encodePosition({ at, resumeAt, openGroup }));
+  else nextCursor = encodeCursor(cursorScope, encodePosition({ at, resumeAt, openGroup }));
   return {
     keys: largest.totalKeys,
     bytes: largest.totalBytes,

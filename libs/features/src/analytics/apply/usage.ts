@@ -45,21 +45,21 @@ export function runUsage(
 }
 
 function writeGroups(walk: KeyWalk, query: UsageQuery, writer: ByteWriter): void {
-  const keyAt = namespacePrefix(query.namespace).length;
-  const countAt = writer.length;
+  const userKeyOffset = namespacePrefix(query.namespace).length;
+  const groupCountOffset = writer.length;
   writer.u32(0);
   let key = new Uint8Array(64);
   /** The name of the open group, if it is a folder. The name is written first, and the counts when the group ends. */
   let folder: Uint8Array | undefined;
   let [groups, keys, bytes] = [0, 0, 0];
-  while (writer.length - countAt < RESULT_BYTES_MAX - RESERVE_BYTES && walk.next()) {
+  while (writer.length - groupCountOffset < RESULT_BYTES_MAX - RESERVE_BYTES && walk.next()) {
     if (walk.keyLength > key.length) key = new Uint8Array(walk.key.length);
-    const length = copyUserKey(walk.key, walk.keyLength, keyAt, key);
+    const length = copyUserKey(walk.key, walk.keyLength, userKeyOffset, key);
     if (folder === undefined || !isInFolder(key, length, folder)) {
       if (groups > 0) writer.u32(keys).u64(bytes);
       groups += 1;
-      const common = commonPrefixLength(key, length, query.prefix.length, query.delimiter);
-      folder = common === 0 ? undefined : key.slice(0, common);
+      const folderLength = commonPrefixLength(key, length, query.prefix.length, query.delimiter);
+      folder = folderLength === 0 ? undefined : key.slice(0, folderLength);
       writer.bytes16(folder ?? key.subarray(0, length));
       keys = bytes = 0;
     }
@@ -67,11 +67,11 @@ function writeGroups(walk: KeyWalk, query: UsageQuery, writer: ByteWriter): void
     bytes += length + readValueLength(walk.bytes, walk.recordAt);
   }
   if (groups > 0) writer.u32(keys).u64(bytes);
-  writer.patchU32(countAt, groups);
+  writer.patchU32(groupCountOffset, groups);
   // `ahead` is the next unread key, at which the next slice resumes. Undefined at the end of the
   // range.
   const { ahead } = walk;
-  writer.bytes16(ahead === undefined ? NONE : userKeyOf(ahead, keyAt));
+  writer.bytes16(ahead === undefined ? NONE : userKeyOf(ahead, userKeyOffset));
 }
 
 function isInFolder(key: Uint8Array, keyLength: number, folder: Uint8Array): boolean {

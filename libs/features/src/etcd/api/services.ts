@@ -14,7 +14,7 @@ export function serveEtcd(registry: EtcdRegistry, clientUrls: readonly string[] 
   const kv = new KvService(registry.keyspace, 'paged');
   // Locks and elections inspect the responses themselves, so they need them whole instead of
   // streamed in pages.
-  const queues = new KvService(registry.keyspace, 'whole');
+  const unpagedKv = new KvService(registry.keyspace, 'whole');
   registry.unary('Range', kv.range.bind(kv), releaseRows);
   registry.unary('Put', kv.put.bind(kv));
   registry.unary('DeleteRange', kv.deleteRange.bind(kv));
@@ -24,7 +24,7 @@ export function serveEtcd(registry: EtcdRegistry, clientUrls: readonly string[] 
   serveLeases(registry);
   serveMigration(registry);
   serveWatch(registry);
-  serveLock(registry, queues);
-  serveElection(registry, queues);
+  serveLock(registry, unpagedKv);
+  serveElection(registry, unpagedKv);
   serveCluster(registry, clientUrls);
 }

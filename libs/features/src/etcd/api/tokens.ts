@@ -79,9 +79,9 @@ export class EtcdTokens {
   authorizationOf(token: string, nowMs = Date.now()): string {
     const login = this.#loginOf(token);
     if (login === undefined || login.expiresAtMs <= nowMs) return `Bearer ${token}`;
-    const isExtended =
+    const wasJustExtended =
       this.#decrypted.has(token) && login.expiresAtMs > nowMs + LIFETIME_MS - EXTEND_MS;
-    if (!isExtended) this.#extend(token, login, nowMs);
+    if (!wasJustExtended) this.#extend(token, login, nowMs);
     return login.authorization;
   }
 
@@ -93,13 +93,13 @@ export class EtcdTokens {
 
   #extend(token: string, { authorization, sharedExpiryMs }: Login, nowMs: number): void {
     const expiryMs = nowMs + LIFETIME_MS;
-    const isDue = expiryMs - sharedExpiryMs >= SHARE_MS;
-    if (isDue) this.#threads?.askOthers({ token, atMs: nowMs }).catch(crash);
+    const shouldBroadcast = expiryMs - sharedExpiryMs >= SHARE_MS;
+    if (shouldBroadcast) this.#threads?.askOthers({ token, atMs: nowMs }).catch(crash);
     this.#decrypted.delete(token);
     this.#decrypted.set(token, {
       authorization,
       expiresAtMs: expiryMs,
-      sharedExpiryMs: isDue ? expiryMs : sharedExpiryMs,
+      sharedExpiryMs: shouldBroadcast ? expiryMs : sharedExpiryMs,
     });
     for (const [oldest, { expiresAtMs }] of this.#decrypted) {
       if (expiresAtMs > nowMs && this.#decrypted.size <= CACHED_TOKENS_MAX) break;

@@ -29,11 +29,13 @@ export function levelWarning(
   { name, level }: NamedContact,
   definitions: readonly FoundDefinition[],
 ): string | undefined {
-  const unknown = definitions.find((each) => phaseOf(each) !== 'failed' && levelOf(each) > level);
-  if (unknown === undefined) return undefined;
-  const { id } = unknown;
+  const unsupported = definitions.find(
+    (each) => phaseOf(each) !== 'failed' && levelOf(each) > level,
+  );
+  if (unsupported === undefined) return undefined;
+  const { id } = unsupported;
   const what = `${DEFINITION_KINDS.of(id.kind).describe(id)} in the namespace ${id.namespace}`;
-  return `The standby ${name} stops copying: it has feature level ${level}, and ${what} needs ${levelOf(unknown)}. Upgrade the standby, or remove that definition.`;
+  return `The standby ${name} stops copying: it has feature level ${level}, and ${what} needs ${levelOf(unsupported)}. Upgrade the standby, or remove that definition.`;
 }
 
 export function phaseOf({ id, state }: FoundDefinition): 'building' | 'ready' | 'failed' {

@@ -86,45 +86,49 @@ export class IndexRows {
   }
 
   /** Replaces a key's rows, writing only the differences. */
-  replace(rows: string, key: Uint8Array, at: Revision, before?: Row, after?: Row): void {
+  replace(rowNamespace: string, key: Uint8Array, at: Revision, before?: Row, after?: Row): void {
     const removed = termsOnlyIn(before, after);
     const added = termsOnlyIn(after, before);
-    this.#work.spend(rowsWork(rows, key, removed) + rowsWork(rows, key, added));
-    for (const term of removed) this.remove(rows, this.#join(term, key), at);
+    this.#work.spend(rowsWork(rowNamespace, key, removed) + rowsWork(rowNamespace, key, added));
+    for (const term of removed) this.remove(rowNamespace, this.#join(term, key), at);
     for (const term of added) {
       const { length } = term;
-      this.#put(rows, this.#join(term, key), at, Uint8Array.of(length >> 8, length & 0xff));
+      this.#put(rowNamespace, this.#join(term, key), at, Uint8Array.of(length >> 8, length & 0xff));
     }
     const hadReverse = before?.hasReverse === true;
     if (hadReverse || after?.hasReverse === true)
-      this.#work.spend(reverseWork(rows, key, after?.terms));
+      this.#work.spend(reverseWork(rowNamespace, key, after?.terms));
     if (after?.hasReverse === true) {
       const isUpToDate = hadReverse && removed.length === 0 && added.length === 0;
-      if (!isUpToDate) this.#put(rows, this.#join(REVERSE, key), at, encodeTerms(after.terms));
+      if (!isUpToDate)
+        this.#put(rowNamespace, this.#join(REVERSE, key), at, encodeTerms(after.terms));
     } else if (hadReverse) {
-      this.remove(rows, this.#join(REVERSE, key), at);
+      this.remove(rowNamespace, this.#join(REVERSE, key), at);
     }
   }
 
-  remove(rows: string, rowKey: Uint8Array, at: Revision): void {
-    this.#store.put(this.#versionOf(rows, rowKey, at), encodeTombstone(at, 'delete', NO_TIME));
+  remove(rowNamespace: string, rowKey: Uint8Array, at: Revision): void {
+    this.#store.put(
+      this.#versionOf(rowNamespace, rowKey, at),
+      encodeTombstone(at, 'delete', NO_TIME),
+    );
   }
 
   /** A copy of the current terms of a key with a large value. */
-  reverse(rows: string, key: Uint8Array): Uint8Array[] | undefined {
-    const probe = newestVersionKey(rows, this.#join(REVERSE, key), this.#versionKey);
+  reverse(rowNamespace: string, key: Uint8Array): Uint8Array[] | undefined {
+    const probe = newestVersionKey(rowNamespace, this.#join(REVERSE, key), this.#versionKey);
     const stored = this.#store.newest(probe, versionPrefixLength(probe));
     const record = stored && decodeRecord(stored);
     return record?.kind === 'value' ? decodeTerms(new Uint8Array(record.value)) : undefined;
   }
 
   /** The first `limit` keys that have this term at the revision. */
-  holders(rows: string, term: Uint8Array, revision: Revision, limit: number): Uint8Array[] {
+  holders(rowNamespace: string, term: Uint8Array, revision: Revision, limit: number): Uint8Array[] {
     // This walk gets an unlimited work budget (`Slice`). Replicas store different amounts of
     // history, so a limit could stop them at different rows, and they must all get the same result.
     const slice = new Slice(() => false, Infinity);
     const bounds = { from: term, to: prefixEnd(term, term.length), reverse: false };
-    const walk = new RowWalk(this.#store, rows, bounds, revision, slice);
+    const walk = new RowWalk(this.#store, rowNamespace, bounds, revision, slice);
     const keys: Uint8Array[] = [];
     try {
       while (keys.length < limit && walk.next()) keys.push(walk.key);
@@ -134,13 +138,13 @@ export class IndexRows {
     return keys;
   }
 
-  #put(rows: string, rowKey: Uint8Array, at: Revision, value: Uint8Array): void {
+  #put(rowNamespace: string, rowKey: Uint8Array, at: Revision, value: Uint8Array): void {
     const record = encodeBareRecord(at, NO_TIME, value, this.#record);
-    this.#store.put(this.#versionOf(rows, rowKey, at), record);
+    this.#store.put(this.#versionOf(rowNamespace, rowKey, at), record);
   }
 
-  #versionOf(rows: string, rowKey: Uint8Array, at: Revision): Uint8Array {
-    const versionKey = newestVersionKey(rows, rowKey, this.#versionKey);
+  #versionOf(rowNamespace: string, rowKey: Uint8Array, at: Revision): Uint8Array {
+    const versionKey = newestVersionKey(rowNamespace, rowKey, this.#versionKey);
     setRevision(versionKey, at);
     return versionKey;
   }
@@ -172,17 +176,17 @@ function decodeTerms(stored: Uint8Array): Uint8Array[] {
  */
 export function keysEverIn(
   store: OrderedStore,
-  rows: string,
+  rowNamespace: string,
   { from, to }: TermRange,
   versionsMax: number,
 ): Uint8Array[] | undefined {
   if (compareBytes(from, to) >= 0) return [];
-  const keyAt = namespacePrefix(rows).length;
+  const keyAt = namespacePrefix(rowNamespace).length;
   const keys: Uint8Array[] = [];
   let versions = 0;
   for (const pair of store.scan({
-    from: newestVersionKey(rows, from),
-    to: newestVersionKey(rows, to),
+    from: newestVersionKey(rowNamespace, from),
+    to: newestVersionKey(rowNamespace, to),
   })) {
     if (++versions > versionsMax) return undefined;
     const record = decodeRecord(pair.value);
@@ -207,12 +211,18 @@ export class RowWalk {
   readonly #walk: KeyWalk;
   readonly #keyAt: number;
 
-  constructor(store: OrderedStore, rows: string, within: RowBounds, at: Revision, slice: Slice) {
-    const from = newestVersionKey(rows, within.from);
-    const to = newestVersionKey(rows, within.to ?? REVERSE);
+  constructor(
+    store: OrderedStore,
+    rowNamespace: string,
+    within: RowBounds,
+    at: Revision,
+    slice: Slice,
+  ) {
+    const from = newestVersionKey(rowNamespace, within.from);
+    const to = newestVersionKey(rowNamespace, within.to ?? REVERSE);
     const point = { revision: at, logTime: undefined };
     this.#walk = new KeyWalk(store, { from, to, reverse: within.reverse }, point, slice);
-    this.#keyAt = namespacePrefix(rows).length;
+    this.#keyAt = namespacePrefix(rowNamespace).length;
   }
 
   /** False at the end, or when the slice's work budget is used up. */

@@ -2,7 +2,7 @@
  * The state that the state machine keeps for an index, in addition to its definition.
  *
  *   u64 id · u8 phase and flags · u64 rows · u64 ready at · u16+key · u16+other key · u16+problem
- *   · u64 left out, only with the flag `COUNTS`
+ *   · u64 left out, only with the flag `HAS_LEFT_OUT_COUNT`
  */
 import type { IndexSpec } from '@kvstore/state-machine';
 import {
@@ -16,7 +16,7 @@ import {
 import type { TermReader } from './terms.ts';
 
 const PHASES = ['building', 'ready', 'failed'] as const;
-const COUNTS = 64;
+const HAS_LEFT_OUT_COUNT = 64;
 const INHERITED = 128;
 
 export interface Index {
@@ -63,7 +63,7 @@ export function encodeIndexState(state: IndexState): Uint8Array {
   const code =
     PHASES.indexOf(state.phase) +
     (state.isInherited === true ? INHERITED : 0) +
-    (state.leftOut === undefined ? 0 : COUNTS);
+    (state.leftOut === undefined ? 0 : HAS_LEFT_OUT_COUNT);
   const writer = new ByteWriter(64).u64(state.id).u8(code);
   writer.u64(state.rows).u64(state.readyAt).bytes16(state.key).bytes16(state.otherKey);
   writer.bytes16(encodeUtf8(state.problem));
@@ -77,14 +77,14 @@ export function decodeIndexState(stored: Uint8Array): IndexState {
   const id = reader.u64();
   const code = reader.u8();
   // The phase is in the bits below the two flags.
-  const phase = PHASES[code % COUNTS];
+  const phase = PHASES[code % HAS_LEFT_OUT_COUNT];
   if (phase === undefined) throw new DecodeError('unknown phase of an index');
   const rows = reader.u64();
   const readyAt = reader.u64() as Revision;
   const key = reader.bytes16();
   const otherKey = reader.bytes16();
   const problem = decodeUtf8(reader.bytes16());
-  const leftOut = (code & COUNTS) === 0 ? undefined : reader.u64();
+  const leftOut = (code & HAS_LEFT_OUT_COUNT) === 0 ? undefined : reader.u64();
   reader.end();
   return {
     id,

@@ -35,11 +35,11 @@ async function conflictWith(
   restore: RestorePreview,
   { body, state }: FoundDefinition,
 ): Promise<string | undefined> {
-  const { prefix: indexed, fields, isUnique } = decodeIndexSpec(body);
-  const { prefix: restored } = restore;
-  const overlaps = startsWith(indexed, restored) || startsWith(restored, indexed);
+  const { prefix: indexPrefix, fields, isUnique } = decodeIndexSpec(body);
+  const { prefix: restorePrefix } = restore;
+  const overlaps = startsWith(indexPrefix, restorePrefix) || startsWith(restorePrefix, indexPrefix);
   if (!overlaps || decodeIndexState(state).phase === 'failed') return undefined;
-  const prefix = indexed.length > restored.length ? indexed : restored;
+  const prefix = indexPrefix.length > restorePrefix.length ? indexPrefix : restorePrefix;
   const reader = new TermReader(fields);
   let passes = 1;
   if (isUnique) {
@@ -61,7 +61,7 @@ async function conflictWith(
       }
     }
     if (terms.size === 0) continue;
-    for await (const present of restore.presentKeys(indexed)) {
+    for await (const present of restore.presentKeys(indexPrefix)) {
       const existingTerms = present.stays ? reader.termsOf(present.record) : [];
       if (
         typeof existingTerms !== 'string' &&

@@ -13,10 +13,16 @@ export function termsWork(terms: readonly Uint8Array[] = []): number {
   return terms.length * TERM_WORK + lengthOf(terms);
 }
 
-/** The work of adding or removing the rows of a key for these terms. `rows` is their namespace. */
-export function rowsWork(rows: string, key: Uint8Array, terms: readonly Uint8Array[] = []): number {
+/** The work of adding or removing the rows of a key for these terms. `rowNamespace` is their namespace. */
+export function rowsWork(
+  rowNamespace: string,
+  key: Uint8Array,
+  terms: readonly Uint8Array[] = [],
+): number {
   if (terms.length === 0) return 0;
-  return terms.length * (pairWork({ namespace: rows, key }) + ROW_RECORD_BYTES) + lengthOf(terms);
+  return (
+    terms.length * (pairWork({ namespace: rowNamespace, key }) + ROW_RECORD_BYTES) + lengthOf(terms)
+  );
 }
 
 /**
@@ -24,11 +30,11 @@ export function rowsWork(rows: string, key: Uint8Array, terms: readonly Uint8Arr
  * there are no terms.
  */
 export function reverseWork(
-  rows: string,
+  rowNamespace: string,
   key: Uint8Array,
   terms: readonly Uint8Array[] = [],
 ): number {
-  return pairWork({ namespace: rows, key }) + ROW_RECORD_BYTES + lengthOf(terms);
+  return pairWork({ namespace: rowNamespace, key }) + ROW_RECORD_BYTES + lengthOf(terms);
 }
 
 function lengthOf(terms: readonly Uint8Array[]): number {

@@ -31,7 +31,7 @@ const ATTEMPTS_MAX = 5;
 const TOO_LARGE = `The schema is too large: the limit is ${SCHEMA_BYTES_MAX / 1024} KiB without white space.`;
 const NONE_PERSISTS_WARNING =
   'The compatibility rule none also applies to later changes. To skip the comparison for one change only, keep the rule and use force.';
-const STOPS_OLD_STANDBYS =
+const OLD_STANDBY_WARNING =
   'Version 0.2.0 cannot enforce this schema. A standby of that version stops following until it is upgraded, or the schema is replaced.';
 
 export const set: Handler<'SchemaSet'> = async (request, context) => {
@@ -176,7 +176,7 @@ async function warningsOfChange(
   // standby follows this store, and it may run that release.
   const raisesDialect = next.dialect > 1 && (before?.dialect ?? 1) === 1;
   if (raisesDialect && (await heldCursor(gateway.client)) !== undefined) {
-    warnings.push(STOPS_OLD_STANDBYS);
+    warnings.push(OLD_STANDBY_WARNING);
   }
   return warnings;
 }

@@ -67,7 +67,7 @@ interface ValidationResult {
 }
 
 /** Limits the retries after a change of schemas. Such changes are rare. */
-const CHANGES_MAX = 10;
+const SCHEMA_RETRIES_MAX = 10;
 const READ_MS = 5_000;
 
 export class ValidatedWrites {
@@ -78,7 +78,7 @@ export class ValidatedWrites {
     string,
     NamespaceSchemas | Promise<NamespaceSchemas | Failure>
   >();
-  /** Keyed by `flowOf`. An entry exists only while a write is waiting. */
+  /** Keyed by `senderKeyOf`. An entry exists only while a write is waiting. */
   readonly #orders = new Map<string, WriteOrder>();
   readonly #patchTurns = new PatchTurns();
 
@@ -89,7 +89,7 @@ export class ValidatedWrites {
   /** Makes one attempt, with the cached schemas. */
   write(request: WriteRequest, timeoutMs: number, allowedBy: number): Promise<WriteResult> {
     const known = this.#cachedSchemas.get(request.namespace);
-    const isWaiting = this.#orders.size > 0 && this.#orders.has(flowOf(request));
+    const isWaiting = this.#orders.size > 0 && this.#orders.has(senderKeyOf(request));
     const needsOrdering = known !== undefined || isWaiting;
     if (!needsSchemaDigest(request.kind) || !needsOrdering) {
       return this.#client.write(request, timeoutMs, allowedBy);
@@ -109,8 +109,8 @@ export class ValidatedWrites {
     allowedBy: number,
   ): Promise<WriteResult> {
     let result: WriteResult = refusal;
-    for (let changes = 0; changes < CHANGES_MAX && hasStaleSchemas(result); changes++) {
-      const known = this.#cachedSchemas.get(request.namespace) ?? NONE;
+    for (let changes = 0; changes < SCHEMA_RETRIES_MAX && hasStaleSchemas(result); changes++) {
+      const known = this.#cachedSchemas.get(request.namespace) ?? EMPTY_SCHEMAS;
       if ('digest' in known && known.digest !== result.outcome.actualVersion) {
         this.#reload(request.namespace);
       }
@@ -139,10 +139,10 @@ export class ValidatedWrites {
   }
 
   #validateAndWrite(request: WriteRequest, endMs: number, allowedBy: number): Promise<WriteResult> {
-    const flow = flowOf(request);
+    const flow = senderKeyOf(request);
     const order = this.#orders.get(flow) ?? new WriteOrder();
     this.#orders.set(flow, order);
-    const known = this.#cachedSchemas.get(request.namespace) ?? NONE;
+    const known = this.#cachedSchemas.get(request.namespace) ?? EMPTY_SCHEMAS;
     const validation =
       request.kind === 'patch'
         ? deferPatch(request, known, endMs)
@@ -227,7 +227,7 @@ export class ValidatedWrites {
         if (storing.kind !== 'put') return { now: storing.kind === 'add' ? ADDITION : TOO_LARGE };
         if (storing.contentEncoding !== undefined) return { now: COMPRESSED };
         const { value } = storing;
-        return this.validator.validate({ schema, value, endMs, flow: flowOf(request) });
+        return this.validator.validate({ schema, value, endMs, flow: senderKeyOf(request) });
       }),
     );
     if (stages.every((stage) => 'now' in stage))
@@ -283,7 +283,7 @@ export class ValidatedWrites {
   }
 }
 
-const NONE: NamespaceSchemas = { digest: NO_SCHEMAS, schemas: [] };
+const EMPTY_SCHEMAS: NamespaceSchemas = { digest: NO_SCHEMAS, schemas: [] };
 
 /**
  * The result of a patch depends on the writes before it. So under a schema its validation is
@@ -301,7 +301,7 @@ async function deferPatch(
   return { later: Promise.resolve({ ...judged, deferred: known }) };
 }
 
-function flowOf({ namespace, principal }: WriteRequest): string {
+function senderKeyOf({ namespace, principal }: WriteRequest): string {
   return `${namespace} ${principal}`;
 }
 

@@ -29,7 +29,7 @@ const SCHEMA_DIALECT_LEVEL = 23;
 
 type Digested = Pick<Definition, 'id' | 'body'>;
 
-const HASHES = 2 ** 52;
+const HASH_MODULUS = 2 ** 52;
 /**
  * The first bytes of a stored schema whose newest version uses dialect 2 of the validation rules,
  * or a later one. Gateways below `SCHEMA_DIALECT_LEVEL` cannot enforce such a schema.
@@ -91,5 +91,5 @@ function hashOf({ id, body }: Digested): number {
 
 function combine(hashes: readonly number[]): number {
   if (hashes.length === 0) return NO_SCHEMAS;
-  return EXEMPT + 1 + hashes.reduce((sum, hash) => (sum + hash) % HASHES);
+  return EXEMPT + 1 + hashes.reduce((sum, hash) => (sum + hash) % HASH_MODULUS);
 }

@@ -26,17 +26,17 @@ export const BLOCK_CONTENT_TYPE = 'application/vnd.kvstore.samples';
 
 const FORMAT = 1;
 const UNIQUE_SALT_MIN = 2 ** 48;
-const KEEPING_SALT_MIN = 2 ** 49;
+const KEEP_OTHERS_SALT_MIN = 2 ** 49;
 const SCALES = [1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9];
-const FLOATS = 255;
+const FLOAT_ENCODING = 255;
 /** The largest scaled value. The zigzag encoding of a difference of two such values is still exact. */
 const SCALED_MAX = 2 ** 50;
 const VARINT_BYTES_MAX = 8;
-const FLOAT = new DataView(new ArrayBuffer(8));
+const FLOAT_VIEW = new DataView(new ArrayBuffer(8));
 
 /** Equal seeds give equal salts. */
 export function uniqueSalt(seed: string, keepsOthers: boolean): number {
-  const min = keepsOthers ? KEEPING_SALT_MIN : UNIQUE_SALT_MIN;
+  const min = keepsOthers ? KEEP_OTHERS_SALT_MIN : UNIQUE_SALT_MIN;
   return min + hash('sha256', seed, 'buffer').readUIntBE(0, 6);
 }
 
@@ -47,15 +47,15 @@ export function encodeBlock(samples: readonly Sample[], salt: number): Uint8Arra
   const scale = SCALES[digits];
   const writer = new ByteWriter(32 + 4 * samples.length).u8(FORMAT);
   for (const each of [salt, samples.length, first, last - first]) writeVarint(writer, each);
-  writer.u8(scale === undefined ? FLOATS : digits);
+  writer.u8(scale === undefined ? FLOAT_ENCODING : digits);
   let [before, gap, scaled] = [first, 0, 0];
   for (const { time_ms: time, value } of samples) {
     if (time !== first) writeSigned(writer, time - before - gap);
     gap = time - before;
     before = time;
     if (scale === undefined) {
-      FLOAT.setFloat64(0, value);
-      writer.u32(FLOAT.getUint32(0)).u32(FLOAT.getUint32(4));
+      FLOAT_VIEW.setFloat64(0, value);
+      writer.u32(FLOAT_VIEW.getUint32(0)).u32(FLOAT_VIEW.getUint32(4));
     } else {
       const next = Math.round(value * scale);
       writeSigned(writer, next - scaled);
@@ -89,13 +89,14 @@ export class BlockReader {
   constructor(bytes: Uint8Array) {
     const reader = (this.#reader = new ByteReader(bytes));
     if (reader.u8() !== FORMAT) throw new DecodeError('an unknown format');
-    this.keepsOthers = readVarint(reader) >= KEEPING_SALT_MIN;
+    this.keepsOthers = readVarint(reader) >= KEEP_OTHERS_SALT_MIN;
     this.#left = readVarint(reader);
     this.first = readVarint(reader);
     this.last = this.first + readVarint(reader);
     const digits = reader.u8();
     this.#scale = SCALES[digits];
-    if (this.#scale === undefined && digits !== FLOATS) throw new DecodeError('unknown digits');
+    if (this.#scale === undefined && digits !== FLOAT_ENCODING)
+      throw new DecodeError('unknown digits');
   }
 
   /** Moves to the next sample. Returns false at the end of the block. */
@@ -115,9 +116,9 @@ export class BlockReader {
     }
     if (this.#scale !== undefined) this.value = (this.#scaled += readSigned(reader)) / this.#scale;
     else {
-      FLOAT.setUint32(0, reader.u32());
-      FLOAT.setUint32(4, reader.u32());
-      this.value = FLOAT.getFloat64(0);
+      FLOAT_VIEW.setUint32(0, reader.u32());
+      FLOAT_VIEW.setUint32(4, reader.u32());
+      this.value = FLOAT_VIEW.getFloat64(0);
       if (!Number.isFinite(this.value)) throw new DecodeError('a value is not finite');
     }
     return true;

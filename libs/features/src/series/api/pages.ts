@@ -53,16 +53,17 @@ export async function descendingPage(
 ): Promise<Page> {
   const { stepMs } = bucketing;
   let samples: readonly Sample[] = [];
-  const mayEnd = (): boolean => samples.length > 0;
+  const hasMadeProgress = (): boolean => samples.length > 0;
   let { to } = range;
   let blocks = WINDOW_BLOCKS_MIN;
   while (to > range.from) {
-    if (scan.isLate && mayEnd()) return { samples, next: to - 1 };
+    if (scan.isLate && hasMadeProgress()) return { samples, next: to - 1 };
     const start = await scan.startOfLast(blocks, { from: range.from, to });
     if (start === undefined) break;
     const from = Math.max(bucketStart(start, stepMs), range.from);
     const buckets = new LastBuckets(bucketing, limit + 1);
-    if (!(await fill(buckets, scan, { from, to }, mayEnd))) return { samples, next: to - 1 };
+    if (!(await fill(buckets, scan, { from, to }, hasMadeProgress)))
+      return { samples, next: to - 1 };
     samples = samples.concat(buckets.closed.toReversed());
     const beyond = samples[limit];
     if (beyond !== undefined) {
@@ -76,13 +77,13 @@ export async function descendingPage(
 
 /**
  * Fills the buckets from the range. Returns false if it stopped early, because the buckets are
- * full, or because the deadline is near and `mayEnd` returned true.
+ * full, or because the deadline is near and `hasMadeProgress` returned true.
  */
 async function fill(
   buckets: Buckets,
   scan: BlockScan,
   range: TimeRange,
-  mayEnd: () => boolean,
+  hasMadeProgress: () => boolean,
 ): Promise<boolean> {
   const { from, to } = range;
   const merge = new Merge();
@@ -93,7 +94,7 @@ async function fill(
       if (block.samples.last >= from && block.samples.first < to) merge.add(block, from);
     }
     scan.retain(merge.heldBytes + buckets.closed.length * SAMPLE_BYTES);
-    if (isLate && mayEnd()) return false;
+    if (isLate && hasMadeProgress()) return false;
   }
   while (!drain(merge, buckets, to)) await nextTurn();
   if (buckets.isFull) return false;

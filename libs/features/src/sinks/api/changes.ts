@@ -52,7 +52,7 @@ import { gapText } from './sink-state.ts';
 
 const LIMIT_MAX = 1_000;
 const WAIT_SECONDS_MAX = 60;
-const MOVED =
+const SINK_MOVED_DETAIL =
   'This store was demoted, and the sink has no more changes here. Read it in the other region, without after.';
 
 export const changes: Handler<'Changes'> = async (request, context) => {
@@ -60,7 +60,7 @@ export const changes: Handler<'Changes'> = async (request, context) => {
   const { after, sink: name } = request;
   const sinkRequest = new SinkRequest(context);
   const wait = new TimeLeft(request.wait_seconds * 1_000);
-  const sink = name === '' ? undefined : await pullSink(request, sinkRequest, context);
+  const sink = name === '' ? undefined : await authorizedPullSink(request, sinkRequest, context);
   const range = sink?.settings ?? rangeOf(request);
   const present = await sinkRequest.present(range);
   const refusal = accessCheck(range, sink, context);
@@ -94,7 +94,7 @@ export const changes: Handler<'Changes'> = async (request, context) => {
   const [first] = page.events;
   const isSinkDrained = sink !== undefined && first === undefined && !more;
   if (isSinkDrained && (await region.mirror?.follower.isReplaced()))
-    throw new FailureException(failure('NOT_PRIMARY', MOVED));
+    throw new FailureException(failure('NOT_PRIMARY', SINK_MOVED_DETAIL));
   const next = cursorText(clusterOf(client), page.next);
   const events = request.large_value && first ? [await withValue(first, context)] : page.events;
   return { changes: events, next, more };
@@ -172,7 +172,7 @@ async function withValue(event: FeedEvent, context: OperationContext): Promise<F
   return { ...others, value: orThrow(await valueInOnePiece(found, context)) };
 }
 
-async function pullSink(
+async function authorizedPullSink(
   { sink: name, only_namespace: namespace, prefix }: RequestOf<'Changes'>,
   sinkRequest: SinkRequest,
   { client }: OperationContext,

@@ -44,7 +44,7 @@ export interface DeliveryParts extends Pick<SenderParts, 'cluster' | 'destinatio
 }
 
 export const WRITE_MS = 3_000;
-const STORE_MS = 1_000;
+const CHECKPOINT_MS = 1_000;
 /**
  * Each read and each batch has a fixed overhead, so a sink that has caught up pauses to let changes
  * accumulate. The pause is a millisecond per revision of the last read, within these bounds.
@@ -92,7 +92,7 @@ export class Delivery {
     // the stop.
     const reading = this.#readLoop().finally(() => this.stop());
     await Promise.race([Promise.all(loops), reading.then(() => Promise.all(loops))]);
-    await this.#store();
+    await this.#storeProgress();
     // Shorten the claim, so that another gateway need not wait for it to expire.
     await this.#claim(1);
   }
@@ -141,7 +141,7 @@ export class Delivery {
       if (found.code === 'PERMISSION_DENIED')
         this.#report({ state: 'denied', detail: found.detail });
       this.#memory.cancelWait();
-      return { next: cursor, pauseMs: STORE_MS };
+      return { next: cursor, pauseMs: CHECKPOINT_MS };
     }
     const page = this.#memory.keep(found, this.isFailing);
     if (page === undefined) return { next: cursor, pauseMs: 0 };
@@ -188,20 +188,20 @@ export class Delivery {
     this.#cursor = last.next;
     if (this.#problem?.state === 'denied') this.#report(undefined);
     this.#notify();
-    if (isReset) await this.#store();
+    if (isReset) await this.#storeProgress();
   }
 
   async #checkpointLoop(): Promise<void> {
     const { signal } = this.#stop;
     for (let round = 1; ; round++) {
-      await sleep(this.#parts.timers, STORE_MS, signal);
+      await sleep(this.#parts.timers, CHECKPOINT_MS, signal);
       if (signal.aborted) return;
-      await this.#store();
+      await this.#storeProgress();
       if (round % 2 === 0) await this.#claim(SINK_CLAIM_MS);
     }
   }
 
-  #store(): Promise<void> {
+  #storeProgress(): Promise<void> {
     const { definitions, name } = this.#parts;
     return this.#write((version) => {
       const cursor = this.#cursor;

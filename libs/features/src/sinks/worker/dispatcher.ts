@@ -116,10 +116,10 @@ export class Dispatcher {
     if (found.length === 0) return;
     const history = await client.query({ kind: 'retention' }, EVENTUAL, POLL_MS);
     if (isFailure(history)) return;
-    await Promise.all(found.map((each) => this.#check(each, history.result)));
+    await Promise.all(found.map((each) => this.#reconcile(each, history.result)));
   }
 
-  async #check(found: FoundDefinition, history: Retained): Promise<void> {
+  async #reconcile(found: FoundDefinition, history: Retained): Promise<void> {
     const { destinations, gateway, clock, log } = this.#parts;
     const { id, version, claim } = found;
     const sink = decodeSink(found);
@@ -143,10 +143,11 @@ export class Dispatcher {
       await this.#definitions.set(id, body, version, WRITE_MS);
       return;
     }
-    const isHeld = claim !== undefined && claim.holder !== gateway;
-    const isLive = isHeld && claim.expiresAt > clock.wallMs();
+    const isHeldByOther = claim !== undefined && claim.holder !== gateway;
+    const isOtherClaimValid = isHeldByOther && claim.expiresAt > clock.wallMs();
     const isSilent = clock.monotonicMs() - tracked.sinceMs >= CLAIM_IDLE_MS;
-    if (tracked.turn !== undefined || (isLive && !isSilent) || this.#stop.signal.aborted) return;
+    if (tracked.turn !== undefined || (isOtherClaimValid && !isSilent) || this.#stop.signal.aborted)
+      return;
     const claimed = await this.#definitions.claim(id, gateway, SINK_CLAIM_MS, WRITE_MS, version);
     if (isFailure(claimed) || this.#stop.signal.aborted) return;
     const feed = new Feed(this.#parts, sink.settings, this.#parts.refusalOf(sink), sink.run);

@@ -12,7 +12,7 @@ export interface SinkPools {
 }
 
 /** A page of a few small events needs no reservation. */
-const FREE_BYTES = 4 * 1024;
+const UNRESERVED_BYTES_MAX = 4 * 1024;
 /** The estimated memory for an event object and its envelope. */
 const EVENT_BYTES = 1024;
 /** An event is encoded as a string, and then as bytes. */
@@ -48,7 +48,8 @@ export class PageMemory {
    */
   keep(page: Page, isFailing: boolean): Page | undefined {
     const bytes = bytesOf(page);
-    if (bytes <= FREE_BYTES && this.#pendingHold === undefined) return withCopiedValues(page);
+    if (bytes <= UNRESERVED_BYTES_MAX && this.#pendingHold === undefined)
+      return withCopiedValues(page);
     const hold = (this.#pendingHold ??= this.#pools[isFailing ? 'failing' : 'working'].hold(bytes));
     if (!hold.isGranted) return undefined;
     this.#pendingHold = undefined;

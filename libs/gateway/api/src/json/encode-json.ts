@@ -60,7 +60,7 @@ export function* jsonParts<M>(
 ): Generator<string> {
   const message = inForm(given, form);
   const encoding = encodingOfAll(namesOfBytesIn(schema), message);
-  let hasEncoding = false;
+  let isEncodingMemberDone = false;
   let separator = '{';
   for (const [name, value] of Object.entries(message)) {
     if (value === undefined) continue;
@@ -80,9 +80,9 @@ export function* jsonParts<M>(
       yield* listParts(field, value as Fields[], writeItem, encoding, form);
     else if (isBytes) yield* stringParts(value as Uint8Array, encoding);
     else yield write(value, encoding, form);
-    if (hasEncoding || !isBytes || value === null) continue;
+    if (isEncodingMemberDone || !isBytes || value === null) continue;
     yield `,"${ENCODING}":"${encoding}"`;
-    hasEncoding = true;
+    isEncodingMemberDone = true;
   }
   yield separator === '{' ? '{}' : '}';
 }
@@ -135,7 +135,7 @@ function objectWriter(schema: MessageSchema): Write {
   return (value, _encoding, form) => {
     const message = inForm(value, form);
     const encoding = encodingOfAll(namesOfBytes, message);
-    let hasEncoding = namesOfBytes.length === 0;
+    let isEncodingMemberDone = namesOfBytes.length === 0;
     let text = '{';
     for (const name in message) {
       const field = message[name];
@@ -145,9 +145,9 @@ function objectWriter(schema: MessageSchema): Write {
       if (text !== '{') text += ',';
       text += member.head;
       text += field === null ? 'null' : member.write(field, encoding, form);
-      if (hasEncoding || !member.isBytes || field === null) continue;
+      if (isEncodingMemberDone || !member.isBytes || field === null) continue;
       text += `,"${ENCODING}":"${encoding}"`;
-      hasEncoding = true;
+      isEncodingMemberDone = true;
     }
     return `${text}}`;
   };
@@ -207,11 +207,11 @@ function writerOfType(type: FieldSchema['type']): Write {
   }
 }
 
-const SPECIAL = /[^ !#-[\]-~]/;
+const MAY_NEED_ESCAPING = /[^ !#-[\]-~]/;
 
 /** Most strings need no escaping, and just adding quotes takes a third of the time of `JSON.stringify`. */
 function quoted(text: string): string {
-  return SPECIAL.test(text) ? JSON.stringify(text) : `"${text}"`;
+  return MAY_NEED_ESCAPING.test(text) ? JSON.stringify(text) : `"${text}"`;
 }
 
 /** Returns the JSON name of an enum value. */

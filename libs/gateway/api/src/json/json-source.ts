@@ -39,12 +39,12 @@ export class JsonSource {
    */
   static parse(text: string, exactMember: string): unknown {
     const whole = new JsonSource(text.trim(), { items: 0 });
-    return exactMember === WHOLE_TEXT ? whole : whole.#openOutside(exactMember);
+    return exactMember === WHOLE_TEXT ? whole : whole.#parseExcept(exactMember);
   }
 
   /** Parses one level, with exact numbers. Throws `FieldError`. */
   open(): object {
-    return this.#map((text) => this.#part(text) ?? parseExactJson(text));
+    return this.#mapMembers((text) => this.#nestedSource(text) ?? parseExactJson(text));
   }
 
   /** Returns the text as `JSON.stringify` would format it, but with the numbers unchanged. */
@@ -71,21 +71,21 @@ export class JsonSource {
     return out.toString('utf8', 0, length) + text.slice(copied);
   }
 
-  #openOutside(exactMember: string): object {
-    return this.#map((text, name): unknown => {
-      const part = this.#part(text);
+  #parseExcept(exactMember: string): object {
+    return this.#mapMembers((text, name): unknown => {
+      const part = this.#nestedSource(text);
       if (name === exactMember) return part ?? parseExactJson(text);
-      return part === undefined ? JSON.parse(text) : part.#openOutside(exactMember);
+      return part === undefined ? JSON.parse(text) : part.#parseExcept(exactMember);
     });
   }
 
   /** Returns undefined if the text is a scalar. */
-  #part(text: string): JsonSource | undefined {
+  #nestedSource(text: string): JsonSource | undefined {
     const isNested = text.startsWith('{') || text.startsWith('[');
     return isNested ? new JsonSource(text, this.#opened) : undefined;
   }
 
-  #map(valueOf: (text: string, name: string) => unknown): object {
+  #mapMembers(valueOf: (text: string, name: string) => unknown): object {
     const text = this.#text;
     const members: [string, unknown][] = [];
     visitJsonMembers(text, 0, (name, start) => {

@@ -9,12 +9,12 @@ export const VARINT_BYTES_MAX = 10;
 export const TIME_BYTES_MAX = 1 + 2 * (1 + VARINT_BYTES_MAX);
 
 const TWO_28 = 0x1000_0000;
-const CONTINUED = 0x8080_8080 | 0;
+const CONTINUATION_BITS = 0x8080_8080 | 0;
 
 /** Writes an integer from 0 to 2^53-1. */
 export function putVarint(view: DataView, at: number, value: number): number {
   if (value < TWO_28) return putShort(view, at, value | 0);
-  view.setInt32(at, spread(value | 0) | CONTINUED, true);
+  view.setInt32(at, spread(value | 0) | CONTINUATION_BITS, true);
   return putShort(view, at + 4, (value / TWO_28) | 0);
 }
 

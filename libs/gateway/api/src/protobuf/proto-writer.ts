@@ -191,11 +191,11 @@ export class ProtoWriter {
     this.#begin(field, to - from);
     const into = this.#bytes;
     let at = this.#at;
-    let units = 0;
+    let combinedBits = 0;
     // For a few bytes, a loop copies faster than `subarray` and `set`. ORing the bytes together
     // shows whether all are ASCII.
-    for (let i = from; i < to; i++) units |= into[at++] = bytes[i] as number;
-    const isValid = units < 0x80 || isUtf8(bytes.subarray(from, to));
+    for (let i = from; i < to; i++) combinedBits |= into[at++] = bytes[i] as number;
+    const isValid = combinedBits < 0x80 || isUtf8(bytes.subarray(from, to));
     this.#at = isValid ? at : start;
     return isValid ? this : this.text(field, Buffer.from(bytes.subarray(from, to)).toString());
   }

@@ -54,7 +54,7 @@ export class SchemaWriters {
     if (rule === 'list') return { name, write: this.#listWriter(field) };
     const write = this.#valueWriter(field);
     if (rule === 'optional') return { name, write };
-    const isDefault = defaultOf(field);
+    const isDefault = defaultTestFor(field);
     return { name, write: (writer, value) => void (isDefault(value) || write(writer, value)) };
   }
 
@@ -83,7 +83,7 @@ type Texts = Readonly<Record<string, string>>;
 
 const PACKED: ReadonlySet<unknown> = new Set<ScalarKind>(['uint32', 'uint64']);
 
-function defaultOf({ type }: FieldSchema): (value: unknown) => boolean {
+function defaultTestFor({ type }: FieldSchema): (value: unknown) => boolean {
   if (typeof type === 'object') {
     return type.is === 'enum' ? (value) => type.numbers.get(value as string) === 0 : () => false;
   }

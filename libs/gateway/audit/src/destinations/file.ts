@@ -29,7 +29,7 @@ export class FileDestination implements Destination {
   #inode = 0;
   #bytes = 0;
   #isJustOpened = false;
-  #previous: OpenedFile['previous'];
+  #previousFileLoss: OpenedFile['previous'];
 
   constructor(options: FileOptions) {
     this.place = options.path;
@@ -44,12 +44,14 @@ export class FileDestination implements Destination {
     if (found?.isFile() === false) throw new Error('it is not a regular file');
     const isFull = found !== undefined && found.size >= bytesMax;
     if (isFull || found?.ino !== this.#inode || found.size !== this.#bytes) {
-      this.#previous ??= await this.#findLoss();
+      this.#previousFileLoss ??= await this.#findLoss();
       await this.#closeFile();
     }
     if (isFull) await this.#rotate();
     this.#file ??= await this.#open();
-    return this.#isJustOpened ? { offset: this.#bytes, previous: this.#previous } : undefined;
+    return this.#isJustOpened
+      ? { offset: this.#bytes, previous: this.#previousFileLoss }
+      : undefined;
   }
 
   async write(lines: Uint8Array): Promise<void> {
@@ -62,7 +64,7 @@ export class FileDestination implements Destination {
     }
     this.#bytes += lines.length;
     this.#isJustOpened = false;
-    this.#previous = undefined;
+    this.#previousFileLoss = undefined;
   }
 
   async sync(): Promise<void> {

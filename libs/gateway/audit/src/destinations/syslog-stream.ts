@@ -36,7 +36,7 @@ export class SyslogStream {
   readonly #time: Time;
   #connection: SyslogConnection | undefined;
   #stage: 'probation' | 'unproven' | 'proven' = 'probation';
-  #unconfirmed = '';
+  #keptFrames = '';
   #resending = Promise.resolve();
   #wasRefused = false;
   /**
@@ -67,9 +67,9 @@ export class SyslogStream {
     else await connection.within(signal, connection.write(frames));
     if (!connection.isOpen) throw new Error('it has closed the connection');
     if (this.#stage === 'proven') return;
-    this.#unconfirmed += frames;
-    this.#stage = this.#unconfirmed.length > PROOF_BYTES ? 'proven' : 'unproven';
-    if (this.#stage === 'proven') this.#release();
+    this.#keptFrames += frames;
+    this.#stage = this.#keptFrames.length > PROOF_BYTES ? 'proven' : 'unproven';
+    if (this.#stage === 'proven') this.#discardKeptFrames();
   }
 
   close(): void {
@@ -82,7 +82,7 @@ export class SyslogStream {
     this.#stage = 'probation';
     connection.closed.then(() => this.#onClosed(connection)).catch(crash);
     await connection.within(signal, connection.established());
-    if (this.#unconfirmed !== '') this.#resending = connection.write(this.#unconfirmed);
+    if (this.#keptFrames !== '') this.#resending = connection.write(this.#keptFrames);
     return connection;
   }
 
@@ -105,14 +105,14 @@ export class SyslogStream {
     this.#connection = undefined;
     this.#wasRefused ||= connection.hasAlert;
     if (this.#stage !== 'unproven') return;
-    if (!connection.mayBeRefused) return this.#release();
+    if (!connection.mayBeRefused) return this.#discardKeptFrames();
     const untilAgeMs = Math.min(2 * connection.ageMs, REFUSAL_AGE_MS_MAX.close);
     this.#lateRefusal = { reason: connection.refusal, untilAgeMs };
     this.onRefused?.();
   }
 
-  #release(): void {
-    this.#unconfirmed = '';
+  #discardKeptFrames(): void {
+    this.#keptFrames = '';
     this.#lateRefusal = undefined;
   }
 }

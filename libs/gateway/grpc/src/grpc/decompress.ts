@@ -57,10 +57,11 @@ export class Decompressor {
     const { compressed = EMPTY, coding } = call;
     const bytesMax = Math.min(SYNC_BYTES_MAX, this.#bytesMax);
     const result = decompressSync(compressed, coding, bytesMax);
-    const isLarger = !Buffer.isBuffer(result) && result.code === StatusCode.resourceExhausted;
+    const exceedsSyncLimit =
+      !Buffer.isBuffer(result) && result.code === StatusCode.resourceExhausted;
     const mustWait = Buffer.isBuffer(result)
       ? result.length > 0 && this.#heldBytes.small >= this.#heldBytesMax
-      : isLarger && bytesMax < this.#bytesMax;
+      : exceedsSyncLimit && bytesMax < this.#bytesMax;
     if (!mustWait) return this.#deliver(call, result);
     this.#waiting.add(call);
     this.#next();

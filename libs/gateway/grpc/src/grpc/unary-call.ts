@@ -198,11 +198,11 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
   reset(): boolean {
     this.#cancelled = true;
     this.#message = undefined;
-    const isHandled = this.#called && !this.#answered;
+    const isHandlerRunning = this.#called && !this.#answered;
     // Keep the reservation while the handler runs, because the handler still has the message in
     // memory.
-    if (!isHandled) this.#free();
-    return isHandled;
+    if (!isHandlerRunning) this.#free();
+    return isHandlerRunning;
   }
 
   drain(): void {

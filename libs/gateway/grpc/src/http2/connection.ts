@@ -58,7 +58,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
   /** Caches the stream of the last frame, because DATA usually follows its HEADERS. */
   #recent: Http2Stream | undefined;
   #lastId = 0;
-  #working = 0;
+  #workingStreamCount = 0;
   /** Streams that were answered since the last reset. Each refunds one token to the budget of resets. */
   #answered = 0;
   readonly #firstWindow: number;
@@ -163,7 +163,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
   workEnded(stream: Http2Stream): void {
     if (!stream.working) return;
     stream.working = false;
-    this.#working--;
+    this.#workingStreamCount--;
   }
 
   resetStream(stream: Http2Stream, code: ErrorCode): void {
@@ -202,7 +202,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
   }
 
   #data(flags: number, id: number, bytes: Buffer, start: number, end: number): void {
-    this.#received(end - start);
+    this.#consumeConnectionWindow(end - start);
     const stream = this.#existing(id, 'DATA');
     let [from, to] = [start, end];
     if ((flags & Flag.padded) !== 0) {
@@ -277,7 +277,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
     if (id > this.#idMax) return this.#refuse(id, last, ErrorCode.refusedStream);
     if (head.kind !== 'request') return this.#refuseFields(id, last, head);
     const { streamsMax } = this.#limits;
-    const full = this.#streams.size >= streamsMax || this.#working >= streamsMax;
+    const full = this.#streams.size >= streamsMax || this.#workingStreamCount >= streamsMax;
     if (full || this.#sender.overfull) return this.#refuse(id, last, ErrorCode.refusedStream);
     const { initialWindow } = this.#peer;
     const { contentLength, request } = head;
@@ -290,7 +290,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
     stream.remoteOpen = !last;
     this.#streams.set(id, stream);
     this.#recent = stream;
-    this.#working++;
+    this.#workingStreamCount++;
     this.#idleFrames.giveBack(IDLE_FRAMES_PER_STREAM);
     stream.receiver = this.#handler.open(stream, request);
     if (last) this.#remoteEnded(stream);
@@ -410,7 +410,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
   /**
    * The window is opened again as bytes arrive. `BufferBudget` limits how many of them are kept.
    */
-  #received(count: number): void {
+  #consumeConnectionWindow(count: number): void {
     this.#receiveWindow -= count;
     if (this.#receiveWindow < 0) {
       throw new ConnectionError(ErrorCode.flowControlError, 'DATA beyond the window');

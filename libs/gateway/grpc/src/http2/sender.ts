@@ -82,7 +82,7 @@ export class Sender implements StreamSender {
     message: Uint8Array,
     trailers: Buffer,
   ): void {
-    if (!this.#maySend(stream)) return;
+    if (!this.#maySendElseEndWork(stream)) return;
     const length = prefix.length + message.length;
     const sendableBytes = Math.min(this.#window, stream.sendWindow, FRAME_BYTES_MAX);
     if (length > sendableBytes || (length > UNQUEUED_BYTES_MAX && this.isBackedUp)) {
@@ -134,7 +134,7 @@ export class Sender implements StreamSender {
   }
 
   sendTrailers(stream: Http2Stream, block: Buffer): void {
-    if (!this.#maySend(stream)) return;
+    if (!this.#maySendElseEndWork(stream)) return;
     if (stream.queue === undefined) {
       this.#writeBlock(stream.id, block, Flag.endStream);
       this.#ended(stream);
@@ -202,7 +202,7 @@ export class Sender implements StreamSender {
   }
 
   /** Returns false if the stream no longer exists. Its work is then reported as ended. */
-  #maySend(stream: Http2Stream): boolean {
+  #maySendElseEndWork(stream: Http2Stream): boolean {
     if (stream.alive && stream.localOpen && stream.trailers === undefined) return true;
     this.#host.workEnded(stream);
     return false;

@@ -82,7 +82,7 @@ export class Http2Stream {
   /** When the queue last made progress. */
   movedMs = 0;
   readonly #sender: StreamSender;
-  readonly #widen: (stream: Http2Stream) => void;
+  readonly #replenishReceiveWindow: (stream: Http2Stream) => void;
 
   constructor(
     request: {
@@ -100,13 +100,13 @@ export class Http2Stream {
     this.receiveWindow = windows.receive;
     this.sendWindow = windows.send;
     this.#sender = sender;
-    this.#widen = widen;
+    this.#replenishReceiveWindow = widen;
   }
 
   /** Lets the peer send the rest of its request. */
   resume(): void {
     this.isPaused = false;
-    if (this.alive && this.remoteOpen) this.#widen(this);
+    if (this.alive && this.remoteOpen) this.#replenishReceiveWindow(this);
   }
 
   /** Sends a whole response. `prefix` is copied. The stream takes ownership of `message`. */

@@ -11,7 +11,7 @@ import type { IncomingMessage } from 'node:http';
 const CHECK_MS_MIN = 100;
 
 /** For each streamed request, a function that returns how long its handler has paused reading so far. */
-const heldBack = new WeakMap<IncomingMessage, () => number>();
+const pausedMsByRequest = new WeakMap<IncomingMessage, () => number>();
 
 /** Yields the parts of a body. The caller has to limit the time that it spends on each. */
 export async function* excludingBackpressure<Part>(
@@ -20,15 +20,15 @@ export async function* excludingBackpressure<Part>(
 ): AsyncGenerator<Part> {
   let totalMs = 0;
   let sinceMs: number | undefined;
-  const heldBackMs = (): number =>
+  const pausedMs = (): number =>
     sinceMs === undefined ? totalMs : totalMs + performance.now() - sinceMs;
-  heldBack.set(request, heldBackMs);
+  pausedMsByRequest.set(request, pausedMs);
   for await (const part of parts) {
     sinceMs = performance.now();
     try {
       yield part;
     } finally {
-      totalMs = heldBackMs();
+      totalMs = pausedMs();
       sinceMs = undefined;
     }
   }
@@ -44,7 +44,7 @@ export function extendTimeLimit(request: IncomingMessage, expire: () => void): v
   let timer: NodeJS.Timeout | undefined;
   const check = (): void => {
     if (request.complete) return;
-    const leftMs = reachedMs + (heldBack.get(request)?.() ?? 0) - performance.now();
+    const leftMs = reachedMs + (pausedMsByRequest.get(request)?.() ?? 0) - performance.now();
     if (leftMs > 0) timer = setTimeout(check, Math.max(leftMs, CHECK_MS_MIN)).unref();
     else expire();
   };

@@ -15,7 +15,7 @@ export const NO_CLAIMS: Claims = () => ({ value: undefined });
  * Matches the prefix of the `sub` claim of a login without a JWT. It ends with `~` instead of a
  * colon, because a colon is often a separator.
  */
-const OTHER_SOURCE = /^(certificate|ldap|password)~/;
+const NON_JWT_PREFIX = /^(certificate|ldap|password)~/;
 
 /** A login without a JWT has one claim, as in `sub: "ldap~ann"`. */
 export function claimsOfName(source: 'certificate' | 'ldap' | 'password', name: string): Claims {
@@ -30,7 +30,7 @@ export function claimsOfJwt(claims: Claims = NO_CLAIMS): Claims {
     if (name !== 'sub' || 'fault' in claim) return claim;
     const { value } = claim;
     if (Array.isArray(value)) return { fault: 'is a list' };
-    const reserved = typeof value === 'string' ? OTHER_SOURCE.exec(value)?.[0] : undefined;
+    const reserved = typeof value === 'string' ? NON_JWT_PREFIX.exec(value)?.[0] : undefined;
     return reserved === undefined
       ? claim
       : { fault: `begins with "${reserved}", which is reserved for logins without a JWT` };

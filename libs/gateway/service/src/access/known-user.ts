@@ -80,12 +80,14 @@ export class RoleTable {
         .filter(({ service }) => service === 'kvstore' || !isGuest)
         .map((permission) => ({ ...permission, namespaces })),
     );
-    const inForce = bindings.filter(({ roles }) => !isMapped || roles.some((it) => this.has(it)));
+    const effectiveBindings = bindings.filter(
+      ({ roles }) => !isMapped || roles.some((it) => this.has(it)),
+    );
     const missing = rolesOf(bindings).filter((role) => !this.has(role));
     return {
       ...user,
       roles: rolesOf(bindings).filter((role) => this.has(role)),
-      namespaces: namespacesOf(inForce),
+      namespaces: namespacesOf(effectiveBindings),
       isGuest,
       claimValues: expansion.values.size === 0 ? undefined : Object.fromEntries(expansion.values),
       allowed: [...new Set(granted.map(({ text }) => text))],

@@ -115,7 +115,7 @@ export class Limits {
     limited: KnownUser | NamespaceLimit | undefined,
     rate: Rate,
     count: number,
-    isAdmitted = false,
+    cannotBeRefused = false,
   ): Failure | undefined {
     const perSecond = limited?.[rate];
     if (limited === undefined || perSecond === undefined || count === 0) return undefined;
@@ -123,7 +123,7 @@ export class Limits {
     const meter = isUser
       ? this.#meterOf(limited.username)
       : this.#meterIn('namespace', limited.namespace);
-    const waitMs = meter.charge(rate, perSecond, count, isAdmitted);
+    const waitMs = meter.charge(rate, perSecond, count, cannotBeRefused);
     if (waitMs === 0) return undefined;
     const who = isUser ? limited.username : `All clients of the namespace ${limited.namespace}`;
     const unit = rate === 'requests_per_second' ? 'requests' : 'bytes';

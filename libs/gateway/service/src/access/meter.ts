@@ -18,14 +18,14 @@ export interface Meter {
 export type OpenMeter = (kind: 'user' | 'namespace', name: string) => Meter;
 
 export const METER_CELLS = 6;
-const WATCHES = 0;
-const PAID_OFF_AT_MS = 1;
+const WATCHES_CELL = 0;
+const PAID_OFF_AT_CELL = 1;
 /**
  * The cell offset of each rate's debt. Usage adds to the debt, which drains at the allowed rate, as
  * in a leaky bucket. The following cell holds the time of its last change. A debt is stored in
  * requests or bytes, not as a duration, because the limit may change.
  */
-const DEBTS = { requests_per_second: 2, bytes_per_second: 4 } as const;
+const DEBT_CELLS = { requests_per_second: 2, bytes_per_second: 4 } as const;
 const SECOND_MS = 1_000;
 
 /** A meter stored in `METER_CELLS` array elements starting at `offset`. The array may be in shared memory. */
@@ -40,7 +40,7 @@ export class CellMeter implements Meter {
 
   charge(rate: Rate, perSecond: number, count: number, isAdmitted: boolean): number {
     const nowMs = performance.now();
-    const debt = DEBTS[rate];
+    const debt = DEBT_CELLS[rate];
     const paid = ((nowMs - this.#get(debt + 1)) * perSecond) / SECOND_MS;
     const owed = Math.max(this.#get(debt) - paid, 0);
     // The debt plus `count` must fit one second's allowance. A `count` that alone exceeds the
@@ -50,18 +50,18 @@ export class CellMeter implements Meter {
     this.#set(debt, owed + count);
     this.#set(debt + 1, nowMs);
     const paidOffAtMs = nowMs + ((owed + count) / perSecond) * SECOND_MS;
-    this.#set(PAID_OFF_AT_MS, Math.max(this.#get(PAID_OFF_AT_MS), paidOffAtMs));
+    this.#set(PAID_OFF_AT_CELL, Math.max(this.#get(PAID_OFF_AT_CELL), paidOffAtMs));
     return 0;
   }
 
   addWatch(max: number): boolean {
-    const watches = this.#get(WATCHES);
-    if (watches < max) this.#set(WATCHES, watches + 1);
+    const watches = this.#get(WATCHES_CELL);
+    if (watches < max) this.#set(WATCHES_CELL, watches + 1);
     return watches < max;
   }
 
   removeWatch(): void {
-    this.#set(WATCHES, Math.max(this.#get(WATCHES) - 1, 0));
+    this.#set(WATCHES_CELL, Math.max(this.#get(WATCHES_CELL) - 1, 0));
   }
 
   clear(): void {
@@ -69,7 +69,7 @@ export class CellMeter implements Meter {
   }
 
   isIdle(nowMs: number): boolean {
-    return this.#get(WATCHES) === 0 && nowMs >= this.#get(PAID_OFF_AT_MS);
+    return this.#get(WATCHES_CELL) === 0 && nowMs >= this.#get(PAID_OFF_AT_CELL);
   }
 
   #get(cell: number): number {

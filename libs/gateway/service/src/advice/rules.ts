@@ -250,9 +250,9 @@ function largeHistory({ nodes }: Observed): readonly Advice[] {
     // Skip the advice where a lower retention would free nothing. History far beyond the configured
     // retention is taken to be held by a sink. The last two minutes are always kept, and `writes`
     // counts one minute.
-    const isHeld = history.revisions !== 0 && kept > 1.5 * history.revisions;
+    const isHeldBySink = history.revisions !== 0 && kept > 1.5 * history.revisions;
     const isWithinTwoMinutes = wanted <= 2 * writes;
-    if (isHeld || isWithinTwoMinutes) continue;
+    if (isHeldBySink || isWithinTwoMinutes) continue;
     const age = history.ageMs === 0 ? 'none' : `${history.ageMs / 1_000}s`;
     const advice = {
       evidence: `${kept} revisions of history take about ${sizeText(bytes)} of the ${sizeText(disk.limit)} disk of ${node}, and live keys ${sizeText(liveBytes)}`,

@@ -132,7 +132,7 @@ export class AnswerBudget {
     // Check again: the thread that had priority may have taken more memory just before giving up
     // priority.
     if (this.#priority === account && !this.#fitsNode(heldBytes)) return false;
-    this.#count(account, total);
+    this.#setCountedBytes(account, total);
     return true;
   }
 
@@ -150,7 +150,7 @@ export class AnswerBudget {
     if (account.isClosed) return;
     const hasShrunk = account.isCounted && bytes < account.bytes;
     if (isSmall(account, bytes)) account.bytes = bytes;
-    else this.#count(account, bytes);
+    else this.#setCountedBytes(account, bytes);
     if (hasShrunk) this.#wake();
   }
 
@@ -165,11 +165,11 @@ export class AnswerBudget {
     account.isClosed = true;
     if (this.#priority === account) this.#dropPriority();
     else if (!account.isCounted) return;
-    this.#count(account, 0);
+    this.#setCountedBytes(account, 0);
     this.#wake();
   }
 
-  #count(account: Account, bytes: number): void {
+  #setCountedBytes(account: Account, bytes: number): void {
     this.#heldBytes += account.isCounted ? bytes - account.bytes : bytes;
     account.bytes = bytes;
     account.isCounted = true;
@@ -229,8 +229,9 @@ export class AnswerBudget {
     const nowMs = this.#clock.monotonicMs();
     for (const waiter of this.#waiters) {
       const { account, bytes, deadlineMs } = waiter;
-      const isWanted = nowMs < deadlineMs && !account.isClosed && !account.recipient?.hasLeft();
-      if (isWanted && account.bytes + bytes <= this.answerBytesMax) continue;
+      const isStillAwaited =
+        nowMs < deadlineMs && !account.isClosed && !account.recipient?.hasLeft();
+      if (isStillAwaited && account.bytes + bytes <= this.answerBytesMax) continue;
       this.#waiters.delete(waiter);
       waiter.resolve(this.#refuse(account, bytes));
     }

@@ -15,11 +15,11 @@ const PRINCIPAL = 'token';
 const SCHEME = 'bearer ';
 const SPACE = 0x20;
 
-const SEND = 'send Authorization: Bearer TOKEN, with the token of this store.';
-const MISSING = failure('UNAUTHENTICATED', `The request has no token: ${SEND}`);
+const REMEDY = 'send Authorization: Bearer TOKEN, with the token of this store.';
+const MISSING = failure('UNAUTHENTICATED', `The request has no token: ${REMEDY}`);
 const OTHER_SCHEME = failure(
   'UNAUTHENTICATED',
-  `The Authorization header is not a bearer token: ${SEND}`,
+  `The Authorization header is not a bearer token: ${REMEDY}`,
 );
 const UNKNOWN = failure(
   'UNAUTHENTICATED',
@@ -54,9 +54,9 @@ export class TokenAuthenticator implements Authenticator {
     this.#owners = tokens.map(
       (token) => before.find((each) => each.token === token) ?? new Owner(token),
     );
-    const gone = before.filter((each) => !this.#owners.includes(each));
-    if (gone.length === 0) return;
-    for (const owner of gone) owner.revoked = UNKNOWN;
+    const removed = before.filter((each) => !this.#owners.includes(each));
+    if (removed.length === 0) return;
+    for (const owner of removed) owner.revoked = UNKNOWN;
     for (const listener of this.#listeners) listener();
   }
 
@@ -69,7 +69,7 @@ export class TokenAuthenticator implements Authenticator {
     if (start === 0) return OTHER_SCHEME;
     let found: Caller | Failure = UNKNOWN;
     for (const owner of this.#owners) {
-      if (isSame(owner.token, credentials, start)) found = owner;
+      if (equalsInConstantTime(owner.token, credentials, start)) found = owner;
     }
     return found;
   }
@@ -93,7 +93,7 @@ function tokenStart(credentials: string): number {
   return start;
 }
 
-function isSame(token: string, given: string, start: number): boolean {
+function equalsInConstantTime(token: string, given: string, start: number): boolean {
   if (given.length - start !== token.length) return false;
   let difference = 0;
   for (let i = 0; i < token.length; i++) {

@@ -98,7 +98,7 @@ export interface DeleteOptions {
 export class KvApi {
   readonly values: Values;
   readonly #client: KvClient;
-  readonly #steps: Steps = {
+  readonly #uploadSteps: Steps = {
     // Upload commands skip validation, because the request that they belong to has passed it.
     stage: (command, timeoutMs) => this.#send(command, timeoutMs),
     put: (command, timeoutMs) => this.write(command, timeoutMs),
@@ -148,7 +148,7 @@ export class KvApi {
     if (refusal === undefined) return this.#send(request, timeoutMs);
     if (refusal.code !== 'VALUE_TOO_LARGE') return Promise.resolve(refusal);
     const send = (small: Request) => this.#send(small, timeoutMs);
-    return this.values.transact(request, refusal, this.#steps, send, timeoutMs);
+    return this.values.transact(request, refusal, this.#uploadSteps, send, timeoutMs);
   }
 
   /** The value may be up to 16 MiB. A large value is written in chunks. */
@@ -158,7 +158,7 @@ export class KvApi {
     const refusal = checkWrite({ ...request, value: value.subarray(0, 0) });
     if (refusal !== undefined) return Promise.resolve(refusal);
     const whole = { bytes: value.length, parts: inOnePart(value) };
-    return this.values.put(attributes, whole, this.#steps, timeoutMs);
+    return this.values.put(attributes, whole, this.#uploadSteps, timeoutMs);
   }
 
   /**
@@ -171,7 +171,7 @@ export class KvApi {
     timeoutMs: number,
   ): Promise<PutOutcome | Failure> {
     const refusal = checkWrite({ ...put, value: new Uint8Array(0) }) ?? checkTimeout(timeoutMs);
-    return refusal ?? (await this.values.put(put, value, this.#steps, timeoutMs));
+    return refusal ?? (await this.values.put(put, value, this.#uploadSteps, timeoutMs));
   }
 
   async delete(

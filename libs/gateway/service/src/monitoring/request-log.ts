@@ -65,7 +65,7 @@ export class RequestLog {
    * The number of slow and failed requests in the current one-second window. The first such request
    * starts the window.
    */
-  #lines = 0;
+  #warningsThisSecond = 0;
 
   constructor(options: RequestLogOptions, log: EventLog) {
     this.#options = options;
@@ -77,8 +77,8 @@ export class RequestLog {
   wants(code: RequestCode, durationMs: number, isLongRunning: boolean): boolean {
     if (this.#options.which === 'all') return true;
     if (this.#warningOf(code, durationMs, isLongRunning) === undefined) return false;
-    if (++this.#lines === 1) setTimeout(() => this.#endSecond(), 1_000).unref();
-    return this.#lines <= this.#linesMax;
+    if (++this.#warningsThisSecond === 1) setTimeout(() => this.#endSecond(), 1_000).unref();
+    return this.#warningsThisSecond <= this.#linesMax;
   }
 
   write({ protocol, op, isLongRunning, code, durationMs, facts, traceId }: CompletedRequest): void {
@@ -101,8 +101,8 @@ export class RequestLog {
   }
 
   #endSecond(): void {
-    const suppressed = this.#lines - this.#linesMax;
-    this.#lines = 0;
+    const suppressed = this.#warningsThisSecond - this.#linesMax;
+    this.#warningsThisSecond = 0;
     if (suppressed > 0)
       this.#log.event('warn', `${suppressed} more requests were slow or failed in this second`);
   }

@@ -72,17 +72,17 @@ export function decodeKeys(keys: readonly Uint8Array[]): readonly string[] {
   let length = 0;
   for (const key of keys) length += key.length;
   const joined = Buffer.allocUnsafe(length);
-  let units = 0;
+  let combinedBits = 0;
   let at = 0;
   for (const key of keys) {
     for (let i = 0; i < key.length; i++) {
-      const unit = key[i] as number;
-      units |= unit;
-      joined[at++] = unit;
+      const byte = key[i] as number;
+      combinedBits |= byte;
+      joined[at++] = byte;
     }
   }
   // Why: with non-ASCII keys, string offsets no longer match byte offsets.
-  if (units >= 0x80) return keys.map(decodeKey);
+  if (combinedBits >= 0x80) return keys.map(decodeKey);
   const text = joined.toString('latin1');
   let end = 0;
   return keys.map((key) => text.slice(end, (end += key.length)));

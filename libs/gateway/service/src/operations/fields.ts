@@ -48,10 +48,10 @@ export function bytesOf(text: string | Uint8Array): Uint8Array {
   return typeof text === 'string' ? Buffer.from(text) : text;
 }
 
-const NONE: readonly Condition[] = [];
+const NO_CONDITIONS: readonly Condition[] = [];
 
 export function conditionsOf(message: Conditions | undefined): readonly Condition[] {
-  if (message === undefined) return NONE;
+  if (message === undefined) return NO_CONDITIONS;
   const { exists, version, mod_revision_in: within, mod_revision_not_in: without } = message;
   const conditions: Condition[] = [];
   if (exists === true) conditions.push({ kind: 'exists' });

@@ -106,13 +106,14 @@ function groupStatus(
   addresses: NodeAddresses | undefined,
 ): GroupStatus {
   const term = highest(nodes.map((node) => node.consensus?.term));
-  const current = nodes.filter((node) => node.consensus?.term === term);
-  const leader = current.find((node) => node.consensus?.leader !== undefined)?.consensus?.leader;
+  const nodesInTerm = nodes.filter((node) => node.consensus?.term === term);
+  const leader = nodesInTerm.find((node) => node.consensus?.leader !== undefined)?.consensus
+    ?.leader;
   const leaderConsensus = nodes.find((node) => node.node === leader)?.consensus;
   // A member that is cut off from the majority cannot start a new term, so it still reports its
   // last leader. A leader that did not answer is therefore shown only if at least half of the nodes
   // report the current term.
-  const isLeaderStale = leaderConsensus === undefined && 2 * current.length < nodes.length;
+  const isLeaderStale = leaderConsensus === undefined && 2 * nodesInTerm.length < nodes.length;
   return {
     group,
     term,
@@ -169,11 +170,11 @@ function memberStatus(node: NodeStatus, leaderConsensus: Consensus | undefined):
 
 /** A cause that the member reports takes precedence over the symptom that the leader sees. */
 function faultOf(
-  probed: MemberFault | undefined,
+  reportedFault: MemberFault | undefined,
   isFull: boolean,
   isStuck = false,
 ): MemberFault | null {
-  if (probed !== undefined) return probed;
+  if (reportedFault !== undefined) return reportedFault;
   if (isFull) return 'disk-full';
   return isStuck ? 'stuck' : null;
 }

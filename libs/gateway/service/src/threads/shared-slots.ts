@@ -26,11 +26,11 @@ export function shareSlots(thread: GatewayThread, client: Client): ValueBounds['
   const release = thread.channel<number>(RELEASE);
   return {
     async run(work) {
-      const grant = await take.ask(0, undefined);
+      const grantId = await take.ask(0, undefined);
       try {
         return await work();
       } finally {
-        release.post(0, grant);
+        release.post(0, grantId);
       }
     },
   };
@@ -40,19 +40,19 @@ function serveSlots(thread: GatewayThread, client: Client): Slots {
   const share = createChunkShare(client, CHUNKS_AT_ONCE);
   const slots = new Slots(CHUNKS_AT_ONCE, { share });
   const releases = new Map<number, () => void>();
-  let lastGrant = 0;
+  let lastGrantId = 0;
   thread.channel<undefined, number>(TAKE, () => {
     const granted = Promise.withResolvers<number>();
     const hold = (release: () => void): void => {
-      releases.set(++lastGrant, release);
-      granted.resolve(lastGrant);
+      releases.set(++lastGrantId, release);
+      granted.resolve(lastGrantId);
     };
     slots.run(() => new Promise<void>(hold)).catch(crash);
     return granted.promise;
   });
-  thread.channel<number>(RELEASE, (grant) => {
-    releases.get(grant)?.();
-    releases.delete(grant);
+  thread.channel<number>(RELEASE, (grantId) => {
+    releases.get(grantId)?.();
+    releases.delete(grantId);
   });
   thread.channel<SmallWrites>(SMALL_WRITES, (writes) => {
     share.recordWrites(writes, performance.now());

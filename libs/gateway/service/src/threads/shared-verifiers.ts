@@ -37,7 +37,7 @@ export async function shareVerifiers(
     sessions: sessions !== undefined,
   });
   const askConfigured = onMain('methods', configured);
-  const has = own === undefined ? await askConfigured() : configured();
+  const isConfigured = own === undefined ? await askConfigured() : configured();
   // Pass the result as JSON text: claims may be nested too deeply for a structured clone, which
   // would fail outside of the request.
   const jwt = onMain('jwt', async (token: string) => JSON.stringify(await own?.jwt?.(token)));
@@ -46,12 +46,12 @@ export async function shareVerifiers(
   own?.onOtherKeys?.(() => void keys.askOthers(undefined).then(onOtherKeys, crash));
   return {
     password: onMain('password', own?.password.bind(own)),
-    jwt: has.jwt
+    jwt: isConfigured.jwt
       ? async (token) => JSON.parse(await jwt(token)) as VerifiedIdentity | Failure
       : undefined,
-    ldap: has.ldap ? onMain('ldap', own?.ldap) : undefined,
-    ...(has.groups && { ldapGroups: onMain('ldap groups', own?.ldapGroups) }),
-    ...(has.sessions && {
+    ldap: isConfigured.ldap ? onMain('ldap', own?.ldap) : undefined,
+    ...(isConfigured.groups && { ldapGroups: onMain('ldap groups', own?.ldapGroups) }),
+    ...(isConfigured.sessions && {
       ldapSessions: {
         open: onMain('new session', sessions?.open.bind(sessions)),
         passwordOf: onMain('own session', sessions?.passwordOf.bind(sessions)),

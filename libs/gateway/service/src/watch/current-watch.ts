@@ -97,7 +97,7 @@ export class CurrentWatch implements Watch {
       },
       // Ignore changes during the snapshot. They are read from history after the last page.
       deliver: () => true,
-      end: (why) => this.#failed(why),
+      end: (why) => this.#restartOrEnd(why),
     });
   }
 
@@ -106,7 +106,7 @@ export class CurrentWatch implements Watch {
     this.#replaceWatch(after, {
       open: () => this.#open(),
       deliver: (revision) => this.#deliver(revision),
-      end: (why, delivered) => this.#failed(why, delivered),
+      end: (why, delivered) => this.#restartOrEnd(why, delivered),
     });
   }
 
@@ -147,7 +147,7 @@ export class CurrentWatch implements Watch {
     if (page === undefined || this.#watch !== watch) return start;
     if (isFailure(page)) {
       if (errorRow(page.code).retryable) await sleep(RETRY_MS);
-      else this.#failed(page);
+      else this.#restartOrEnd(page);
       return start;
     }
     // Copy the key, because a view would keep the whole page alive.
@@ -155,9 +155,9 @@ export class CurrentWatch implements Watch {
     // Skip empty pages, because their number would reveal how many rows of an index lie outside the
     // prefix.
     if (page.changes.length === 0 && next !== 'done') return next;
-    const marks = { first: this.#isFirstPage, last: page.resumeAt === undefined };
-    const position = marks.last ? revision : INCOMPLETE;
-    if (this.#deliver(new WatchedRevision(position, page.changes, marks)) === 'declined')
+    const pageFlags = { first: this.#isFirstPage, last: page.resumeAt === undefined };
+    const position = pageFlags.last ? revision : INCOMPLETE;
+    if (this.#deliver(new WatchedRevision(position, page.changes, pageFlags)) === 'declined')
       return start;
     this.#after = position;
     this.#isFirstPage = false;
@@ -180,7 +180,7 @@ export class CurrentWatch implements Watch {
     await new Promise<void>((resolve) => (this.#onRoom = resolve));
   }
 
-  #failed(why: Failure, delivered = this.delivered): void {
+  #restartOrEnd(why: Failure, delivered = this.delivered): void {
     const hadPosition = this.#isFollowing || this.#watch?.delivered !== undefined;
     if (isPositionLost(why) && hadPosition) this.#beginSnapshot();
     else this.#end(why, delivered);

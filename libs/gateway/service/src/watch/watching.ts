@@ -101,7 +101,10 @@ export class Watching implements WatchSink {
     const hasResumed = revision > 0 && revision === after;
     if (hasResumed && afterStore !== this.#storeId) return this.#discardPosition();
     this.#queue.lastSent = revision;
-    this.#progressTimer = setInterval(() => this.guarded(() => this.#tick()), progressMs).unref();
+    this.#progressTimer = setInterval(
+      () => this.guarded(() => this.#sendProgress()),
+      progressMs,
+    ).unref();
     this.guarded(() => this.#output.open(revision, this.#storeId));
   }
 
@@ -257,7 +260,7 @@ export class Watching implements WatchSink {
   }
 
   /** Progress also prevents proxies from closing a quiet connection. */
-  #tick(): void {
+  #sendProgress(): void {
     if (this.#endIfReplaced()) return;
     const { delivered } = this;
     if (delivered === undefined) return;

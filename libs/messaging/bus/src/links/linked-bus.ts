@@ -168,14 +168,14 @@ export class LinkedBus implements Bus {
     const link = peer.open;
     // If the link is full, the send fails. The fallback bus is not tried, because the message would
     // overtake those still queued on the link.
-    if (link?.isTrusted === true && !isIdle) return this.#count(link.send(message));
+    if (link?.isTrusted === true && !isIdle) return this.#countIfSent(link.send(message));
     if (link === undefined && !isIdle) peer.dial(nowMs);
     if (this.#sendViaFallback(message)) return true;
     // The fallback bus has refused the message, so try even an idle or suspect link.
-    return link !== undefined && this.#count(link.send(message));
+    return link !== undefined && this.#countIfSent(link.send(message));
   }
 
-  #count(isSent: boolean): boolean {
+  #countIfSent(isSent: boolean): boolean {
     if (isSent) this.#counters.direct += 1;
     return isSent;
   }

@@ -60,7 +60,7 @@ export class PeerLink {
   readonly #backoff = new Backoff(RETRY);
   #pausesUntilMs = Number.NEGATIVE_INFINITY;
   #openedAtMs = 0;
-  #reported: LinkFault | undefined;
+  #reportedFault: LinkFault | undefined;
   #reportedAtMs = 0;
   #isClosed = false;
 
@@ -129,20 +129,20 @@ export class PeerLink {
         onClosed: (why) => this.#onLost(why),
       });
       this.#openedAtMs = performance.now();
-      this.#reported = undefined;
+      this.#reportedFault = undefined;
       onEvent({ kind: 'opened', peer, endpoint });
     } catch (error) {
       if (!(error instanceof LinkError)) throw error;
       this.#pause();
       if (!isPeerUp || signal.aborted || !this.#shouldReport(error.code)) return;
-      this.#reported = error.code;
+      this.#reportedFault = error.code;
       this.#reportedAtMs = performance.now();
       onEvent({ kind: 'failed', peer, endpoint, why: error.code });
     }
   }
 
   #shouldReport(why: LinkFault): boolean {
-    if (why !== this.#reported) return true;
+    if (why !== this.#reportedFault) return true;
     return why === 'secret' && performance.now() - this.#reportedAtMs >= SECRET_REPORT_MS;
   }
 

@@ -135,7 +135,7 @@ export class NatsBus implements Bus {
    */
   #socket: Socket | undefined;
   #closing: Promise<void> | undefined;
-  #slow = false;
+  #isSlowReported = false;
   #outage = { sinceMs: 0, attempts: 0, reportedMs: 0, error: '' };
 
   private constructor({ connection, socket }: Connected, options: NatsBusOptions) {
@@ -191,10 +191,10 @@ export class NatsBus implements Bus {
 
   subscribe(subject: string, handler: Handler): BusSubscription {
     // Why: for a subject without wildcards, the subject of each message need not be decoded.
-    const fixed = /[*>]/.test(subject) ? undefined : subject;
+    const literalSubject = /[*>]/.test(subject) ? undefined : subject;
     const subscribed: Subscribed = {
       subject,
-      take: (message) => this.#deliver(fixed ?? message.subject, message, handler),
+      take: (message) => this.#deliver(literalSubject ?? message.subject, message, handler),
       live: undefined,
     };
     if (this.#closing === undefined) this.#listen(subscribed);
@@ -251,11 +251,11 @@ export class NatsBus implements Bus {
   #isFull(socket: Socket, more: number): boolean {
     const waitingBytes = socket.writableLength;
     if (waitingBytes + more <= WAITING_BYTES_MAX) {
-      if (waitingBytes < WAITING_BYTES_MAX / 2) this.#slow = false;
+      if (waitingBytes < WAITING_BYTES_MAX / 2) this.#isSlowReported = false;
       return false;
     }
-    if (!this.#slow) this.#onEvent({ kind: 'slow', waitingBytes });
-    this.#slow = true;
+    if (!this.#isSlowReported) this.#onEvent({ kind: 'slow', waitingBytes });
+    this.#isSlowReported = true;
     return true;
   }
 
@@ -308,7 +308,7 @@ export class NatsBus implements Bus {
   #onDisconnect(): void {
     if (this.#socket === undefined) return;
     this.#socket = undefined;
-    this.#slow = false;
+    this.#isSlowReported = false;
     this.#liveness.stop();
     const now = performance.now();
     this.#outage = { sinceMs: now, attempts: 0, reportedMs: now, error: '' };

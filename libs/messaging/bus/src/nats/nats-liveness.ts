@@ -35,7 +35,7 @@ export class Liveness {
   #silentTicks = 0;
   #ticksSincePing = 0;
   /** Number of pings without an answer, and the number of checks since the last answer. */
-  #unanswered = 0;
+  #unansweredPings = 0;
   #unansweredTicks = 0;
   #timer: NodeJS.Timeout | undefined;
   #isIdle = false;
@@ -55,7 +55,7 @@ export class Liveness {
     this.#bytesSeen = -1;
     this.#silentTicks = 0;
     this.#ticksSincePing = 0;
-    this.#unanswered = 0;
+    this.#unansweredPings = 0;
     this.#unansweredTicks = 0;
     this.#isIdle = false;
     this.#tick(socket);
@@ -74,28 +74,28 @@ export class Liveness {
     this.#isUsed = true;
     if (!this.#isIdle || this.#socket === undefined) return;
     this.#isIdle = false;
-    this.#arm(this.#socket);
+    this.#scheduleCheck(this.#socket);
   }
 
   #tick(socket: Socket): void {
     const bytes = socket.bytesRead - this.#bytesSeen;
     this.#silentTicks = bytes === 0 ? this.#silentTicks + 1 : 0;
     this.#bytesSeen = socket.bytesRead;
-    this.#unansweredTicks = this.#unanswered === 0 ? 0 : this.#unansweredTicks + 1;
+    this.#unansweredTicks = this.#unansweredPings === 0 ? 0 : this.#unansweredTicks + 1;
     if (this.#silentTicks >= SILENT_TICKS_MAX || this.#unansweredTicks >= UNANSWERED_TICKS_MAX) {
       this.#onDead();
       return;
     }
-    const periods = this.#isIdle ? IDLE_TICK_MS / TICK_MS : 1;
-    this.#ticksSincePing += periods;
-    const isQuiet = bytes < IDLE_BYTES_PER_TICK * periods;
+    const elapsedTicks = this.#isIdle ? IDLE_TICK_MS / TICK_MS : 1;
+    this.#ticksSincePing += elapsedTicks;
+    const isQuiet = bytes < IDLE_BYTES_PER_TICK * elapsedTicks;
     const isDue = this.#ticksSincePing >= PING_TICKS || (isQuiet && this.#isUsed);
     if (this.#silentTicks > 0 || isDue) this.#ping(socket);
-    this.#isIdle = isQuiet && this.#unanswered === 0;
-    this.#arm(socket);
+    this.#isIdle = isQuiet && this.#unansweredPings === 0;
+    this.#scheduleCheck(socket);
   }
 
-  #arm(socket: Socket): void {
+  #scheduleCheck(socket: Socket): void {
     clearTimeout(this.#timer);
     const tickMs = this.#isIdle ? IDLE_TICK_MS : TICK_MS;
     this.#timer = setTimeout(() => this.#tick(socket), untilNextTick(performance.now(), tickMs));
@@ -104,11 +104,11 @@ export class Liveness {
   #ping(socket: Socket): void {
     this.#ticksSincePing = 0;
     this.#isUsed = false;
-    this.#unanswered += 1;
+    this.#unansweredPings += 1;
     this.#connection.flush().then(
       () => {
         if (socket !== this.#socket) return;
-        this.#unanswered -= 1;
+        this.#unansweredPings -= 1;
         this.#unansweredTicks = 0;
       },
       () => undefined,

@@ -33,7 +33,7 @@ const SET_ACCESS = 19;
  * The highest command kind that each feature level knows, indexed by level. Levels beyond this list
  * have no such bound.
  */
-const KINDS_OF_LEVEL: readonly (number | undefined)[] = [
+const HIGHEST_KIND_BY_LEVEL: readonly (number | undefined)[] = [
   0,
   KEEP_ALIVE,
   RAISE_LEVEL,
@@ -154,7 +154,7 @@ function decodeFields(reader: ByteReader, level: number): Command {
   const header = level > 1 ? readHeader(reader, level) : undefined;
   if (kind === REGISTER_SESSION) return decodeRegistration(reader, level);
   if (kind === KEEP_ALIVE) return { kind: 'keep-alive' };
-  const isKnown = kind <= (KINDS_OF_LEVEL[level] ?? Infinity);
+  const isKnown = kind <= (HIGHEST_KIND_BY_LEVEL[level] ?? Infinity);
   if (kind === RAISE_LEVEL && isKnown) return decodeRaise(reader, level);
   const type = isKnown ? writeTypeByNumber(kind) : undefined;
   if (type === undefined) throw new DecodeError(`unknown command kind ${kind}`);

@@ -91,13 +91,13 @@ class Merge {
 
   #object(start: number, patch: ReadonlyMap<string, Patch>): number {
     const target = this.#target;
-    const unused = new Map(patch);
+    const unapplied = new Map(patch);
     let separator = '';
     let lastEnd = start + 1;
     this.result += '{';
     const end = visitJsonMembers(target, start, (name, valueAt, memberAt) => {
-      const change = unused.get(name);
-      if (patch.has(name) && !unused.delete(name)) this.hasRepeatedMember = true;
+      const change = unapplied.get(name);
+      if (patch.has(name) && !unapplied.delete(name)) this.hasRepeatedMember = true;
       if (change === 'null') {
         lastEnd = skipJsonValue(target, valueAt);
       } else {
@@ -107,7 +107,7 @@ class Merge {
       }
       return lastEnd;
     });
-    const added = newMembers(unused);
+    const added = newMembers(unapplied);
     if (added !== '') this.result += separator + added;
     this.result += target.slice(lastEnd, end);
     return end;

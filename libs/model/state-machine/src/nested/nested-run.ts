@@ -61,12 +61,12 @@ export class NestedRun {
   readonly #uploads: UploadedValues | undefined;
   /** Whether the comparisons held, for each branch that was evaluated. */
   readonly #branches: boolean[] = [];
-  readonly #path: Leaf[] = [];
+  readonly #chosenOperations: Leaf[] = [];
   readonly #puts: PutStep[] = [];
   readonly #deletes: DeleteStep[] = [];
   /** The keys that earlier deletes remove. It is needed only for several deletes, which may overlap. */
   #deletedKeys: Set<string> | undefined;
-  #deleted = 0;
+  #deletedCount = 0;
   #deleteWork = 0;
   readonly #growth = { keys: 0, bytes: 0 };
 
@@ -81,9 +81,9 @@ export class NestedRun {
   apply(root: Branch): Outcome {
     const keyspace = this.#keyspace;
     const { revision: present } = keyspace;
-    this.#decide(root);
-    const puts = this.#path.filter((leaf) => leaf.kind === 'put');
-    const deletes = this.#path.filter((leaf) => leaf.kind === 'delete');
+    this.#chooseOperations(root);
+    const puts = this.#chosenOperations.filter((leaf) => leaf.kind === 'put');
+    const deletes = this.#chosenOperations.filter((leaf) => leaf.kind === 'delete');
     const refusal =
       this.#refusalOfScanLimit() ??
       this.#refusalOfDuplicates(puts, deletes) ??
@@ -100,12 +100,12 @@ export class NestedRun {
     });
   }
 
-  #decide({ compares, success, failure }: Branch): void {
+  #chooseOperations({ compares, success, failure }: Branch): void {
     const succeeded = compares.every((compare) => this.#spans.holds(compare));
     this.#branches.push(succeeded);
     for (const operation of succeeded ? success : failure) {
-      if (operation.kind === 'branch') this.#decide(operation);
-      else this.#path.push(operation);
+      if (operation.kind === 'branch') this.#chooseOperations(operation);
+      else this.#chosenOperations.push(operation);
     }
   }
 
@@ -160,7 +160,7 @@ export class NestedRun {
   }
 
   #refusalOfReads(present: Revision): Rejected | undefined {
-    for (const leaf of this.#path) {
+    for (const leaf of this.#chosenOperations) {
       if (leaf.kind !== 'range' || leaf.revision === 0 || leaf.revision === present) continue;
       const refusal = this.#keyspace.marks.refusalOfRead(this.#namespace, leaf.revision);
       if (refusal !== undefined) return refusal;
@@ -200,9 +200,9 @@ export class NestedRun {
       this.#deletedKeys.add(text);
     }
     keys.push(at.key);
-    this.#deleted += 1;
+    this.#deletedCount += 1;
     this.#grow(-1, growthOf(at, undefined).bytes);
-    if (this.#deleted > NestedLimits.deletedKeysMax) {
+    if (this.#deletedCount > NestedLimits.deletedKeysMax) {
       const detail = `a transaction deletes at most ${NestedLimits.deletedKeysMax} keys`;
       return this.#rejected(RejectCode.tooManyKeys, detail);
     }
@@ -236,7 +236,7 @@ export class NestedRun {
     const before = { revision: keyspace.revision, logTime: keyspace.logTime };
     let puts = 0;
     let deletes = 0;
-    for (const { kind } of this.#path) {
+    for (const { kind } of this.#chosenOperations) {
       if (kind === 'put') {
         const { at, lease, ttlMs, content } = this.#puts[puts++] as PutStep;
         if (content === undefined) keyspace.setExpiry(at, ttlMs, lease);

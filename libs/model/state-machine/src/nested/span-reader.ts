@@ -43,11 +43,14 @@ export class SpanReader {
    */
   holds(compare: SpanCompare): boolean {
     if (compare.end === undefined) {
-      const at = this.#keyspace.touch(this.#namespace, compare.key);
-      const { live, stored } = at;
-      const isNumber = compare.target !== 'value' && compare.target !== 'lease';
-      if (live === undefined || isNumber) return spanCompareHolds(compare, live, () => EMPTY);
-      return this.#holdsFor(compare, stored ? decodeRecord(stored) : this.#keyspace.recordOf(at));
+      const loadedKey = this.#keyspace.touch(this.#namespace, compare.key);
+      const { live, stored } = loadedKey;
+      const needsNoRecord = compare.target !== 'value' && compare.target !== 'lease';
+      if (live === undefined || needsNoRecord) return spanCompareHolds(compare, live, () => EMPTY);
+      return this.#holdsFor(
+        compare,
+        stored ? decodeRecord(stored) : this.#keyspace.recordOf(loadedKey),
+      );
     }
     let isEmpty = true;
     for (const { record } of this.liveKeys(compare)) {

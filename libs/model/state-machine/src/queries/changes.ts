@@ -149,7 +149,7 @@ export function runChanges(
   let bytes = 0;
   let next: ChangePosition = { revision: (present + 1) as Revision, taken: 0 };
   const at = query.at ?? next;
-  const wants = filterOf(query);
+  const isInRange = filterOf(query);
   const bounds = { from: changeKey(at.revision, at.taken), to: CHANGES_END };
   for (const { key, value: identity } of store.scan(bounds)) {
     const position = changeOf(key);
@@ -158,7 +158,10 @@ export function runChanges(
       next = position;
       break;
     }
-    if (wants(identity) && (selects?.(decodeIdentity(identity).key, position.revision) ?? true)) {
+    if (
+      isInRange(identity) &&
+      (selects?.(decodeIdentity(identity).key, position.revision) ?? true)
+    ) {
       const versionKey = newestVersionKeyOf(identity);
       setRevision(versionKey, position.revision);
       const record = store.newest(versionKey, versionPrefixLength(versionKey));
@@ -186,8 +189,8 @@ function filterOf({ namespace, from, to }: ChangesQuery): (identity: Uint8Array)
   // time of revisions in which an index was worked on.
   if (namespace === '') return (identity) => identity[0] !== RESERVED_START[1];
   const first = identityOf(newestVersionKey(namespace, from));
-  const isWhole = to === undefined || to.length === 0;
-  const last = isWhole
+  const hasNoUpperBound = to === undefined || to.length === 0;
+  const last = hasNoUpperBound
     ? namespaceEnd(namespace).subarray(1)
     : identityOf(newestVersionKey(namespace, to));
   return (identity) => compareBytes(identity, first) >= 0 && compareBytes(identity, last) < 0;

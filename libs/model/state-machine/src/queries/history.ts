@@ -52,7 +52,7 @@ export interface HistoryResult {
   readonly resumeBelow: Revision | undefined;
 }
 
-const RECORD_BYTES = 4;
+const LENGTH_PREFIX_BYTES = 4;
 
 export function writeHistoryQuery(writer: ByteWriter, query: HistoryQuery): void {
   writer
@@ -101,7 +101,7 @@ export function runHistory(
   let resumeBelow = 0;
   let bytes = 0;
   for (const { revision, record } of keptVersions(store, query, oldest)) {
-    bytes += RECORD_BYTES + record.length;
+    bytes += LENGTH_PREFIX_BYTES + record.length;
     const isOver = bytes > Math.min(query.bytesMax, RESULT_BYTES_MAX);
     if (count >= Math.max(1, query.limit) || slice.isSpent || (isOver && count > 0)) {
       resumeBelow = revision + 1;

@@ -104,14 +104,14 @@ export class KeyWalk {
    * without a log time, it copies no key, and reads only the first byte of a record.
    */
   count(): number {
-    const isSimple = !this.#bounds.reverse && this.#logTime === undefined;
+    const canUseFastPath = !this.#bounds.reverse && this.#logTime === undefined;
     let count = 0;
     for (
       let pair = this.#lookahead;
       pair !== undefined && !this.#slice.isSpent;
       pair = this.#lookahead
     ) {
-      if (isSimple && revisionOf(pair.key, pair.keyLength) <= this.#revision) {
+      if (canUseFastPath && revisionOf(pair.key, pair.keyLength) <= this.#revision) {
         if (isValueRecord(pair.bytes, pair.valueAt)) count += 1;
         this.#step(versionPrefixLength(pair.key, pair.keyLength));
         this.#slice.progress();

@@ -43,7 +43,7 @@ export function knownCounts(
   if (mayHaveExpired(source)) return undefined;
   const { store, state } = source;
   const counts: NamespaceCount[] = [];
-  let largest: number | undefined;
+  let largeNamespaceIndex: number | undefined;
   let { keys, bytes } = state;
   let from = VERSIONS_START;
   for (let name = namespaceAt(store, from); name !== undefined; name = namespaceAt(store, from)) {
@@ -53,8 +53,8 @@ export function knownCounts(
     if (resumeAt === undefined) {
       keys -= count.keys;
       bytes -= count.bytes;
-    } else if (largest === undefined) {
-      largest = counts.length;
+    } else if (largeNamespaceIndex === undefined) {
+      largeNamespaceIndex = counts.length;
     } else {
       return undefined;
     }
@@ -62,7 +62,7 @@ export function knownCounts(
     from = namespaceEnd(name);
   }
   const all = counts.map((count, place) =>
-    place === largest ? { name: count.name, keys, bytes } : count,
+    place === largeNamespaceIndex ? { name: count.name, keys, bytes } : count,
   );
   return all.filter((count) => count.keys > 0);
 }

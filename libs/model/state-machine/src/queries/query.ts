@@ -379,9 +379,10 @@ export function runQuery(
     if (query.kind === 'namespaces') return runNamespaces(source, query, at, isTimeUp, writer);
     return features.query(query, { at, slice: new Slice(isTimeUp), writer });
   }
-  const feed = query.kind === 'index-changes' ? query.changes : query;
-  const why = feed.kind === 'changes' ? unreadableChanges(state, feed.at) : undefined;
-  if (why !== undefined) return writeUnreadable(writer, why);
+  const innerQuery = query.kind === 'index-changes' ? query.changes : query;
+  const unreadable =
+    innerQuery.kind === 'changes' ? unreadableChanges(state, innerQuery.at) : undefined;
+  if (unreadable !== undefined) return writeUnreadable(writer, unreadable);
   writer.u8(QueryKind[query.kind]);
   switch (query.kind) {
     case 'history':
@@ -413,9 +414,9 @@ export function runQuery(
   }
 }
 
-function writeUnreadable(writer: ByteWriter, why: Unreadable): void {
-  writer.u8(UnreadableKind[why.kind]);
-  if (why.kind === 'compacted') writer.u64(why.oldest);
+function writeUnreadable(writer: ByteWriter, unreadable: Unreadable): void {
+  writer.u8(UnreadableKind[unreadable.kind]);
+  if (unreadable.kind === 'compacted') writer.u64(unreadable.oldest);
 }
 
 /** Throws `DecodeError`. Byte strings are views. */

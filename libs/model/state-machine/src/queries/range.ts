@@ -268,11 +268,14 @@ class RangePage {
     if (give !== 'count') {
       if (this.#count >= Math.max(1, limit)) return false;
       const hasRecord = common === 0 && give === 'entries';
-      const bare =
+      const recordWithoutContent =
         common === 0 && give === 'attributes'
           ? withoutContent(bytes.subarray(recordAt, recordAt + recordLength))
           : NONE;
-      const size = ITEM_BYTES + (common || keyLength) + (hasRecord ? recordLength : bare.length);
+      const size =
+        ITEM_BYTES +
+        (common || keyLength) +
+        (hasRecord ? recordLength : recordWithoutContent.length);
       const isOver = this.#bytes + size > Math.min(bytesMax, RESULT_BYTES_MAX);
       if (isOver && this.#count > 0) return false;
       this.#bytes += size;
@@ -280,7 +283,8 @@ class RangePage {
       const items = this.#itemWriter;
       if (hasRecord) items.entry(this.#key, keyLength, bytes, recordAt, recordLength);
       else if (common > 0) items.prefix(this.#key, common);
-      else if (bare !== NONE) items.entry(this.#key, keyLength, bare, 0, bare.length);
+      else if (recordWithoutContent !== NONE)
+        items.entry(this.#key, keyLength, recordWithoutContent, 0, recordWithoutContent.length);
       else items.key(this.#key, keyLength, bytes, recordAt);
     }
     this.#count += 1;

@@ -149,8 +149,8 @@ class RestoredCursor implements PairCursor, PairView {
     this.#records = records;
   }
 
-  next(sharing: number): PairView | undefined {
-    const pair = (this.#stored = this.#cursor.next(sharing));
+  next(skipPrefixLength: number): PairView | undefined {
+    const pair = (this.#stored = this.#cursor.next(skipPrefixLength));
     if (pair === undefined || !this.#records.isOld(pair.key, pair.keyLength)) return pair;
     this.#setCurrent(pair);
     return this;

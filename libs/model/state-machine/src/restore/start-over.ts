@@ -86,12 +86,12 @@ export function* startOver(
   }
 
   let [expiredKeys, leasedKeys] = [0, 0];
-  yield* forEachKey(tables(System.leaseExpiry), (key) => {
+  yield* forEachKey(systemKeyBounds(System.leaseExpiry), (key) => {
     const lease = leases.find(readU64(decodeExpiryKey(key).id, 0));
     assert(lease !== undefined, 'the expiry index disagrees with the lease');
     leasedKeys += endLease(keyspace, lease, 'delete');
   });
-  yield* forEachKey(tables(System.expiry), (key) => {
+  yield* forEachKey(systemKeyBounds(System.expiry), (key) => {
     const { kind, id, dueAt } = decodeExpiryKey(key);
     if (kind === ExpiryKind.upload) uploads.expire(id, dueAt as LogTimeMs);
     else if (kind !== ExpiryKind.key) expiry.remove(dueAt, kind, id);
@@ -100,7 +100,9 @@ export function* startOver(
       expiredKeys += 1;
     }
   });
-  yield* forEachKey(tables(System.session, System.idempotency), (key) => store.delete(key));
+  yield* forEachKey(systemKeyBounds(System.session, System.idempotency), (key) =>
+    store.delete(key),
+  );
   yield* forEachKey(definitionBounds([]), (key) => {
     const definition = decodeDefinition(store.get(key) as Uint8Array);
     if (definition.claim !== undefined) definitions.release(definition);
@@ -118,7 +120,7 @@ export function* startOver(
 }
 
 /** Bounds of the system keys of these kinds, and of those between them. */
-function tables(first: number, last = first): KeyBounds {
+function systemKeyBounds(first: number, last = first): KeyBounds {
   return { from: Uint8Array.of(Space.system, first), to: Uint8Array.of(Space.system, last + 1) };
 }
 

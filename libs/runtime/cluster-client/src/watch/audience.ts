@@ -45,7 +45,7 @@ export class Audience {
   }
 
   add(range: WatchRange, listener: Listener): void {
-    this.#group(range).listeners.add(listener);
+    this.#findOrAddGroup(range).listeners.add(listener);
     this.#size += 1;
   }
 
@@ -126,7 +126,7 @@ export class Audience {
     }
   }
 
-  #group(range: WatchRange): Group {
+  #findOrAddGroup(range: WatchRange): Group {
     let groups = this.#namespaces.get(range.namespace);
     if (groups === undefined) {
       groups = { ofKey: new Map(), ofPrefix: new Map(), ofRange: new Map() };

@@ -27,18 +27,18 @@ export class LargeRevisions {
   }
 
   /**
-   * Reads all changes of `revision` in `range`. `isWanted` tells whether the calling watcher still
+   * Reads all changes of `revision` in `range`. `isStillWaiting` tells whether the calling watcher still
    * needs the result. Resolves to undefined if the read was abandoned, because no watcher needed it
    * any more.
    */
-  read(range: WatchRange, revision: Revision, isWanted: () => boolean): Pending['result'] {
+  read(range: WatchRange, revision: Revision, isStillWaiting: () => boolean): Pending['result'] {
     const key = `${revision} ${rangeName(range)}`;
     const pending = this.#pending.get(key);
     if (pending !== undefined) {
-      pending.wanted.push(isWanted);
+      pending.wanted.push(isStillWaiting);
       return pending.result;
     }
-    const wanted = [isWanted];
+    const wanted = [isStillWaiting];
     const result = this.#mutex
       .run(() => this.#assemble(range, revision, wanted))
       .finally(() => this.#pending.delete(key));
@@ -54,7 +54,7 @@ export class LargeRevisions {
     const changes: Change[] = [];
     let at: ChangePosition = { revision, taken: 0 };
     while (at.revision === revision) {
-      if (!wanted.some((isWanted) => isWanted())) return undefined;
+      if (!wanted.some((isStillWaiting) => isStillWaiting())) return undefined;
       const answer = await this.#read(changesQuery(range, at));
       if (isFailure(answer)) return answer;
       for (const change of answer.result.changes) {

@@ -76,13 +76,13 @@ export class WatchHub {
   readonly largeRevisions = new LargeRevisions((query) => this.read(query, undefined));
   readonly #options: WatchHubOptions;
   readonly #audience = new Audience();
-  readonly #live: LiveQueries;
+  readonly #liveQueries: LiveQueries;
   readonly #watchers = new Set<Watcher>();
   readonly #watcherCount: SharedCount;
   readonly #readers = new Semaphore(READERS_MAX);
   #delivered = 0 as Revision;
   #turnBeganMs = 0;
-  #isFollowing = false;
+  #isPolling = false;
   /**
    * True if the changes after `delivered` cannot be read and all watchers were dismissed. The next
    * watcher to join sets the position.
@@ -94,7 +94,7 @@ export class WatchHub {
   constructor(options: WatchHubOptions) {
     this.#options = options;
     this.#watcherCount = options.watcherCount ?? new SharedCount();
-    this.#live = new LiveQueries(options.source, options.random);
+    this.#liveQueries = new LiveQueries(options.source, options.random);
   }
 
   /** Every listening watcher has received all changes up to this revision. */
@@ -161,7 +161,7 @@ export class WatchHub {
     return this.#readers.run(() => {
       if (timeoutMs !== undefined) return ask(LINEARIZABLE, timeoutMs);
       // Read at least up to the hub's position, so that the watcher can join afterwards.
-      const minRevision = this.#isFollowing ? this.#delivered : (0 as Revision);
+      const minRevision = this.#isPolling ? this.#delivered : (0 as Revision);
       const options = { consistency: { kind: 'session', minRevision }, minRevision } as const;
       return ask(options, READ_TIMEOUT_MS);
     });
@@ -182,29 +182,29 @@ export class WatchHub {
    * caught up with the hub.
    */
   join(range: WatchRange, listener: Listener, delivered: Revision): boolean {
-    if (!this.#isFollowing || this.#isPositionLost) this.#delivered = delivered;
+    if (!this.#isPolling || this.#isPositionLost) this.#delivered = delivered;
     this.#isPositionLost = false;
     if (delivered < this.#delivered) return false;
     if (range.kind === 'prefix' && range.match)
-      this.#live.add(range.prefix, range.match, listener, delivered);
+      this.#liveQueries.add(range.prefix, range.match, listener, delivered);
     else this.#audience.add(range, listener);
-    if (!this.#isFollowing) this.#run(() => this.#follow());
-    this.#isFollowing = true;
+    if (!this.#isPolling) this.#run(() => this.#pollChanges());
+    this.#isPolling = true;
     return true;
   }
 
   leave(range: WatchRange, listener: Listener): void {
     if (range.kind === 'prefix' && range.match)
-      this.#live.remove(range.prefix, range.match, listener);
+      this.#liveQueries.remove(range.prefix, range.match, listener);
     else this.#audience.remove(range, listener);
   }
 
-  async #follow(): Promise<void> {
+  async #pollChanges(): Promise<void> {
     const { source } = this.#options;
     let revisions = new Revisions();
     let at = positionAfter(this.#delivered);
     let laggingReplies = 0;
-    while (this.#audience.size > 0 || !this.#live.isEmpty) {
+    while (this.#audience.size > 0 || !this.#liveQueries.isEmpty) {
       const askedMs = this.nowMs;
       const next = await source.nextChanges(at, WAIT_MS);
       if (next.kind === 'changes') {
@@ -229,29 +229,30 @@ export class WatchHub {
       if (next.kind === 'unreadable' || laggingReplies === LAGGING_REPLIES_MAX) {
         this.#isPositionLost = true;
         this.#audience.dismiss();
-        this.#live.dismiss();
+        this.#liveQueries.dismiss();
       }
       // Avoid a busy loop: a storage that is not serving reports "no changes" immediately.
       if (this.nowMs - askedMs < WAIT_MS / 2) await this.pause();
       at = positionAfter(this.#delivered);
     }
-    this.#isFollowing = false;
+    this.#isPolling = false;
   }
 
   /** Returns the largest number of watchers notified for any one revision. */
   async #deliverAll(revisions: readonly (readonly Change[])[]): Promise<number> {
-    if (!this.#live.isEmpty) await this.#live.prepare(revisions);
+    if (!this.#liveQueries.isEmpty) await this.#liveQueries.prepare(revisions);
     let notifiedMax = 0;
     for (const changes of revisions)
       notifiedMax = Math.max(notifiedMax, await this.#deliver(changes));
-    this.#live.release();
+    this.#liveQueries.release();
     return notifiedMax;
   }
 
   /** Returns the number of watchers notified. */
   async #deliver(changes: readonly Change[]): Promise<number> {
     const revision = changes[0]?.record.modRevision as Revision;
-    const count = this.#audience.deliver(revision, changes) + this.#live.deliver(revision, changes);
+    const count =
+      this.#audience.deliver(revision, changes) + this.#liveQueries.deliver(revision, changes);
     this.#delivered = revision;
     if (this.nowMs - this.#turnBeganMs < SLICE_MS) return count;
     await new Promise<void>((resolve) => this.#options.timers.endOfTurn(resolve));
@@ -260,7 +261,7 @@ export class WatchHub {
   }
 
   #sweep(): void {
-    if (!this.#live.isEmpty) this.#run(() => this.#live.verify());
+    if (!this.#liveQueries.isEmpty) this.#run(() => this.#liveQueries.verify());
     for (const watcher of this.#watchers) {
       if (watcher.isPausedFor(this.nowMs, STALLED_MS_MAX)) watcher.end(stalledReader());
     }

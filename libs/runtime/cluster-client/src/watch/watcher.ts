@@ -175,9 +175,13 @@ export class Watcher implements Watch, Listener {
   }
 
   async #readLarge(revision: Revision): Promise<Step | undefined> {
-    const isWanted = (): boolean => this.#state === 'reading';
-    const whole = await this.#hub.largeRevisions.read(this.#request.range, revision, isWanted);
-    if (!isWanted()) return undefined;
+    const isStillReading = (): boolean => this.#state === 'reading';
+    const whole = await this.#hub.largeRevisions.read(
+      this.#request.range,
+      revision,
+      isStillReading,
+    );
+    if (!isStillReading()) return undefined;
     if (whole === undefined) return { large: revision };
     if (isFailure(whole)) return this.#retry(whole, { large: revision });
     return this.#deliver(whole) ? { at: positionAfter(revision) } : undefined;

@@ -19,7 +19,7 @@ const ATTRIBUTES = optionType(
   (value) => (entriesOf(value).every(isAttribute) ? value : undefined),
 );
 
-const TYPES: Readonly<Record<string, OptionType<string | number>>> = {
+const SDK_VARIABLE_TYPES: Readonly<Record<string, OptionType<string | number>>> = {
   OTEL_SERVICE_NAME: text('name'),
   OTEL_RESOURCE_ATTRIBUTES: ATTRIBUTES,
   OTEL_BSP_SCHEDULE_DELAY: NON_NEGATIVE,
@@ -33,7 +33,7 @@ const TYPES: Readonly<Record<string, OptionType<string | number>>> = {
 };
 
 /** For each variable, the values that describe what the store does anyway, and so need no warning. */
-const SATISFIED: Readonly<Record<string, RegExp>> = {
+const HARMLESS_VALUES: Readonly<Record<string, RegExp>> = {
   OTEL_TRACES_EXPORTER: /^otlp$/i,
   OTEL_METRICS_EXPORTER: /^none$/i,
   OTEL_LOGS_EXPORTER: /^none$/i,
@@ -55,7 +55,7 @@ export function takeSdkVariables(
     const value = variables.parse(variable, type);
     if (variable !== undefined && value !== undefined) accepted[variable.name] = String(value);
   };
-  for (const [name, type] of Object.entries(TYPES)) accept(variables.take(name), type);
+  for (const [name, type] of Object.entries(SDK_VARIABLE_TYPES)) accept(variables.take(name), type);
   accept(variables.takeOtlp('TIMEOUT'), POSITIVE);
   accept(variables.takeOtlp('COMPRESSION'), inAnyCase(oneOf(['gzip', 'none'])));
   const file = optionType('path', 'a file that exists', (path) =>
@@ -68,7 +68,7 @@ export function takeSdkVariables(
     if (headers.length > 0) accepted[name] = headers.join();
   }
   variables.reject(
-    variables.takeRest().filter(({ name, value }) => SATISFIED[name]?.test(value) !== true),
+    variables.takeRest().filter(({ name, value }) => HARMLESS_VALUES[name]?.test(value) !== true),
     'not supported: the store uses OpenTelemetry only to export traces by OTLP',
     `see ${manualPage('operate/monitoring')} for the supported variables`,
   );

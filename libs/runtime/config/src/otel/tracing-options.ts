@@ -47,14 +47,15 @@ const KEEP_ONE = 'set only one of them';
  */
 export function readOtelSettings(
   config: Config,
-  set: ReadonlySet<ConfigField>,
+  explicitOptions: ReadonlySet<ConfigField>,
   sources: PathSources,
 ): OtelSettings {
   const variables = new OtelVariables(sources.env);
   const { warnings } = variables;
-  const isDisabled = isSdkDisabled(variables, set) || !selectsOtlp(variables, set);
-  const hasEndpoint = set.has('tracingEndpoint') || variables.hasOtlp('ENDPOINT');
-  const receiver = hasEndpoint ? takeReceiver(variables, config, set) : undefined;
+  const isDisabled =
+    isSdkDisabled(variables, explicitOptions) || !selectsOtlp(variables, explicitOptions);
+  const hasEndpoint = explicitOptions.has('tracingEndpoint') || variables.hasOtlp('ENDPOINT');
+  const receiver = hasEndpoint ? takeReceiver(variables, config, explicitOptions) : undefined;
   if (isDisabled) return { options: receiver ?? {}, isDisabled, sdkVariables: {}, warnings };
   if (receiver?.tracingEndpoint === undefined) {
     variables.reject(
@@ -64,14 +65,17 @@ export function readOtelSettings(
     );
     return { options: {}, isDisabled, sdkVariables: {}, warnings };
   }
-  const sampling = takeSampling(variables, set);
+  const sampling = takeSampling(variables, explicitOptions);
   const sdkVariables = takeSdkVariables(variables, receiver.tracingEndpoint, sources);
   return { options: { ...receiver, ...sampling }, isDisabled, sdkVariables, warnings };
 }
 
-function isSdkDisabled(variables: OtelVariables, set: ReadonlySet<ConfigField>): boolean {
+function isSdkDisabled(
+  variables: OtelVariables,
+  explicitOptions: ReadonlySet<ConfigField>,
+): boolean {
   const isDisabled = variables.parse(variables.take('OTEL_SDK_DISABLED'), BOOLEAN) === 'true';
-  if (isDisabled && set.has('tracingEndpoint')) {
+  if (isDisabled && explicitOptions.has('tracingEndpoint')) {
     variables.warnings.push({
       message: 'tracing.endpoint has no effect',
       cause: 'OTEL_SDK_DISABLED is true',
@@ -85,11 +89,11 @@ function isSdkDisabled(variables: OtelVariables, set: ReadonlySet<ConfigField>):
  * Returns whether traces are to be exported by OTLP. If `OTEL_TRACES_EXPORTER` is exactly `otlp`,
  * it stays in `variables`, so that the caller warns about it if there is no endpoint.
  */
-function selectsOtlp(variables: OtelVariables, set: ReadonlySet<ConfigField>): boolean {
+function selectsOtlp(variables: OtelVariables, explicitOptions: ReadonlySet<ConfigField>): boolean {
   const value = variables.peek('OTEL_TRACES_EXPORTER')?.toLowerCase() ?? 'otlp';
   if (value === 'otlp') return true;
   const variable = variables.take('OTEL_TRACES_EXPORTER');
-  if (set.has('tracingEndpoint')) {
+  if (explicitOptions.has('tracingEndpoint')) {
     variables.reject([variable], 'tracing.endpoint takes precedence', KEEP_ONE);
     return true;
   }
@@ -105,7 +109,7 @@ function selectsOtlp(variables: OtelVariables, set: ReadonlySet<ConfigField>): b
 function takeReceiver(
   variables: OtelVariables,
   config: Config,
-  set: ReadonlySet<ConfigField>,
+  explicitOptions: ReadonlySet<ConfigField>,
 ): Receiver {
   const endpoint = variables.takeOtlp('ENDPOINT');
   const protocol = variables.takeOtlp('PROTOCOL');
@@ -123,7 +127,7 @@ function takeReceiver(
     }
     return { tracingEndpoint, tracingProtocol };
   }
-  if (set.has('tracingProtocol')) {
+  if (explicitOptions.has('tracingProtocol')) {
     variables.reject([protocol], 'tracing.protocol takes precedence', KEEP_ONE);
   } else {
     tracingProtocol = variables.parse(protocol, PROTOCOL) ?? tracingProtocol;
@@ -154,11 +158,11 @@ function httpUrl(variables: OtelVariables, endpoint: Variable): string | undefin
 
 function takeSampling(
   variables: OtelVariables,
-  set: ReadonlySet<ConfigField>,
+  explicitOptions: ReadonlySet<ConfigField>,
 ): Sampling | undefined {
   const given = variables.take('OTEL_TRACES_SAMPLER');
   const argument = variables.take('OTEL_TRACES_SAMPLER_ARG');
-  if (set.has('tracingSampleRate') || set.has('tracingParentBased')) {
+  if (explicitOptions.has('tracingSampleRate') || explicitOptions.has('tracingParentBased')) {
     const cause = 'tracing.sample_rate and tracing.parent_based take precedence';
     variables.reject([given, argument], cause, 'use either the options or the variables');
     return undefined;

@@ -25,9 +25,9 @@ const TIMEOUT_MS = 10_000;
 const FILE_BYTES_MAX = 1024 * 1024;
 const VAULT_PATH = /^(?=.{1,120}$)(\w[\w.-]*\/)*\w[\w.-]*$/;
 const SECRET_ID_NOTE = 'vault-login.json';
-const MAKE_KEY =
+const MISSING_KEY_REMEDY =
   'Copy the key of the cluster there. For a new store, make one with `openssl rand -base64 32 > FILE`.';
-const PUT_PREVIOUS_BACK =
+const MISSING_PREVIOUS_KEY_REMEDY =
   'Put that key back. If `kvstore encryption reseal` has finished, remove it from encryption.previous instead.';
 
 export async function keyringOf(config: Config, log: EventLog): Promise<RotatingKeyring> {
@@ -82,27 +82,27 @@ async function previousMaster(config: Config, key: string, log: EventLog): Promi
   if (key.startsWith('kms:')) return kmsKey(config, key.slice('kms:'.length));
   const path = pathValue(key, 'encryption.previous', { env: process.env, exists: existsSync });
   if (typeof path !== 'string') throw configError(path.message, path.remedy);
-  return fileKey('encryption.previous', path, PUT_PREVIOUS_BACK, 'unwrap');
+  return fileKey('encryption.previous', path, MISSING_PREVIOUS_KEY_REMEDY, 'unwrap');
 }
 
 function currentFileKey(path: string, dataDir: string): MasterKey {
   const hasData = globSync(['*/identity.json', '*/*/identity.json'], { cwd: dataDir }).length > 0;
   const remedy = hasData
     ? `Put the key of this store there: a new one cannot open what is encrypted in ${dataDir}. If the key is lost, copy it from another member, or restore a backup.`
-    : MAKE_KEY;
+    : MISSING_KEY_REMEDY;
   return fileKey('encryption.key_file', path, remedy, 'wrap');
 }
 
 /**
  * Loads a master key from a file. To detect a lost or replaced file, the key rereads it before each
- * `wrap` or each `unwrap`, as chosen by `checked`. A pipe is not rechecked, because it can be read
+ * `wrap` or each `unwrap`, as chosen by `recheckBefore`. A pipe is not rechecked, because it can be read
  * only once.
  */
 function fileKey(
   option: string,
   path: string,
   remedy: string,
-  checked: 'wrap' | 'unwrap',
+  recheckBefore: 'wrap' | 'unwrap',
 ): MasterKey {
   const master = readFile(option, path, (content) => new FileMasterKey(content), remedy);
   if (statSync(path, { throwIfNoEntry: false })?.isFile() !== true) return master;
@@ -111,11 +111,11 @@ function fileKey(
     prefix: master.prefix,
     checkMs: master.checkMs,
     async wrap(secret) {
-      if (checked === 'wrap') await check();
+      if (recheckBefore === 'wrap') await check();
       return master.wrap(secret);
     },
     async unwrap(key) {
-      if (checked === 'unwrap') await check();
+      if (recheckBefore === 'unwrap') await check();
       return master.unwrap(key);
     },
   };
@@ -134,11 +134,11 @@ function vaultKey(config: Config, key: string, log: EventLog): Promise<MasterKey
   if (address === undefined) {
     throw configError('the Vault address is not set', 'Set encryption.vault.address.');
   }
-  const [option, path, other] =
+  const [option, path, conflictingFile] =
     roleId === undefined
       ? ['token_file', tokenFile, idFile]
       : ['secret_id_file', idFile, tokenFile];
-  if (path === undefined || other !== undefined) {
+  if (path === undefined || conflictingFile !== undefined) {
     throw configError(
       'Vault needs exactly one way to log in',
       'Set either encryption.vault.token_file, or role_id and secret_id_file.',

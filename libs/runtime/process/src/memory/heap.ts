@@ -41,7 +41,7 @@ const LAST_V8_WITH_SCAVENGER_FLAG = 13;
  * The size of the dummy buffer in `heldBytes`. A smaller one would be allocated on the heap, and
  * would not update V8's count of external memory.
  */
-const BUFFER_BYTES = 128;
+const DUMMY_BUFFER_BYTES = 128;
 const MIB = 1024 ** 2;
 /** Limit of the young generation, which otherwise grows to 128 MiB under load, mostly empty. */
 const YOUNG_HEAP_BYTES = 32 * MIB;
@@ -55,17 +55,21 @@ const YOUNG_HEAP_BYTES = 32 * MIB;
 export function tuneHeaps(budget: GarbageBudget): void {
   setFlagsFromString(`--incremental-marking-soft-trigger=${SOFT_TRIGGER}`);
   setFlagsFromString(`--incremental-marking-hard-trigger=${HARD_TRIGGER}`);
-  const young = Math.max(2, Math.floor(budget.garbageBytes / 2 / YOUNG_BUFFERS_PER_FLAG / MIB));
+  const scavengerCapacityMb = Math.max(
+    2,
+    Math.floor(budget.garbageBytes / 2 / YOUNG_BUFFERS_PER_FLAG / MIB),
+  );
   if (Number.parseInt(process.versions.v8, 10) <= LAST_V8_WITH_SCAVENGER_FLAG) {
-    setFlagsFromString(`--scavenger-max-new-space-capacity-mb=${young}`);
+    setFlagsFromString(`--scavenger-max-new-space-capacity-mb=${scavengerCapacityMb}`);
   }
-  let growth = 2;
+  let growthFactor = 2;
   afterEachGc(() => {
     // A factor of 1 stops the young generation from growing. The factor is chosen after each GC,
     // because V8 shrinks that generation when idle, and it then has to grow again.
-    const nextGrowth = space('new_space').space_size < YOUNG_HEAP_BYTES ? 2 : 1;
-    if (nextGrowth !== growth) setFlagsFromString(`--semi-space-growth-factor=${nextGrowth}`);
-    growth = nextGrowth;
+    const nextGrowthFactor = space('new_space').space_size < YOUNG_HEAP_BYTES ? 2 : 1;
+    if (nextGrowthFactor !== growthFactor)
+      setFlagsFromString(`--semi-space-growth-factor=${nextGrowthFactor}`);
+    growthFactor = nextGrowthFactor;
   });
   limitGarbage(budget);
 }
@@ -105,7 +109,7 @@ function afterEachGc(callback: (kind: number) => void): void {
  */
 function heldBytes(): number {
   // Why: V8 accounts for freed memory when the next buffer is allocated.
-  Buffer.allocUnsafeSlow(BUFFER_BYTES);
+  Buffer.allocUnsafeSlow(DUMMY_BUFFER_BYTES);
   return getHeapStatistics().external_memory + space('old_space').space_used_size;
 }
 

@@ -57,13 +57,13 @@ export class NatsMonitor {
   async #run(probe: Probe): Promise<void> {
     const name = `the nats-server at ${probe.address}`;
     while (!this.#isStopped) {
-      const known = probe.certificate;
+      const previousCertificate = probe.certificate;
       // A failed probe is repeated, and counts only if it fails again.
       const fault =
         (await this.#probeAfter(PROBE_MS, probe)) && (await this.#probeAfter(CONFIRM_MS, probe));
       if (this.#isStopped) return;
       this.#record(probe, name, fault);
-      if (probe.certificate === known) continue;
+      if (probe.certificate === previousCertificate) continue;
       const presented = { cert: probe.certificate };
       CertificatesInUse.of(this.#log).add(name, { current: () => presented });
     }

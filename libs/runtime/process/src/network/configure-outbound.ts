@@ -15,7 +15,7 @@ export function configureOutbound<Values>(
 ): void {
   setDialDefaults();
   const usesHttp = sendsHttp(config) || features.sendsHttp(config);
-  if (usesHttp) listExtraAuthorities(env['NODE_EXTRA_CA_CERTS'], log);
+  if (usesHttp) monitorExtraAuthorities(env['NODE_EXTRA_CA_CERTS'], log);
   const {
     outboundProxy: url,
     outboundProxyUser: user,
@@ -33,7 +33,7 @@ export function configureOutbound<Values>(
  * Registers the CAs of `NODE_EXTRA_CA_CERTS` for expiry monitoring. S3 and KMS rely on them, having
  * no `ca_file` option. The file is read once, because Node.js also reads it only at startup.
  */
-function listExtraAuthorities(path: string | undefined, log: EventLog): void {
+function monitorExtraAuthorities(path: string | undefined, log: EventLog): void {
   if (!path) return;
   try {
     const files = { ca: readFileSync(path) };

@@ -35,7 +35,7 @@ import { stopOn } from '../stop-on.ts';
 import { logMeshEvent } from './link-logging.ts';
 import { PlainLinks } from './plain-links.ts';
 
-const PORTS_MAX = 100;
+const FALLBACK_PORTS_MAX = 100;
 const NAME_CONFLICT_MS = 5_000;
 const NAME_CONFLICT_RESET_MS = 15_000;
 const OTHER_STORE_SUFFIX = 'but belongs to another store or has a different cluster_secret';
@@ -83,7 +83,7 @@ export async function connectToMesh(
   // `isStarted` means that the node was launched by the `start` command. If such a node finds its
   // reused port taken, it tries the following ports and announces the new one. In all other cases
   // only `firstPort` is tried.
-  const isFixed = firstPort === 0 || Boolean(config.linkPort) || !isStarted(process.env);
+  const isPortFixed = firstPort === 0 || Boolean(config.linkPort) || !isStarted(process.env);
   const plainLinks = await PlainLinks.open(config.dataDir, node);
   const alarm = OtherStoreAlarm.of(metrics, log);
   const calledHere = new Set<string>();
@@ -96,7 +96,7 @@ export async function connectToMesh(
     { config, group, node, secret, localTag, tls, plainLinks, metrics, log, onRefused },
     host,
     firstPort,
-    isFixed ? firstPort : firstPort + PORTS_MAX,
+    isPortFixed ? firstPort : firstPort + FALLBACK_PORTS_MAX,
   );
   const { port } = listener;
   const advertised = config.linkAddress ?? ownEndpoint?.host ?? host;

@@ -150,7 +150,7 @@ export class Compactor {
       try {
         for (const keys of this.#rewrapped) {
           const live = [...this.#options.levels().all()].map(({ metadata }) => metadata);
-          await this.#relist(keys.applyTo(live));
+          await this.#commitMetadata(keys.applyTo(live));
           this.#rewrapped.delete(keys);
         }
         const compaction = pickCompaction(this.#state(), this.#options.config);
@@ -192,7 +192,7 @@ export class Compactor {
     const { watermark, onCompacted } = this.#options;
     const historyFrom = watermark();
     if (kind === 'move') {
-      await this.#relist(upper.map((segment) => ({ ...segment, level: to })));
+      await this.#commitMetadata(upper.map((segment) => ({ ...segment, level: to })));
     } else {
       const inputs = this.#readersOf([...upper, ...lower]);
       const outputs = kind === 'drop' ? [] : await this.#merge(compaction, historyFrom);
@@ -214,7 +214,7 @@ export class Compactor {
   }
 
   /** Updates the manifest entries of live segments without changing their files. */
-  async #relist(changed: readonly SegmentMetadata[]): Promise<void> {
+  async #commitMetadata(changed: readonly SegmentMetadata[]): Promise<void> {
     if (changed.length === 0) return;
     const byId = new Map(changed.map((segment) => [segment.id, segment]));
     const readers = this.#readersOf(changed);

@@ -33,7 +33,7 @@ export const DUPLICATE = 0;
 /** The code of an exhausted run. */
 export const END = 0x3fff_ffff;
 const SHARED_MAX = KEY_BYTES_MAX + 1;
-const VALUE_BITS = 9;
+const NEXT_BYTE_BITS = 9;
 const EMPTY_BYTES = new Uint8Array(0);
 
 /**
@@ -41,12 +41,12 @@ const EMPTY_BYTES = new Uint8Array(0);
  * `byte`. A longer shared prefix gives a lower code. `byte` is -1 only for an empty key.
  */
 export function codeOf(shared: number, byte: number): number {
-  return ((SHARED_MAX - shared) << VALUE_BITS) | (byte + 1);
+  return ((SHARED_MAX - shared) << NEXT_BYTE_BITS) | (byte + 1);
 }
 
 /** How many bytes the entry shares with the key to which its code is relative. */
 export function sharedOf(code: number): number {
-  return SHARED_MAX - (code >>> VALUE_BITS);
+  return SHARED_MAX - (code >>> NEXT_BYTE_BITS);
 }
 
 export class MergeInput implements PlacedEntry {
@@ -121,27 +121,27 @@ export class MergeInput implements PlacedEntry {
       shared = this.#varint(at - 1);
       at = this.#next;
     }
-    let rest = bytes[at++] as number;
+    let suffixLength = bytes[at++] as number;
     this.isSeparated = false;
-    if (rest > 0x7f) {
-      rest = this.#varint(at - 1);
+    if (suffixLength > 0x7f) {
+      suffixLength = this.#varint(at - 1);
       at = this.#next;
-      this.isSeparated = rest >= SEPARATED;
-      rest %= SEPARATED;
+      this.isSeparated = suffixLength >= SEPARATED;
+      suffixLength %= SEPARATED;
     }
     let value = bytes[at++] as number;
     if (value > 0x7f) {
       value = this.#varint(at - 1);
       at = this.#next;
     }
-    const valueAt = at + rest;
+    const valueAt = at + suffixLength;
     const end = value === 0 ? valueAt : valueAt + value - 1;
     if (end > this.#restartsAt) throw this.#corrupt('entry');
     this.#next = end;
     this.valueAt = valueAt;
     this.valueLength = value - 1;
     if (this.isSeparated && value - 1 !== REFERENCE_BYTES) throw this.#corrupt('reference');
-    this.#setKey(at, shared, shared + rest, isRestart);
+    this.#setKey(at, shared, shared + suffixLength, isRestart);
   }
 
   /** `at` is the offset of the key's unshared suffix. */

@@ -86,12 +86,12 @@ export function pickCompaction(state: PickerState, config: LsmConfig): Compactio
   const levels = new LevelMetadata(state.levels, state.keys);
   const wear = new ValueWear(state.valueFiles, state.levels.flat());
   const choice =
-    obsoleteChanges(state) ??
+    pickObsoleteChanges(state) ??
     mostUrgent([levelZero(levels, config), ...oversizedLevels(levels, state, config)]) ??
-    plainText(levels, state, config) ??
-    obsoleteHistory(levels, state) ??
-    hiddenByTombstones(levels, state, config) ??
-    wornValues(levels, wear);
+    pickUnencrypted(levels, state, config) ??
+    pickObsoleteHistory(levels, state) ??
+    pickHiddenByTombstones(levels, state, config) ??
+    pickWornValues(levels, wear);
   if (choice?.kind !== 'merge') return choice && { ...choice, worn: [] };
   const inputs = [...choice.upper, ...choice.lower];
   const worn = wear.filesOf(inputs, config.valueFileBytes);
@@ -109,11 +109,11 @@ export function pickCompaction(state: PickerState, config: LsmConfig): Compactio
 export function writeLimit(levelZero: Segments, { levelZeroSegments }: LsmConfig): WriteLimit {
   const counted = levelZero.filter(hasHistoryMetadata).length;
   if (counted < SLOWED_AT * levelZeroSegments) return 'free';
-  const isUpgraded = counted < levelZero.length;
-  return counted < STOPPED_AT * levelZeroSegments || isUpgraded ? 'slowed' : 'stopped';
+  const hasFormat1Segments = counted < levelZero.length;
+  return counted < STOPPED_AT * levelZeroSegments || hasFormat1Segments ? 'slowed' : 'stopped';
 }
 
-function obsoleteChanges({ levels, watermark, keys }: PickerState): Choice | undefined {
+function pickObsoleteChanges({ levels, watermark, keys }: PickerState): Choice | undefined {
   for (const [level, segments] of levels.entries()) {
     const upper = segments.filter(
       (segment) => hasOnlyChanges(segment, keys) && isBelowWatermark(segment, watermark),
@@ -245,7 +245,7 @@ function smallChanges(levels: LevelMetadata, level: number, config: LsmConfig): 
  * Picks a segment that is unencrypted or refers to an unencrypted value file. The segment is
  * rewritten within its level, together with those values. Level 0 is merged or moved down first.
  */
-function plainText(
+function pickUnencrypted(
   levels: LevelMetadata,
   { rewritesPlain, valueFiles }: PickerState,
   config: LsmConfig,
@@ -266,7 +266,10 @@ function plainText(
  * Picks segments with history below the watermark, or with tombstones that hide nothing deeper.
  * They are rewritten without those entries, even if no more writes arrive.
  */
-function obsoleteHistory(levels: LevelMetadata, { watermark }: PickerState): Choice | undefined {
+function pickObsoleteHistory(
+  levels: LevelMetadata,
+  { watermark }: PickerState,
+): Choice | undefined {
   for (let level = LOWEST_LEVEL; level > 0; level--) {
     const isWasteful = (segment: SegmentMetadata): boolean => {
       const { historyBytes, tombstones, entries } = segment;
@@ -291,7 +294,7 @@ function obsoleteHistory(levels: LevelMetadata, { watermark }: PickerState): Cho
  * Picks segments whose tombstones hide much data in the next level. Only a merge into that level
  * frees the space.
  */
-function hiddenByTombstones(
+function pickHiddenByTombstones(
   levels: LevelMetadata,
   { watermark }: PickerState,
   config: LsmConfig,
@@ -325,7 +328,7 @@ function hiddenByTombstones(
  * Picks segments that keep much garbage alive in value files. Level 0 is skipped, because it is
  * merged soon anyway.
  */
-function wornValues(levels: LevelMetadata, wear: ValueWear): Choice | undefined {
+function pickWornValues(levels: LevelMetadata, wear: ValueWear): Choice | undefined {
   for (let level = LOWEST_LEVEL; level > 0; level--) {
     const segments = levels.merged[level] ?? [];
     const n = segments.findIndex((segment) => wear.wastedBy(segment) > levels.bytesOf([segment]));

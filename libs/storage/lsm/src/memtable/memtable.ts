@@ -72,7 +72,7 @@ export class Memtable implements Layer {
   #height = 1;
   #entries = 0;
   #valueBytesMax = 0;
-  #olderBytes = 0;
+  #supersededValueBytes = 0;
   #bytes = 0;
   #shared = false;
   #search = new Int32Array(64);
@@ -117,7 +117,7 @@ export class Memtable implements Layer {
 
   /** Size of the values that have a newer version. */
   get olderBytes(): number {
-    return this.#olderBytes;
+    return this.#supersededValueBytes;
   }
 
   /** Returns the memory for another thread. Later writes here throw. */
@@ -205,8 +205,8 @@ export class Memtable implements Layer {
    */
   nextAfter(node: number, key: Uint8Array, length: number): number {
     const oldest = this.#word(node, OLDEST);
-    const isWithin = oldest !== END && length <= this.filterPrefixLengthOf(node);
-    let next = this.#link(isWithin ? oldest : node, 0);
+    const canSkipVersions = oldest !== END && length <= this.filterPrefixLengthOf(node);
+    let next = this.#link(canSkipVersions ? oldest : node, 0);
     while (next !== END && this.#startsWith(next, key, length)) next = this.#link(next, 0);
     return next;
   }
@@ -284,7 +284,7 @@ export class Memtable implements Layer {
     const height = this.#randomHeight();
     const node = this.#create(key, filterPrefix, height);
     this.#setWord(node, OLDEST, this.#word(after, OLDEST) || after);
-    this.#olderBytes += Math.max(0, this.#word(after, VALUE_LENGTH));
+    this.#supersededValueBytes += Math.max(0, this.#word(after, VALUE_LENGTH));
     if (height <= 2) {
       this.#linkIn(node, before, after);
       if (height === 2) this.#linkAbove(node, before);

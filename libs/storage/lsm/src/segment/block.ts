@@ -44,8 +44,8 @@ export class Block {
   #shortcuts: Map<number, Shortcut> | undefined;
   /** The entry that `#decode` has decoded last. */
   #shared = 0;
-  #keyAt = 0;
-  #keyLength = 0;
+  #suffixAt = 0;
+  #suffixLength = 0;
   #valueLength = 0;
   #isSeparated = false;
   #next = 0;
@@ -182,15 +182,15 @@ export class Block {
       this.#decode(offset);
       if (this.#shared < matched) return offset;
       if (this.#shared === matched) {
-        const limit = Math.min(this.#keyLength, key.length - matched);
+        const limit = Math.min(this.#suffixLength, key.length - matched);
         let same = 0;
-        while (same < limit && this.bytes[this.#keyAt + same] === key[matched + same]) same++;
+        while (same < limit && this.bytes[this.#suffixAt + same] === key[matched + same]) same++;
         const keyEnds = matched + same === key.length;
         if (keyEnds) return offset;
-        const entryEnds = same === this.#keyLength;
+        const entryEnds = same === this.#suffixLength;
         if (
           !entryEnds &&
-          (this.bytes[this.#keyAt + same] as number) > (key[matched + same] as number)
+          (this.bytes[this.#suffixAt + same] as number) > (key[matched + same] as number)
         ) {
           return offset;
         }
@@ -203,10 +203,10 @@ export class Block {
 
   /** Whether the entry that `#seek(key)` has found has exactly this key. */
   #matches(key: Uint8Array): boolean {
-    if (this.#shared + this.#keyLength !== key.length) return false;
+    if (this.#shared + this.#suffixLength !== key.length) return false;
     const rest = this.#shared;
-    for (let i = 0; i < this.#keyLength; i++) {
-      if (this.bytes[this.#keyAt + i] !== key[rest + i]) return false;
+    for (let i = 0; i < this.#suffixLength; i++) {
+      if (this.bytes[this.#suffixAt + i] !== key[rest + i]) return false;
     }
     return true;
   }
@@ -217,10 +217,10 @@ export class Block {
    */
   #startsWith(key: Uint8Array, length: number): boolean {
     const rest = this.#shared;
-    if (rest + this.#keyLength < length) return false;
+    if (rest + this.#suffixLength < length) return false;
     // Compare backwards, because adjacent keys tend to share a prefix.
     for (let at = length - 1; at >= rest; at--) {
-      if (this.bytes[this.#keyAt + at - rest] !== key[at]) return false;
+      if (this.bytes[this.#suffixAt + at - rest] !== key[at]) return false;
     }
     return true;
   }
@@ -233,7 +233,7 @@ export class Block {
       const middle = (low + high) >>> 1;
       this.#decode(this.#restart(middle));
       if (this.#shared !== 0) throw new DecodeError('block restart');
-      if (compareSlice(this.bytes, this.#keyAt, this.#keyLength, key) < 0) low = middle + 1;
+      if (compareSlice(this.bytes, this.#suffixAt, this.#suffixLength, key) < 0) low = middle + 1;
       else high = middle;
     }
     return low - 1;
@@ -255,9 +255,9 @@ export class Block {
    */
   #fillEntry(entry: CursorEntry): void {
     if (this.#shared > entry.keyLength) throw new DecodeError('block key');
-    entry.setKey(this.#shared, this.bytes, this.#keyAt, this.#keyLength);
+    entry.setKey(this.#shared, this.bytes, this.#suffixAt, this.#suffixLength);
     entry.bytes = this.bytes;
-    entry.valueAt = this.#keyAt + this.#keyLength;
+    entry.valueAt = this.#suffixAt + this.#suffixLength;
     entry.valueLength = this.#valueLength;
     entry.isSeparated = this.#isSeparated && this.#valueLength >= 0;
     if (entry.isSeparated && this.#valueLength !== REFERENCE_BYTES) {
@@ -267,7 +267,7 @@ export class Block {
 
   #value(): Placed {
     if (this.#valueLength < 0) return TOMBSTONE;
-    const start = this.#keyAt + this.#keyLength;
+    const start = this.#suffixAt + this.#suffixLength;
     if (this.#isSeparated) return readReference(this.bytes, start, this.#valueLength);
     return this.bytes.subarray(start, start + this.#valueLength);
   }
@@ -277,10 +277,10 @@ export class Block {
     this.#shared = this.#varint();
     const unshared = this.#varint();
     this.#isSeparated = unshared >= SEPARATED;
-    this.#keyLength = unshared % SEPARATED;
+    this.#suffixLength = unshared % SEPARATED;
     this.#valueLength = this.#varint() - 1;
-    this.#keyAt = this.#next;
-    this.#next += this.#keyLength + Math.max(0, this.#valueLength);
+    this.#suffixAt = this.#next;
+    this.#next += this.#suffixLength + Math.max(0, this.#valueLength);
     if (this.#next > this.#restartsAt) throw new DecodeError('block entry');
   }
 

@@ -254,7 +254,7 @@ class SegmentCursor implements Cursor {
   readonly entry: CursorEntry;
   readonly #segment: SegmentReader;
   readonly #reverse: boolean;
-  #number = 0;
+  #blockNumber = 0;
   #cursor: Cursor | undefined;
 
   constructor(
@@ -271,7 +271,7 @@ class SegmentCursor implements Cursor {
     try {
       this.#open(first, bound);
     } catch (error) {
-      throw segment.corruption(error, `block ${this.#number}`);
+      throw segment.corruption(error, `block ${this.#blockNumber}`);
     }
   }
 
@@ -288,11 +288,11 @@ class SegmentCursor implements Cursor {
     try {
       cursor.next(sharing);
       if (!cursor.done) return;
-      if (this.#reverse) this.#open(this.#number - 1, undefined);
-      else if (sharing === 0) this.#open(this.#number + 1, undefined);
+      if (this.#reverse) this.#open(this.#blockNumber - 1, undefined);
+      else if (sharing === 0) this.#open(this.#blockNumber + 1, undefined);
       else this.#skipPrefix(sharing);
     } catch (error) {
-      throw this.#segment.corruption(error, `block ${this.#number}`);
+      throw this.#segment.corruption(error, `block ${this.#blockNumber}`);
     }
   }
 
@@ -311,7 +311,7 @@ class SegmentCursor implements Cursor {
     const { blocks } = this.#segment.metadata;
     this.#cursor = undefined;
     for (let number = first; number >= 0 && number < blocks; number += this.#reverse ? -1 : 1) {
-      this.#number = number;
+      this.#blockNumber = number;
       const block = this.#segment.block(number);
       const cursor = this.#reverse
         ? block.descend(bound, this.entry)

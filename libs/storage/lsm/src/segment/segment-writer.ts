@@ -141,8 +141,8 @@ export class SegmentWriter {
     }
     this.#addToFilter(entry.key, shared, filterPrefix);
     this.#lastKeyLength = entry.keyLength;
-    const growth = Math.max(1, entry.keyLength / SHORT_KEY_BYTES);
-    if (writer.byteLength < growth * this.#options.blockBytes) return false;
+    const blockSizeFactor = Math.max(1, entry.keyLength / SHORT_KEY_BYTES);
+    if (writer.byteLength < blockSizeFactor * this.#options.blockBytes) return false;
     this.#closeBlock();
     return true;
   }
@@ -169,9 +169,9 @@ export class SegmentWriter {
       rawBytes: this.#options.formatVersion >= 2 ? this.#blockBytes : 0,
       values: [...this.#valueBytes].map(([file, bytes]) => ({ file, bytes })),
     };
-    this.#part(SegmentPart.index, encodeBlockIndex(blocks));
-    this.#part(SegmentPart.filter, this.#filter.finish());
-    this.#part(SegmentPart.properties, encodeProperties(properties));
+    this.#writePart(SegmentPart.index, encodeBlockIndex(blocks));
+    this.#writePart(SegmentPart.filter, this.#filter.finish());
+    this.#writePart(SegmentPart.properties, encodeProperties(properties));
     return properties;
   }
 
@@ -222,7 +222,7 @@ export class SegmentWriter {
     this.#sink.block(number, bytes, segmentChecksum(this.#options.id, number, bytes));
   }
 
-  #part(part: SegmentPart, bytes: Uint8Array): void {
+  #writePart(part: SegmentPart, bytes: Uint8Array): void {
     this.#sink.part(part, bytes, segmentChecksum(this.#options.id, part, bytes));
   }
 }

@@ -11,8 +11,13 @@ import { putU32, u32At } from './u32.ts';
 
 export const REFERENCE_BYTES = 9;
 
-export function writeReference(into: Uint8Array, tag: number, file: number, length: number): void {
-  into[0] = tag;
+export function writeReference(
+  into: Uint8Array,
+  firstValueByte: number,
+  file: number,
+  length: number,
+): void {
+  into[0] = firstValueByte;
   putU32(into, 1, file);
   putU32(into, 5, length);
 }

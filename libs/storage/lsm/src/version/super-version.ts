@@ -73,15 +73,15 @@ export class SuperVersion {
    * `filterPrefix` is how many leading bytes of `from` the Bloom filters cover, or 0.
    */
   newest(from: Uint8Array, prefixLength: number, filterPrefix: number): Stored | undefined {
-    const within = filterPrefix <= prefixLength ? filterPrefix : 0;
-    const active = this.active.first(from, prefixLength, within);
+    const usableFilterPrefix = filterPrefix <= prefixLength ? filterPrefix : 0;
+    const active = this.active.first(from, prefixLength, usableFilterPrefix);
     if (active !== undefined) return active;
     for (const memtable of this.sealed) {
-      const stored = memtable.first(from, prefixLength, within);
+      const stored = memtable.first(from, prefixLength, usableFilterPrefix);
       if (stored !== undefined) return stored;
     }
     if (this.levels.isEmpty) return undefined;
-    const prefix = within > 0 ? hashPrefix(from, within) : undefined;
+    const prefix = usableFilterPrefix > 0 ? hashPrefix(from, usableFilterPrefix) : undefined;
     for (const segment of this.levels.zero) {
       const stored = firstIn(segment, from, prefixLength, prefix);
       if (stored !== undefined) return stored;

@@ -50,8 +50,8 @@ export class TxnAnswer {
   readonly #written: Span[] = [];
   /** The reads that are still needed. Each fills in one response. */
   readonly #pending: (() => Promise<void>)[] = [];
-  #branches = 0;
-  #deletes = 0;
+  #nextBranchIndex = 0;
+  #nextDeleteIndex = 0;
 
   constructor(decision: Decision, reads: Reads) {
     this.#decision = decision;
@@ -67,7 +67,7 @@ export class TxnAnswer {
   }
 
   #txn({ success, failure }: TxnRequest, header: ResponseHeader): TxnResponse {
-    const succeeded = this.#decision.branches[this.#branches++];
+    const succeeded = this.#decision.branches[this.#nextBranchIndex++];
     const responses = (succeeded ? success : failure).map((each, index) =>
       this.#operation(each, index),
     );
@@ -103,7 +103,7 @@ export class TxnAnswer {
   #delete(request: DeleteRangeRequest): ResponseOp {
     const span = spanOf(request);
     const writes = this.#written.length;
-    const deleted = this.#decision.deleted[this.#deletes++];
+    const deleted = this.#decision.deleted[this.#nextDeleteIndex++];
     if (deleted !== 0) this.#written.push(span);
     const response: Draft<ResponseOp['response_delete_range'] & MaybePaged> = {
       header: this.#header,

@@ -165,7 +165,7 @@ export class Outbox<To extends Recipient> {
   }
 
   close(): void {
-    this.#count(-this.#bytes);
+    this.#addQueuedBytes(-this.#bytes);
     this.#memory.release();
     this.#isClosed = true;
     this.#items = [];
@@ -175,7 +175,7 @@ export class Outbox<To extends Recipient> {
   #enqueue(item: Item<To>): void {
     if (this.#isClosed) return;
     this.#items.push(item);
-    this.#count('response' in item ? EVENT_BYTES : item.bytes);
+    this.#addQueuedBytes('response' in item ? EVENT_BYTES : item.bytes);
     if (this.#isSending) return;
     this.#isSending = true;
     // Deferred, so that the revisions that arrive in this event loop turn form one batch.
@@ -184,7 +184,7 @@ export class Outbox<To extends Recipient> {
       .catch((error: unknown) => this.#owner.threw(error));
   }
 
-  #count(bytes: number): void {
+  #addQueuedBytes(bytes: number): void {
     this.#bytes += bytes;
     this.#source.memory.revisions.add(bytes);
   }
@@ -212,15 +212,15 @@ export class Outbox<To extends Recipient> {
     for (const [at, item] of batch.entries()) {
       if (this.#drained !== undefined) await this.#drained.promise;
       if (this.#gathered !== undefined && !canShareResponse(item, this.#gathered))
-        await this.#flush();
+        await this.#sendGathered();
       if (this.#isClosed) return;
-      this.#count('response' in item ? -EVENT_BYTES : -item.bytes);
+      this.#addQueuedBytes('response' in item ? -EVENT_BYTES : -item.bytes);
       if (item.to?.hasFailed === true) continue;
       if ('response' in item) this.#send(item.response);
       else await this.#sendEvents(item, previous[at] ?? []);
     }
     // `isWanted` means that other watches wait for the memory that this stream holds.
-    if (isFinal || this.#memory.isWanted) await this.#flush();
+    if (isFinal || this.#memory.isWanted) await this.#sendGathered();
     if (this.#partialEvents.length === 0 && this.#gathered === undefined) this.#memory.release();
   }
 
@@ -276,9 +276,9 @@ export class Outbox<To extends Recipient> {
         this.#partialEvents.push(await this.#eventOf(change, before));
       }
       if (!isLast) {
-        const yields =
+        const shouldFreeMemory =
           to.allowsFragments && this.#memory.isWanted && this.#partialBytes > SMALL_MESSAGE_BYTES;
-        if (yields) await this.#sendFragment(to, revision);
+        if (shouldFreeMemory) await this.#sendFragment(to, revision);
         return;
       }
       if (revision <= to.createdAt) await this.#gather(to, revision);
@@ -286,7 +286,7 @@ export class Outbox<To extends Recipient> {
     } catch (error) {
       if (!(error instanceof FailureException)) throw error;
       this.#takePartialEvents();
-      await this.#flush();
+      await this.#sendGathered();
       const response = this.#owner.failed(to, error.failure, revision);
       if (response !== undefined) this.#send(response);
     }
@@ -294,14 +294,15 @@ export class Outbox<To extends Recipient> {
 
   async #sendFragment(to: To, revision: number): Promise<void> {
     if (this.#partialEvents.length === 0) return;
-    await this.#flush();
+    await this.#sendGathered();
     this.#send({ id: to.id, revision, events: this.#takePartialEvents(), isFragment: true });
     await this.#drained?.promise;
   }
 
   async #gather(to: To, revision: number): Promise<void> {
     const bytes = this.#partialBytes;
-    if ((this.#gathered?.bytes ?? 0) + bytes > this.#limits.fragmentBytes) await this.#flush();
+    if ((this.#gathered?.bytes ?? 0) + bytes > this.#limits.fragmentBytes)
+      await this.#sendGathered();
     const gathered = (this.#gathered ??= { to, events: [], revision, bytes: 0 });
     for (const event of this.#takePartialEvents()) gathered.events.push(event);
     gathered.revision = revision;
@@ -309,7 +310,7 @@ export class Outbox<To extends Recipient> {
   }
 
   /** Sends what is gathered, and waits until the output has room again. */
-  async #flush(): Promise<void> {
+  async #sendGathered(): Promise<void> {
     if (this.#gathered === undefined) return;
     const { to, revision, events } = this.#gathered;
     this.#gathered = undefined;

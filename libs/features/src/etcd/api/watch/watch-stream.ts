@@ -95,7 +95,7 @@ export class WatchStream {
     const keyBytes = request.kind === 'create' ? request.key.length + request.rangeEnd.length : 0;
     this.#waitingBytes += REQUEST_BYTES + keyBytes;
     if (this.#waitingBytes > WAITING_BYTES_MAX) return this.end(tooManyRequests());
-    this.#lastRequest = this.#guarded(
+    this.#lastRequest = this.#endStreamOnError(
       this.#lastRequest.then(async () => {
         if (this.#outbox.isFull && !this.#isClosed) {
           await (this.#outboxSpace = Promise.withResolvers()).promise;
@@ -104,7 +104,7 @@ export class WatchStream {
         if (this.#isClosed) return;
         if (request.kind === 'create') await this.#create(request);
         else if (request.kind === 'cancel') this.#cancel(request.id);
-        else this.#guarded(this.#answerProgress()).catch(crash);
+        else this.#endStreamOnError(this.#answerProgress()).catch(crash);
       }),
     );
   }
@@ -128,7 +128,7 @@ export class WatchStream {
     this.#output.end(why);
   }
 
-  #guarded(work: Promise<void>): Promise<void> {
+  #endStreamOnError(work: Promise<void>): Promise<void> {
     return work.catch((error: unknown) => this.end(this.#failureOf(error)));
   }
 

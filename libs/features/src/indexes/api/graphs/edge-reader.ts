@@ -35,11 +35,11 @@ export class EdgeReader {
     const terms = this.#terms.termsOf(edge);
     if (typeof terms === 'string') return terms;
     if (this.#elements !== undefined) return this.#targetsIn(this.#elements, edge);
-    if (terms.length === 0) return this.#missing;
+    if (terms.length === 0) return this.#missingFieldReason;
     return terms.map((term) => ({ identity: identityOf(term), id: () => this.#idOf(edge) }));
   }
 
-  get #missing(): string {
+  get #missingFieldReason(): string {
     return `${this.#field.path} is missing`;
   }
 
@@ -47,9 +47,9 @@ export class EdgeReader {
   #targetsIn(elements: ArrayElements, edge: ValueRecord): readonly NodeName[] | string {
     const array = this.#memberOf(edge);
     const text = decodeKey(array);
-    if (!text.startsWith('[')) return this.#missing;
+    if (!text.startsWith('[')) return this.#missingFieldReason;
     const values = elements.valuesOf(array) as Uint8Array[];
-    if (values.length === 0 && !EMPTY_ARRAY.test(text)) return this.#missing;
+    if (values.length === 0 && !EMPTY_ARRAY.test(text)) return this.#missingFieldReason;
     return values
       .map((value) => decodeKey(value))
       .filter((json) => json !== 'null')

@@ -49,7 +49,7 @@ export function merge(
   if (first?.kind === 'chunk') return addChunk(keyspace, namespace, first.bytes, slot);
 
   const room = new ChangeRoom(keyspace, STEP_WORK);
-  const [omitted] = room.take(part.items as readonly MirroredChange[]);
+  const [firstOmitted] = room.take(part.items as readonly MirroredChange[]);
   const writes = room.changes.map((change, n) => {
     const stamp = part.stamps[n] as number;
     const own = active.stampOf(state, change.key);
@@ -64,13 +64,13 @@ export function merge(
   for (const { change, own } of winners) {
     if (own !== undefined) active.forget(namespace, { key: change.key, stamp: own });
   }
-  const cursor = omitted ? positionAfter(part, writes.length, omitted) : part.next;
+  const cursor = firstOmitted ? positionAfter(part, writes.length, firstOmitted) : part.next;
   active.update(namespace, {
     cursor,
     clock: Math.max(state.clock, cursor.stamp),
     conflicts: state.conflicts + writes.filter(({ own }) => own !== undefined).length,
   });
-  return omitted && PARTIALLY_APPLIED;
+  return firstOmitted && PARTIALLY_APPLIED;
 }
 
 /**

@@ -29,12 +29,12 @@ export async function addActive(
   if (existing !== undefined) return existing;
   const ownCluster = clusterOf(client);
   const fields = { namespace, cluster: ownCluster };
-  const { cluster = '', has_keys: hasKeys } = orThrow(
+  const { cluster = '', has_keys: peerHasKeys } = orThrow(
     await peer.call<Partial<ActiveReadResponse>>('GET', '/active/page', fields, timeoutMs),
   );
   if (!/^[\da-f]{13}$/.test(cluster)) refuse('The peer does not appear to be a KVStore.');
-  const empty = await emptyAt(client, namespace);
-  if (empty === undefined && hasKeys === true) {
+  const emptyAtRevision = await emptyAt(client, namespace);
+  if (emptyAtRevision === undefined && peerHasKeys === true) {
     refuse(
       `Nothing was changed: the namespace ${namespace} has keys in both regions. Export and delete the keys in one region, add the namespace in both regions, then import the keys.`,
     );
@@ -42,7 +42,7 @@ export async function addActive(
   const settings = { peer: cluster, winsTies: ownCluster > cluster, backlogMax: BACKLOG_MAX };
   // A random id, by which the peer notices if the namespace is removed and added again.
   const epoch = randomInt(1, 2 ** 48);
-  await change(client, namespace, { kind: 'add', epoch, ...settings, emptyAt: empty });
+  await change(client, namespace, { kind: 'add', epoch, ...settings, emptyAt: emptyAtRevision });
   return (
     (await stateOf(client, namespace)) ?? refuse('Another request has since removed the namespace.')
   );

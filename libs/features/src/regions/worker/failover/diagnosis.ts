@@ -18,8 +18,8 @@ export function peerProblem(
   if (pair === undefined || peer.state.pair === undefined) return 'the regions are not paired yet';
   if (pair !== peer.state.pair)
     return 'it belongs to another pair of regions: set the same failover.lock in both';
-  const isAlone = region.role === 'primary' && !grantsLease(region, peer);
-  return isAlone ? 'it does not follow this region' : undefined;
+  const isPrimaryWithoutStandby = region.role === 'primary' && !grantsLease(region, peer);
+  return isPrimaryWithoutStandby ? 'it does not follow this region' : undefined;
 }
 
 /** Returns undefined if the witness is able to decide a failover. */

@@ -279,7 +279,9 @@ export class Follower {
         this.#updateState(state);
         // An error is only logged: reads do not depend on copying, and the next turn resumes at the
         // stored cursor.
-        this.#work ??= (this.#copier ? this.#observe(state, this.#copier) : this.#runRole(state))
+        this.#work ??= (
+          this.#copier ? this.#syncFromMainThread(state, this.#copier) : this.#runRole(state)
+        )
           .catch((error: unknown) => log.event('error', 'the mirror has failed', { err: error }))
           .finally(() => (this.#work = undefined));
         await this.active.poll(state.role === 'primary' && this.#copier === undefined);
@@ -320,7 +322,10 @@ export class Follower {
     if (state.role !== 'edge') await this.#checkPeer(state);
   }
 
-  async #observe(state: MirrorState, copier: ThreadChannel<undefined, CopyReport>): Promise<void> {
+  async #syncFromMainThread(
+    state: MirrorState,
+    copier: ThreadChannel<undefined, CopyReport>,
+  ): Promise<void> {
     const { problem, skewMs } = await copier.ask(0, undefined);
     this.#problem = problem;
     this.active.skew.set(skewMs);
@@ -342,8 +347,9 @@ export class Follower {
 
   async #copy({ holder, claimExpiresAt }: MirrorState): Promise<void> {
     const { client, link, gateway, log } = this.#parts;
-    const isLive = holder !== '' && holder !== gateway && claimExpiresAt > client.logTimeMs;
-    if (isLive && performance.now() - this.#lastProgressMs < CLAIM_IDLE_MS)
+    const isClaimedByOther =
+      holder !== '' && holder !== gateway && claimExpiresAt > client.logTimeMs;
+    if (isClaimedByOther && performance.now() - this.#lastProgressMs < CLAIM_IDLE_MS)
       return this.#setProblem('');
     const state = await control(client, { kind: 'claim', holder: gateway }, TIMEOUT_MS);
     if (isFailure(state) || state.holder !== gateway || this.#stop.signal.aborted) return;

@@ -87,13 +87,13 @@ export async function readPage(
   const isDemoted = state.role === 'demoted';
   const isStale = isDemoted && !isStandby;
   if (isStale && from.place === '' && from.revision >= state.changedRevision) refuse(DEMOTED);
-  const held = isNew ? from.revision : (request.acknowledged ?? undefined);
-  if (isStandby && held !== undefined) {
-    await hold(client, standby, Math.min(held, present) as Revision);
+  const revisionToHold = isNew ? from.revision : (request.acknowledged ?? undefined);
+  if (isStandby && revisionToHold !== undefined) {
+    await hold(client, standby, Math.min(revisionToHold, present) as Revision);
   }
   const next = await reader.read(from, present);
   const more = isStale || next.place !== '' || next.revision < present;
-  const hasSettings = isStandby && !more && (isDemoted || held !== undefined);
+  const hasSettings = isStandby && !more && (isDemoted || revisionToHold !== undefined);
   const definitions = hasSettings ? await sharedDefinitions(client) : [];
   // A standby builds an index without checks, so it gets only the indexes that the keys are known
   // to satisfy.
@@ -131,9 +131,9 @@ async function handshakeReply(
   state: MirrorState,
   isStandby: boolean,
 ): Promise<Page> {
-  const compares = isStandby && typeof request.acknowledged === 'number';
-  const settings = compares && (await settingsOf(client, request, await sharedDefinitions(client)));
-  const rules = compares && (await rulesOf(client));
+  const isDryRun = isStandby && typeof request.acknowledged === 'number';
+  const settings = isDryRun && (await settingsOf(client, request, await sharedDefinitions(client)));
+  const rules = isDryRun && (await rulesOf(client));
   const predecessor = await predecessorOf(client, state);
   return { ...settings, ...rules, predecessor, parts: [], next: '', more: false, drained: 0 };
 }

@@ -21,7 +21,7 @@ interface ForceOptions {
 }
 
 const NO_CHANGE: MirrorPlan = { waits_for: [], would_lose: [] };
-const LEASES = 'Leases, their keys and locks are not copied.';
+const LEASES_WARNING = 'Leases, their keys and locks are not copied.';
 
 /** The dry run of a planned switch. `destinations` are the sink destinations configured on this gateway. */
 export async function planSwitch(
@@ -34,14 +34,14 @@ export async function planSwitch(
   if (state.role === 'primary') return NO_CHANGE;
   const source = await switchableSource(client, state, peer, timeoutMs);
   const sinks = await sinksAt(peer);
-  const last = source.role === 'demoted' ? source.changed_revision : undefined;
-  const behind = backlogs(sinks, last ?? revisionOf(sinks));
+  const demotionRevision = source.role === 'demoted' ? source.changed_revision : undefined;
+  const behind = backlogs(sinks, demotionRevision ?? revisionOf(sinks));
   const waits = await unfinishedIndexes(client, peer);
   if (lagOf(state) > 0) waits.push(`${lagOf(state)} revisions are not copied yet.`);
   const stalled = missingDestinations(sinks, destinations);
   return skipsSinks
-    ? { waits_for: waits, would_lose: [...behind, ...stalled, LEASES] }
-    : { waits_for: [...waits, ...behind], would_lose: [...stalled, LEASES] };
+    ? { waits_for: waits, would_lose: [...behind, ...stalled, LEASES_WARNING] }
+    : { waits_for: [...waits, ...behind], would_lose: [...stalled, LEASES_WARNING] };
 }
 
 /** The dry run of a forced promotion. Like the real one, it does not contact the other region. */
@@ -74,7 +74,7 @@ export async function planForced(
       `The index ${path} is being built here. Its queries fail until it is ready, and so do puts if it is unique.`,
   );
   const stalled = await undeliverableSinks(client, destinations);
-  return { waits_for: builds, would_lose: [writes, ...sinks, ...stalled, LEASES] };
+  return { waits_for: builds, would_lose: [writes, ...sinks, ...stalled, LEASES_WARNING] };
 }
 
 /** Warns of each sink of this store whose destination is not among `destinations`. */

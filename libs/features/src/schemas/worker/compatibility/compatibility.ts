@@ -193,9 +193,10 @@ class Comparison {
       const place = below(below(at, 'properties'), name);
       const read = declared(reader, name) ?? reader.additionalProperties ?? true;
       const written = memberSchemas(writer, name);
-      const isUnknown = !required.includes(name) && groups.every((each) => leavesOpen(each, name));
+      const isUnconstrainedByWriter =
+        !required.includes(name) && groups.every((each) => allowsAnyValueFor(each, name));
       const loss = this.#attempt(() => this.loss(written, read, place));
-      if (loss === undefined || !isUnknown) return loss;
+      if (loss === undefined || !isUnconstrainedByWriter) return loss;
       this.assumed.push(place);
       return undefined;
     };
@@ -296,7 +297,7 @@ function memberSchemas(constraints: Constraints, name: string): readonly Subsche
   });
 }
 
-function leavesOpen(group: Keywords, name: string): boolean {
+function allowsAnyValueFor(group: Keywords, name: string): boolean {
   const { additionalProperties = true } = group;
   return (
     declared(group, name) === undefined && hasPatterns(group, []) && additionalProperties === true

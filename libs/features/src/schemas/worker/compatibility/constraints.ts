@@ -13,14 +13,14 @@ import {
 } from '../normalize/normal-form.ts';
 
 export interface Constraint {
-  /** The keyword itself or, for a group, the keyword that names the group in `GROUPS`. */
+  /** The keyword itself or, for a group, the keyword that names the group in `GROUP_BY_KEYWORD`. */
   readonly kind: string;
   readonly keywords: Keywords;
 }
 
 export type Constraints = readonly Constraint[];
 
-const GROUPS = new Map([
+const GROUP_BY_KEYWORD = new Map([
   ['patternProperties', 'properties'],
   ['additionalProperties', 'properties'],
   ['prefixItems', 'items'],
@@ -40,7 +40,7 @@ export function constraintsOf(schema: Subschema, definitions: Definitions): Cons
   const groups = new Map<string, Keywords>();
   for (const [keyword, value] of Object.entries(schema)) {
     if (keyword === '$ref' || keyword === 'allOf') continue;
-    const kind = GROUPS.get(keyword) ?? keyword;
+    const kind = GROUP_BY_KEYWORD.get(keyword) ?? keyword;
     // An `unevaluated*` keyword depends on all its sibling keywords.
     groups.set(
       kind,

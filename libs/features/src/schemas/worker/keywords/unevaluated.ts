@@ -33,22 +33,22 @@ export class Unevaluated {
 
   checkProperties(schema: Keywords, value: JsonObject): Fault | undefined {
     const { unevaluatedProperties = true, ...siblings } = schema;
-    const applied = this.#applied(siblings, value);
+    const applied = this.#matchingSchemas(siblings, value);
     for (const [name, member] of Object.entries(value)) {
       if (applied.some((each) => this.#evaluatesProperty(each, name))) continue;
       const fault = this.#check(unevaluatedProperties, member as Json);
-      if (fault !== undefined) return within(name, fault);
+      if (fault !== undefined) return prefixFaultPath(name, fault);
     }
     return undefined;
   }
 
   checkItems(schema: Keywords, value: readonly Json[]): Fault | undefined {
     const { unevaluatedItems = true, ...siblings } = schema;
-    const applied = this.#applied(siblings, value);
+    const applied = this.#matchingSchemas(siblings, value);
     for (const [index, item] of value.entries()) {
       if (applied.some((each) => this.#evaluatesItem(each, index, item))) continue;
       const fault = this.#check(unevaluatedItems, item);
-      if (fault !== undefined) return within(index, fault);
+      if (fault !== undefined) return prefixFaultPath(index, fault);
     }
     return undefined;
   }
@@ -70,7 +70,7 @@ export class Unevaluated {
   }
 
   /** Returns `schema`, which the value matches, plus all of its subschemas that the same value matches. */
-  #applied(schema: Subschema, value: Json): readonly Keywords[] {
+  #matchingSchemas(schema: Subschema, value: Json): readonly Keywords[] {
     if (typeof schema === 'boolean') return [];
     const matches = (each: Subschema): boolean => this.#check(each, value) === undefined;
     const inner = [
@@ -83,7 +83,7 @@ export class Unevaluated {
     for (const [name, dependent] of Object.entries(schema.dependentSchemas ?? {})) {
       if (isObject(value) && Object.hasOwn(value, name)) inner.push(dependent);
     }
-    return [schema, ...inner.flatMap((each) => this.#applied(each, value))];
+    return [schema, ...inner.flatMap((each) => this.#matchingSchemas(each, value))];
   }
 
   /** `normalize` has turned each subschema that is checked here into a reference. */
@@ -97,6 +97,6 @@ export class Unevaluated {
   }
 }
 
-function within(name: string | number, fault: Fault): Fault {
+function prefixFaultPath(name: string | number, fault: Fault): Fault {
   return { ...fault, instancePath: below('', name) + (fault.instancePath ?? '') };
 }

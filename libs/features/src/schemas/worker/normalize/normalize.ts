@@ -45,7 +45,7 @@ const WITH_SUBSCHEMAS = new Set([
   'dependencies',
   'dependentRequired',
 ]);
-const COUNT = /^(?:min|max)(?:Length|Items|Properties|Contains)$/;
+const COUNT_KEYWORD = /^(?:min|max)(?:Length|Items|Properties|Contains)$/;
 /**
  * `keywords/unevaluated.ts` evaluates the subschemas of these keywords separately, so they have to
  * be definitions.
@@ -136,7 +136,7 @@ class Normalizer implements Normalized {
         scope,
       );
     }
-    if (!WITH_SUBSCHEMAS.has(keyword)) return COUNT.test(keyword) ? rounded(value) : value;
+    if (!WITH_SUBSCHEMAS.has(keyword)) return COUNT_KEYWORD.test(keyword) ? rounded(value) : value;
     const translate = (inner: Located): Json => {
       if (keyword.startsWith('dependen') && Array.isArray(inner.schema))
         return { required: inner.schema };
@@ -157,7 +157,7 @@ class Normalizer implements Normalized {
   ): readonly string[] {
     const enforced: string[] = [];
     // Draft 7 ignores the siblings of `$ref`. Dialect 1 enforces them anyway, as release 0.2.0 did.
-    const isOnlyReference = draft === '7' && '$ref' in schema && this.#dialect !== 1;
+    const ignoresRefSiblings = draft === '7' && '$ref' in schema && this.#dialect !== 1;
     for (const keyword of Object.keys(schema)) {
       const treatment = treatmentOf(keyword, schema, draft);
       if (treatment.kind === 'ignored') this.#ignore(treatment.what, pointer);
@@ -165,7 +165,7 @@ class Normalizer implements Normalized {
         this.refusal ??= `${treatment.what} at ${shortPointer(pointer)}: ${treatment.remedy}`;
       }
       if (treatment.kind !== 'enforced') continue;
-      if (isOnlyReference && keyword !== '$ref') {
+      if (ignoresRefSiblings && keyword !== '$ref') {
         this.#ignore(`${keyword} beside $ref in draft 7`, pointer);
         this.hasNewReferences = true;
       } else enforced.push(keyword);

@@ -30,7 +30,7 @@ const WITH_SUBSCHEMAS = [...APPLICATORS, 'additionalItems', 'dependencies', '$de
 
 export class References {
   readonly root: Located;
-  readonly #located = new Map<JsonObject, Located>();
+  readonly #locationsBySchema = new Map<JsonObject, Located>();
   /** A URI maps to a list, because TypeBox repeats a type with its `$id` wherever it is used. */
   readonly #byUri = new Map<string, Located[]>();
 
@@ -41,7 +41,7 @@ export class References {
   /** A member or an element of `parent`, which must exist. */
   child(parent: Located, name: string | number): Located {
     const schema = (parent.schema as JsonObject)[name] as Json;
-    const known = isObject(schema) ? this.#located.get(schema) : undefined;
+    const known = isObject(schema) ? this.#locationsBySchema.get(schema) : undefined;
     return known ?? { schema, pointer: below(parent.pointer, name), resource: parent.resource };
   }
 
@@ -50,7 +50,7 @@ export class References {
     const [uri, fragment] = splitUri(reference, from.resource.uri);
     const isPointer = fragment === '' || fragment.startsWith('/');
     const target = isPointer
-      ? this.#follow(uri, fragment, from)
+      ? this.#followPointer(uri, fragment, from)
       : this.#find(`${uri}#${fragment}`, from);
     if (target === undefined) {
       throw new UnusableSchema(
@@ -60,7 +60,7 @@ export class References {
     return target.resource.dynamicAnchors.has(fragment) ? (scope?.get(fragment) ?? target) : target;
   }
 
-  #follow(uri: string, pointer: string, from: Located): Located | undefined {
+  #followPointer(uri: string, pointer: string, from: Located): Located | undefined {
     let found = this.#find(uri, from) ?? this.#addMetaSchema(uri);
     for (const part of pointer.split('/').slice(1)) {
       const name = decodeURIComponent(part).replaceAll('~1', '/').replaceAll('~0', '~');
@@ -102,7 +102,7 @@ export class References {
     const { schema } = given;
     if (!isObject(schema)) return given;
     const located = this.#identify(given, schema);
-    this.#located.set(schema, located);
+    this.#locationsBySchema.set(schema, located);
     for (const keyword of WITH_SUBSCHEMAS.filter((each) => each in schema)) {
       const inner = this.child(located, keyword);
       if (!isCollection(keyword, inner.schema)) this.#index(inner);

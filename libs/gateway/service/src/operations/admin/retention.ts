@@ -13,7 +13,7 @@ import type { Handler } from '../operation.ts';
 import { QueryRun } from '../query-run.ts';
 
 /** Fields that every write must have, but that have no meaning here. */
-const write = { namespace: DEFAULT_NAMESPACE, idempotencyKey: undefined } as const;
+const UNUSED_WRITE_FIELDS = { namespace: DEFAULT_NAMESPACE, idempotencyKey: undefined } as const;
 
 export const retention: Handler<'Retention'> = async (_request, { client, timeoutMs }) =>
   retentionReply(await new QueryRun(client, LINEARIZABLE, timeoutMs).ask({ kind: 'retention' }));
@@ -28,14 +28,23 @@ export const setRetention: Handler<'SetRetention'> = async (request, context) =>
   }
   if (!isCount(ageMs)) refuseField(`age_seconds is ${age}, which is too large`);
   if (!isCount(revisions)) refuseField('revisions is above 2^53-1');
-  const command = { kind: 'set-retention', ...write, principal, ageMs, revisions } as const;
+  const command = {
+    kind: 'set-retention',
+    ...UNUSED_WRITE_FIELDS,
+    principal,
+    ageMs,
+    revisions,
+  } as const;
   const done = await kv.write(command, timeoutMs);
   return isFailure(done) ? done : retentionReply(done);
 };
 
 export const compact: Handler<'Compact'> = async (request, { kv, principal, timeoutMs }) => {
   const revision = revisionOf(request.revision, 'revision') ?? refuseField('revision is 0');
-  const done = await kv.write({ kind: 'compact', ...write, principal, revision }, timeoutMs);
+  const done = await kv.write(
+    { kind: 'compact', ...UNUSED_WRITE_FIELDS, principal, revision },
+    timeoutMs,
+  );
   if (isFailure(done)) return done;
   const { age_seconds: _, revisions: __, ...reply } = retentionReply(done);
   return reply;

@@ -10,7 +10,7 @@ import type { Handlers } from '../operation.ts';
 import { TimeLeft } from '../time-left.ts';
 
 const CONFLICT = 409;
-const NO_LOCK = 'a key with this name exists, but it has no lease and so is not a lock';
+const NOT_A_LOCK = 'a key with this name exists, but it has no lease and so is not a lock';
 /** The part of a request's time that may be spent waiting. The rest is for taking the lock. */
 const WAITING_SHARE = 0.75;
 
@@ -45,13 +45,13 @@ export const lockHandlers = {
       );
       if (leaseFailure !== undefined) return leaseFailure;
       const mayWait = request.wait && time.ms > reservedMs;
-      const freed = mayWait
+      const waitResult = mayWait
         ? await keyChange(context.client, lock, revision, time.ms - reservedMs, isRemoval)
         : 'late';
-      if (freed === 'late') {
+      if (waitResult === 'late') {
         return { ...lockHeld('Nothing was changed', holder), http: CONFLICT };
       }
-      if (freed !== 'changed') return freed;
+      if (waitResult !== 'changed') return waitResult;
     }
   },
   LockGet: async (request, { kv, timeoutMs }) => {
@@ -66,7 +66,7 @@ export const lockHandlers = {
     }
     const { value, createRevision: revision, lease } = found.entry;
     if (lease !== undefined) return { name, value, revision, lease };
-    return failure('KEY_NOT_FOUND', `The lock is free: ${NO_LOCK}.`);
+    return failure('KEY_NOT_FOUND', `The lock is free: ${NOT_A_LOCK}.`);
   },
   LockRelease: async (request, context) => {
     const lock = lockOf(request);
@@ -88,7 +88,7 @@ function lockOf(request: { readonly namespace: string; readonly name: string }):
 function lockHeld(what: string, { lease, createRevision }: LockHolder): Failure {
   const why =
     lease === undefined
-      ? NO_LOCK
+      ? NOT_A_LOCK
       : `another lease has held the lock since revision ${createRevision}`;
   const extra = { create_revision: createRevision };
   return failure('CONDITION_FAILED', `${what}: ${why}.`, { extra });

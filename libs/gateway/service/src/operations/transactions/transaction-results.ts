@@ -41,20 +41,20 @@ export function revisionToRead({ result }: ExecutedOperation): Revision {
 }
 
 /**
- * Reads the large values and adds them to `done`. Throws `FailureException` if one cannot be read.
+ * Reads the large values and adds them to `executed`. Throws `FailureException` if one cannot be read.
  * The writes of the transaction have still been applied in that case.
  */
 export async function readLargeValues(
-  done: readonly ExecutedOperation[],
+  executed: readonly ExecutedOperation[],
   revision: Revision,
   namespace: string,
   context: OperationContext,
   time: TimeLeft,
 ): Promise<void> {
-  const onlyReads = done.every(({ result }) => result.kind === 'got');
+  const onlyReads = executed.every(({ result }) => result.kind === 'got');
   const readError = (found: Failure): FailureException =>
     new FailureException(onlyReads ? found : readFailedAfterCommit(revision, found));
-  const smallBytes = done.reduce((sum, { entry }) => sum + (entry?.value.length ?? 0), 0);
+  const smallBytes = executed.reduce((sum, { entry }) => sum + (entry?.value.length ?? 0), 0);
   const reads = new EntryReads(context, time, TOO_LARGE, smallBytes);
   const read = async (operation: ExecutedOperation): Promise<void> => {
     const [key, atRevision] = [bytesOf(operation.key), revisionToRead(operation)];
@@ -63,8 +63,8 @@ export async function readLargeValues(
     if (isFailure(found)) throw readError(found);
     operation.entry = found.entry;
   };
-  for (let at = 0; at < done.length; at += READS_AT_ONCE) {
-    const part = done.slice(at, at + READS_AT_ONCE);
+  for (let at = 0; at < executed.length; at += READS_AT_ONCE) {
+    const part = executed.slice(at, at + READS_AT_ONCE);
     await Promise.all(part.filter(revisionToRead).map(read));
   }
 }
