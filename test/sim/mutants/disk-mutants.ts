@@ -57,12 +57,12 @@ export const DISK_MUTANTS: readonly Mutant[] = [
       ),
       inDisk(
         'log-recovery',
-        'if (this.#nextSequence <= this.#markSequence) {\n      throw this.#corrupt(segment.path',
+        'if (this.#nextSequence <= this.#durableSequence) {\n      throw this.#corrupt(segment.path',
         'if (this.#offset < 0) {\n      throw this.#corrupt(segment.path',
       ),
       inDisk(
         'log-recovery',
-        'if (this.#nextSequence <= this.#markSequence) {\n      throw this.#corrupt(this.#directory',
+        'if (this.#nextSequence <= this.#durableSequence) {\n      throw this.#corrupt(this.#directory',
         'if (this.#offset < 0) {\n      throw this.#corrupt(this.#directory',
       ),
       inDisk(

@@ -120,7 +120,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     edits: [
       inRaft(
         'membership/membership',
-        'return logIndex(Math.max(this.cutPoint(log), this.#inheritedIndex));',
+        'return logIndex(Math.max(this.cutPoint(log), this.#earlierCutPointsMax));',
         'return this.cutPoint(log);',
       ),
     ],

@@ -42,8 +42,8 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
     edits: [
       inRaft(
         'voter',
-        'const isFree = hardState.vote === undefined && leader === undefined;',
-        'const isFree = (hardState.vote === undefined || hardState.vote === this.#state.config.id) && leader === undefined;',
+        'const hasNoVoteOrLeader = hardState.vote === undefined && leader === undefined;',
+        'const hasNoVoteOrLeader = (hardState.vote === undefined || hardState.vote === this.#state.config.id) && leader === undefined;',
       ),
       inRaft('hard-state-cell', "assert(vote === undefined, 'a second vote in one term');", ''),
     ],
