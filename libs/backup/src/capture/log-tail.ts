@@ -85,8 +85,9 @@ export class LogTail {
       }
       if (found === 'gone') {
         const archived = await this.#readFromArchive(mark?.epoch ?? 0, from);
+        gapRounds = archived.length > 0 ? 0 : gapRounds + 1;
         if (archived.length > 0) yield this.#verifyAndAdvance(archived);
-        else if (++gapRounds === GAP_ROUNDS) throw new LogGapError(from);
+        else if (gapRounds === GAP_ROUNDS) throw new LogGapError(from);
         else yield await this.#pause();
       } else if (found.length > 0) {
         gapRounds = 0;
