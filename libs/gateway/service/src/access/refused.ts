@@ -72,7 +72,7 @@ function allowedText(user: KnownUser, need: KeyNeed): string {
 function rangeText({ from, to }: KeyRange): string {
   if (from.length === 0 && to === undefined) return 'all keys';
   if (to === undefined) return `keys from ${keyText(from)} on`;
-  const isOneKey = to.length === from.length + 1 && Buffer.compare(to.subarray(0, -1), from) === 0;
+  const isOneKey = to.at(-1) === 0 && Buffer.compare(to.subarray(0, -1), from) === 0;
   if (isOneKey) return keyText(from);
   const end = prefixEnd(from, from.length);
   const isPrefix = from.length > 0 && end !== undefined && Buffer.compare(end, to) === 0;
