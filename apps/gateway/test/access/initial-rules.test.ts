@@ -28,7 +28,7 @@ test('a user with a password hash is accepted', () => {
 });
 
 test.each([
-  ['no auth_method', { users: [{ username: 'ann', roles: ['admin'] }] }, 'no passwords'],
+  ['no auth_method', { users: [{ username: 'ann', roles: ['admin'] }] }, 'passwords cannot be set'],
   ['a password as a hash', { users: [{ ...ann, password_hash: 'secret' }] }, 'password_hash of'],
   ['no name', { users: [{ roles: ['admin'], auth_method: 'jwt' }] }, 'needs users[0].username'],
   ['a role without permissions', { roles: [{ name: 'admin' }] }, 'cluster:access'],

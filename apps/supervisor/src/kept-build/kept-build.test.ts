@@ -91,7 +91,7 @@ test("if the build cannot be kept, the checkout's build runs, with a notice", ()
   buildInCheckout('old');
   write('../running', '');
   expect(keptFor().split('\n')).toEqual([
-    expect.stringMatching(/^what is built while the cluster runs changes its processes/),
+    expect.stringMatching(/^anything built while the cluster runs changes its processes/),
     `${root}/`,
   ]);
 });
@@ -119,8 +119,8 @@ test('a complete copy of the installed package is kept with the cluster until th
 test("the installed build runs if the cluster's disk is full or cannot execute programs", () => {
   installPackage('old');
   for (const [options, reason] of [
-    ['size=1m', /^what is installed while the cluster runs .*ENOSPC/],
-    ['size=1g,noexec', /^what is installed while the cluster runs .*noexec/],
+    ['size=1m', /^anything installed while the cluster runs .*ENOSPC/],
+    ['size=1g,noexec', /^anything installed while the cluster runs .*noexec/],
   ] as const) {
     const { unmount } = mountTmpfs(folder, options);
     try {
