@@ -1,5 +1,5 @@
 import type { LogEntry, Mark } from '@kvstore/contract';
-import type { ConsensusPulls, EntryArchive } from '@kvstore/replica';
+import type { ConsensusPulls } from '@kvstore/replica';
 import { LOG_START, type LogIndex, nextChain, term } from '@kvstore/std';
 import { realTimers } from '@kvstore/testing';
 import { LogTail } from './log-tail.ts';
@@ -17,7 +17,7 @@ test('an archive that misses now and then causes no gap, but an entry that it la
   const truncated = { nodes: ['node-1'], pull: async () => ({ entries: [], firstIndex: 100 }) };
   const tail: LogTail = new LogTail(LOG_START, {
     pulls: truncated as unknown as ConsensusPulls,
-    archive: { read } as unknown as EntryArchive,
+    archive: { read },
     marked: () => ({ epoch: 1, commitIndex: 100 }) as Mark,
     timers: { ...realTimers, after: (_ms, callback) => realTimers.after(0, callback) },
   });

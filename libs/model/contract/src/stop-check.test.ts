@@ -58,7 +58,10 @@ test('a refusal names the unfit member, and leadership and backups only warn', a
       'Without n1, 1 of 3 voters would work, and writes need 2.',
       'n3: consensus has a stalled disk.',
     ],
-    warnings: [expect.stringMatching(/^n1 is the leader/), expect.stringMatching(/^n1 makes the backups/)],
+    warnings: [
+      expect.stringMatching(/^n1 is the leader/),
+      expect.stringMatching(/^n1 makes the backups/),
+    ],
   });
 });
 

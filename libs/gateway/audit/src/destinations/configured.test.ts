@@ -54,7 +54,9 @@ test('the complete example section loads unchanged', async () => {
     ['syslog', 'udp://127.0.0.1:514'],
     ['webhook', 'https://siem.company.com'],
   ]);
-  await expect(load(SPECIFIED.replace('data_access', 'data'))).rejects.toThrow('expected one or more of');
+  await expect(load(SPECIFIED.replace('data_access', 'data'))).rejects.toThrow(
+    'expected one or more of',
+  );
 });
 
 test('each gateway of a cluster has a file of its own', () => {
