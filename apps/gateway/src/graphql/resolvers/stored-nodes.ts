@@ -5,7 +5,7 @@
  * Invariant: the JSON equals what the resolvers of `Entry` produce. A seeded test compares them.
  */
 import { isoTime, JsonWriter, literal } from '@kvstore/api';
-import type { StoredEntries } from '@kvstore/service';
+import { decodeKey, type StoredEntries } from '@kvstore/service';
 import { RangeItems } from '@kvstore/state-machine';
 import { EncodableList } from '../execution/execute.ts';
 import type { PlannedField } from '../execution/plan.ts';
@@ -33,7 +33,7 @@ const json = new JsonWriter();
 
 const WRITERS: ReadonlyMap<string, FieldWriter> = new Map<string, FieldWriter>([
   ['__typename', () => writeText('Entry')],
-  ['id', (item, namespace) => writeText(entryId({ namespace, key: keyOf(item) }))],
+  ['id', (item, namespace) => writeText(entryId({ namespace, key: decodeKey(item.key) }))],
   ['namespace', (_item, namespace) => writeText(namespace)],
   ['key', writeKey],
   ['text', writeValueAsText],
@@ -97,11 +97,7 @@ export class StoredNodes extends EncodableList {
 
 function writeKey(item: RangeItems): undefined {
   // `utf8` writes nothing and returns false if the bytes are not valid UTF-8.
-  if (!json.utf8(item.bytes, item.from, item.to)) json.text(keyOf(item));
-}
-
-function keyOf({ key }: RangeItems): string {
-  return Buffer.from(key).toString();
+  if (!json.utf8(item.bytes, item.from, item.to)) json.text(decodeKey(item.key));
 }
 
 function writeValueAsText(item: RangeItems): number | undefined {
