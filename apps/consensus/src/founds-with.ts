@@ -15,7 +15,7 @@ export function foundsWith(
   initial: readonly NodeId[],
 ): readonly NodeId[] | undefined {
   if (waitForInit === 'true') return undefined;
-  // A node launched by `kvstore start` founds a cluster alone, unless it is told to join one.
+  // A node launched by `kvstore start` founds a cluster alone, unless it is configured to join one.
   if (isStarted(process.env)) return join === undefined ? [node] : undefined;
   return initial.includes(node) ? initial : undefined;
 }

@@ -198,7 +198,7 @@ function useOf(sequencer: Sequencer, replica: Replica): StoreUse {
 
 /**
  * Returns the handler for join requests. The first request restarts this node as the first member
- * of a cluster, and the joining node is told to retry.
+ * of a cluster, and the joining node must retry.
  */
 function inviter(config: Config, shutdown: Shutdown, portsInUse: () => Ports | undefined) {
   let isRestartScheduled = false;

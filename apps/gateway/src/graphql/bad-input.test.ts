@@ -45,7 +45,7 @@ test.each([
     /11 requests/,
   ],
   ['no query', '{}', /member query is missing/],
-  ['a query that is no text', '{"query": {"a": 1}}', /member query is missing or not a string/],
+  ['a non-string query', '{"query": {"a": 1}}', /member query is missing or not a string/],
   ['a mistyped member', `{"query": "${STATUS}", "variable": {}}`, /nearest is "variables"/],
   [
     'variables in a list',

@@ -1,6 +1,6 @@
 /**
  * Handles damage that is found while a log is opened. `onDamage` decides once whether the log may
- * continue without the lost entries. `onTornTail` is told of an unreadable end of the log, which
+ * continue without the lost entries. `onTornTail` is called for an unreadable end of the log, which
  * may be an interrupted write or damage. Both run before the log is modified, so that they can
  * durably record the loss first.
  */

@@ -20,7 +20,7 @@ interface Parts extends Pick<AuditLogOptions, 'gateway' | 'store' | 'metrics' | 
 }
 
 const WAIT_MS = 1_000;
-/** These errors do not prevent startup: the gateway writes its records once the disk has room. */
+/** Errors of a full disk do not prevent startup: the gateway writes its records once the disk has room. */
 const DISK_FULL: ReadonlySet<string | undefined> = new Set(['ENOSPC', 'EDQUOT', 'DISK_FULL']);
 
 /** Throws `StartError`. Servers are not contacted before `start`. */

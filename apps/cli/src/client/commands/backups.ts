@@ -153,7 +153,7 @@ function formatPeriod({ destination, state, from, to, backup }: Period): string 
 
 /**
  * Asks the service to verify all destinations, and prints the result. Fails unless each destination
- * was verified anew and is restorable.
+ * has just been verified and is restorable.
  */
 async function verifyAll(session: Session): Promise<void> {
   const before = destinationsOf(await fetchBackups(session));

@@ -49,7 +49,7 @@ export class DocumentCache {
     const { bytes } = document;
     const prepared = document.prepare(operationName, variables);
     if (document.bytes > bytes) {
-      // `prepare` has added a plan, as it always does for a new document. Insert the document anew,
+      // `prepare` has added a plan, as it always does for a new document. Reinsert the document,
       // because the cache measures an entry only on insertion.
       this.#documents.delete(text);
       this.#documents.set(text, document);

@@ -22,7 +22,7 @@ export interface Hold extends Sink {
   readonly contact?: Contact;
 }
 
-/** What the source has learned from the last request of a standby. */
+/** The state of a standby, as of its last request to the source. */
 export interface Contact {
   /** The lineage of the source. A contact of an earlier lineage no longer counts. */
   readonly lineage: number;

@@ -55,7 +55,7 @@ export function runIndexQuery(
     const nextRow = nextMatch ?? walk.rows.ahead;
     writer.bytes16(resumePosition(nextRow, query.reverse));
     // If the work budget ran out before another match, the next row may belong to a key outside the
-    // prefix. The gateway is told, because the caller may not be allowed to see that key.
+    // prefix. The result reports that, because the caller may not be allowed to see that key.
     const resumesOutside = nextRow !== nextMatch;
     if (isPartial) writer.u8(resumesOutside ? 1 : 0);
   } finally {

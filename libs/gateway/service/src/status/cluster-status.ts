@@ -51,7 +51,7 @@ export interface BackupDuties {
 /** The address on which each node accepts links from the others, as `host:port`. */
 export type NodeAddresses = ReadonlyMap<string, string>;
 
-/** What a new node needs to join the cluster. */
+/** The settings that a new node needs to join the cluster. */
 export interface Invitation {
   readonly node: NodeId;
   readonly inviter: NodeId;
