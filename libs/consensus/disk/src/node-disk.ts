@@ -213,7 +213,7 @@ class NodeFile implements DiskFile {
     }
   }
 
-  /** Reopens the file through its descriptor's path in `/proc`, because the file may have been renamed. */
+  /** Reopens the file through its descriptor's path in procfs, because the file may have been renamed. */
   async #openDurable(): Promise<number | undefined> {
     const same = descriptorPath(this.#descriptor);
     if (same === undefined) return undefined;

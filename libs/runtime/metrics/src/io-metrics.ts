@@ -25,7 +25,7 @@ function diskBytes(name: string): number | undefined {
 }
 
 /**
- * In `/proc/self/net/netstat`, the first `IpExt:` line lists the counters' names, and the second
+ * In the kernel's `netstat` file, the first `IpExt:` line lists the counters' names, and the second
  * their values.
  */
 function networkBytes(name: string): number | undefined {
