@@ -97,6 +97,11 @@ test('bytes come back as they were, from a file and from standard input', () => 
   expect(kvstore('get text').out).toBe('é = @');
 });
 
+test('ls --folders lists in byte order, which differs from the order of UTF-16', async () => {
+  await Promise.all([kv.put('f/😀', ''), kv.put('f/ｚ/a', '')]);
+  expect(kvstore('ls f/ --folders').out).toBe('f/ｚ/\nf/😀\n');
+});
+
 longTest()('values of 16 MiB, from files and pipes, in listings and in exports', async () => {
   const value = largeValue(16 * MIB);
   writeFileSync(file('large'), value);

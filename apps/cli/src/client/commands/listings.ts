@@ -85,12 +85,17 @@ export async function* folder(
     const page = { ...request, delimiter: '/', keys_only: true, limit: Math.min(limit, 1_000) };
     const reply: ReplyOf<'List'> = await kv.call('List', { ...page, cursor });
     const { entries = [], prefixes = [] } = reply;
-    const names = [...entries.map(({ key = '' }) => key), ...prefixes].sort();
+    const names = [...entries.map(({ key = '' }) => key), ...prefixes].sort(compareUtf8);
     if (request.reverse === true) names.reverse();
     yield* names.slice(0, remaining);
     remaining -= names.length;
     cursor = reply.next_cursor;
   }
+}
+
+/** Compares in the store's order. JavaScript's own order, by UTF-16, differs for characters such as emoji. */
+function compareUtf8(a: string, b: string): number {
+  return Buffer.compare(Buffer.from(a), Buffer.from(b));
 }
 
 const history: ClientCommand = {
