@@ -111,7 +111,10 @@ export async function setPriority(
   const members = await retry(() => commands.admin.setPriority(node, priority));
   commands.progress(`the priority of ${node} is ${priority}`);
   const lines = leadershipForecast(members);
-  if (lines.length === 0) commands.progress(`${members.leader ?? 'nobody'} remains the leader`);
+  if (lines.length === 0) {
+    const { leader } = members;
+    commands.progress(leader ? `${leader} remains the leader` : 'the cluster has no leader now');
+  }
   for (const line of lines) commands.progress(line);
 }
 
