@@ -135,7 +135,7 @@ test.each([
   [
     'neither text nor value',
     '{"query": "mutation { put(input: {key: \\"a\\"}) { version } }"}',
-    /either as text or as value/,
+    /Give text, json or value/,
   ],
   [
     'both text and value',

@@ -8087,7 +8087,7 @@ type SampleInput struct {
 	// The time of the sample, as Unix time in milliseconds. 0 is rejected.
 	TimeMs uint64  `protobuf:"varint,1,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
 	Value  float64 `protobuf:"fixed64,2,opt,name=value,proto3" json:"value,omitempty"`
-	// If true, earlier samples with the same time are kept instead of replaced. Default: false.
+	// If true, samples already stored at this timestamp are kept instead of replaced. Default: false.
 	KeepOthers bool `protobuf:"varint,3,opt,name=keep_others,json=keepOthers,proto3" json:"keep_others,omitempty"`
 }
 

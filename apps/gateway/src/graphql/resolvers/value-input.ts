@@ -33,5 +33,6 @@ export function withValue(input: ValueInput): Readonly<Record<string, unknown>> 
   return { ...input, value, contentType: input['contentType'] || JSON_CONTENT_TYPE };
 }
 
-const NO_VALUE = 'Give the value either as text or as value; for an empty value, use text: "".';
+const NO_VALUE =
+  'The value is missing. Give text, json or value; for an empty value, use text: "".';
 const NULL_VALUE = `json: null gives no value. To store the JSON value null, use text: "null", with the content type ${JSON_CONTENT_TYPE}.`;

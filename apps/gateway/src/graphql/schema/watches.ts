@@ -23,9 +23,9 @@ type Subscription {
     """
     fromRevision: BigInt
     """
-    If true, the watch starts with a snapshot of the current keys, unless it resumes from a
-    \`fromRevision\` above 0. A new snapshot is sent if undelivered changes were lost to compaction.
-    Default: false.
+    If true, the watch first sends a snapshot of the current keys, and then their changes. A
+    \`fromRevision\` above 0 skips that snapshot. If compaction has removed changes that the watch
+    still needs, it sends a new snapshot instead of failing. Default: false.
     """
     current: Boolean
     "If true, each event includes the entry as it was before the change. Default: false."

@@ -352,7 +352,7 @@ export const declarationTexts = (): DeclarationTexts => ({
     "SeriesAppendRequest.samples": "The samples to append, in any order. A sample replaces an earlier one with the same time, unless it sets `keep_others`.",
     "SeriesAppendRequest.retention_seconds": "The time to keep these samples, in seconds from now. Default (0): they do not expire.",
     "SampleInput.time_ms": "The time of the sample, as Unix time in milliseconds. 0 is rejected.",
-    "SampleInput.keep_others": "If true, earlier samples with the same time are kept instead of replaced. Default: false.",
+    "SampleInput.keep_others": "If true, samples already stored at this timestamp are kept instead of replaced. Default: false.",
     "SeriesAppendResponse.kept_others": "True if `keep_others` was applied; unset if no sample had it. A gateway of version 0.2.0 ignores `keep_others` over gRPC.",
     "SeriesAppendResponse.warning": "A warning if a sample's time appears to be in seconds instead of milliseconds. The sample is still stored, with a date in 1970.",
     "SeriesDeleteRequest": "The time range to delete from a time series. At least one of `from` and `to` is required.",

@@ -1143,7 +1143,7 @@ export interface SampleInput {
   /** The time of the sample, as Unix time in milliseconds. 0 is rejected. */
   readonly time_ms: number;
   readonly value: number;
-  /** If true, earlier samples with the same time are kept instead of replaced. Default: false. */
+  /** If true, samples already stored at this timestamp are kept instead of replaced. Default: false. */
   readonly keep_others: boolean;
 }
 

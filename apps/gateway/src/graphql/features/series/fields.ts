@@ -119,7 +119,7 @@ input SampleInput {
   timeMs: BigInt!
   "The measured value."
   value: Float!
-  "If true, earlier samples with the same time are kept instead of replaced. Default: false."
+  "If true, samples already stored at this timestamp are kept instead of replaced. Default: false."
   keepOthers: Boolean
 }
 
