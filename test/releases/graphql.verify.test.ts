@@ -79,11 +79,15 @@ function randomRequest(schema: GraphQLSchema, dice: Dice): object {
 
 const withoutTimes = (text: string) => text.replaceAll(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, 'TIME');
 
+/** The message of an error is for people, and may be reworded. Its code, path and other fields may not change. */
+const withoutMessages = (text: string) =>
+  text.replaceAll(/\{"message":"(\\.|[^"\\])+"/g, '{MESSAGE');
+
 async function answerOf({ rest }: NodeProcess, request: object): Promise<string> {
   const headers = { 'content-type': 'application/json', 'x-request-id': 'same' };
   const body = JSON.stringify(request);
   const answer = await fetch(`${rest}/graphql?timeout=60s`, { method: 'POST', headers, body });
-  return `${answer.status} ${withoutTimes(await answer.text())}`;
+  return `${answer.status} ${withoutMessages(withoutTimes(await answer.text()))}`;
 }
 
 async function firstChanges({ rest }: NodeProcess, query: string): Promise<readonly string[]> {
@@ -97,7 +101,7 @@ async function firstChanges({ rest }: NodeProcess, query: string): Promise<reado
 }
 
 test.each(RELEASES_WITH_DEFINITIONS)(
-  '%s: queries, mutations and subscriptions have the same answers, byte for byte',
+  '%s: queries, mutations and subscriptions have the same answers, except for error messages',
   async (release) => {
     const schema = buildSchema(readFileSync(fixturePath(release, 'schema.graphql'), 'utf8'));
     const released = await NodeProcess.start({
