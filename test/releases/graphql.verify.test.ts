@@ -81,7 +81,7 @@ const withoutTimes = (text: string) => text.replaceAll(/\d{4}-\d\d-\d\dT[\d:.]+Z
 
 /** The message of an error is for people, and may be reworded. Its code, path and other fields may not change. */
 const withoutMessages = (text: string) =>
-  text.replaceAll(/\{"message":"(\\.|[^"\\])+"/g, '{MESSAGE');
+  text.replaceAll(/"(message|detail)":"(\\.|[^"\\])+"/g, '$1');
 
 async function answerOf({ rest }: NodeProcess, request: object): Promise<string> {
   const headers = { 'content-type': 'application/json', 'x-request-id': 'same' };
