@@ -71,6 +71,8 @@ export function logBackupNotice(log: EventLog, notice: BackupNotice): void {
         remedy: notice.error.remedy,
       });
       return;
+    // Here, "copy" means a clone of the cluster. In the notices below, it means the second backup
+    // destination.
     case 'copy-found':
       log.event('warn', 'the backup destination holds another history of this cluster', {
         cause: `a copied or restored data directory has started the history ${notice.history}`,

@@ -50,8 +50,9 @@ export class ConsensusControl {
 
   /**
    * Returns the member's status. Optional fields of the request carry further operations: flushing
-   * the storages, encryption commands, clock synchronization, commit times, and the gateways'
-   * reports on whether they require credentials (`protection`).
+   * the storages, encryption commands, clock synchronization, commit times for traces (`timesOf`),
+   * permission from `kvstore init` to found the cluster (`init`), and the gateways' reports on
+   * whether they require credentials (`protection`).
    */
   status(request: StatusRequest): ConsensusStatus {
     const { sequencer, usage, onFeatureLevel, plainTraffic } = this.consensus;

@@ -71,6 +71,7 @@ export class Consensus {
   readonly warnings = () => processWarnings(this.#logger, this.#context.keyring);
   /** This callback and `plainTraffic` are set if the process has connections to other processes. */
   onFeatureLevel: ((level: number) => void) | undefined;
+  /** Lists the traffic that this process sends over the network without encryption. */
   plainTraffic: (() => readonly string[]) | undefined;
   /** Called for each frame of a member of another store. */
   onOtherStore: ((sender: string) => void) | undefined;
@@ -85,6 +86,10 @@ export class Consensus {
   foundsWith: readonly string[] | undefined;
   /** The id of the `kvstore init` request that made this member found the cluster. */
   foundedBy: string | undefined;
+  /**
+   * The alarm about senders that belong to another store. Its `detail` is undefined unless it is
+   * raised.
+   */
   alarm: Pick<OtherStoreAlarm, 'detail'> | undefined;
   /** Asks the other members whether this member was removed. Set once the sequencer runs. */
   isRemoved: (() => Promise<boolean>) | undefined;

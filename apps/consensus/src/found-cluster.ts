@@ -200,6 +200,7 @@ function logDecision(
       );
       return;
     case 'not-a-member':
+      // A node launched by `kvstore start` requests its own admission.
       if (isStarted(process.env)) {
         log.event('info', `${node} asks to be added to the cluster`);
         return;

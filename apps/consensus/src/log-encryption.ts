@@ -71,7 +71,11 @@ export class LogEncryption implements SealedData {
     this.#log = log;
   }
 
-  /** Called before the first append. */
+  /**
+   * Called before the first append. Resumes encryption in an encrypted directory. The only founder
+   * of a cluster also encrypts a new directory now, because no other member can have a different
+   * master key.
+   */
   async open(): Promise<void> {
     const { keyring, directory, node, nodes } = this.#context;
     if (keyring !== undefined && directory.isEncrypted) await this.#encrypt();
@@ -79,8 +83,9 @@ export class LogEncryption implements SealedData {
   }
 
   /**
-   * Starts encrypting a new directory. Call this method only once the master key is known to be the
-   * cluster's: files encrypted with a wrong key could not be opened after the key is corrected.
+   * Starts encrypting if the directory is new, that is, not `established` by earlier participation
+   * in the cluster. Call this method only once the master key is known to be the cluster's: files
+   * encrypted with a wrong key could not be opened after the key is corrected.
    */
   async encryptIfNew(): Promise<void> {
     const { keyring, established } = this.#context;
@@ -159,7 +164,8 @@ export class LogEncryption implements SealedData {
     const hold = sequencer.awaitsBackup() ? NOT_ARCHIVED : undefined;
     const archiveObstacle = await this.archive?.keys.deleteStale(hold);
     // Old log files are not rewritten, but removed by compaction. `staleUpTo` is the index up to
-    // which the log must be compacted for that.
+    // which the log must be compacted for that. It is 'none' if no old file remains, and
+    // 'new-segment' if a new file must be started first and there is no space for it.
     const staleUpTo = await this.#log.encrypt();
     if (staleUpTo === 'none') return archiveObstacle;
     if (staleUpTo === 'new-segment') return 'its disk has no space for another segment';

@@ -22,6 +22,10 @@ interface Range {
 const PAGES_MAX = 10;
 const FOUND_MAX = 100;
 
+/**
+ * `standing` is the user's access, from `WhoAmI`. In the tables, a column title that begins with
+ * `#` marks a numeric column.
+ */
 export function LocksView({ session: { kv, standing } }: { session: Session }) {
   const [range, setRange] = useState<Range>(firstRange(standing));
   const found = useLoaded(() => search(kv, range), [kv, range]);

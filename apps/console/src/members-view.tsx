@@ -1,4 +1,7 @@
-/** Lists the cluster's members as the leader sees them, with actions to change them. */
+/**
+ * Lists the cluster's members as the leader sees them, with actions to change them. A `#` before a
+ * column's name marks the column as numeric.
+ */
 import { Health } from './cluster/health.tsx';
 import { Confirm, Field, Form, Outcome, Problem, Table } from './parts/controls.tsx';
 import { byNode, count } from './parts/format.ts';

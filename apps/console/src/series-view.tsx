@@ -101,6 +101,10 @@ interface SeriesPlotProps {
   readonly onRange: (range: TimeRange) => void;
 }
 
+/**
+ * `isOfUser` gives the plot the axes for a user's series, which may cover any period and any range
+ * of values.
+ */
 function SeriesPlot({ kv, shown, onRange }: SeriesPlotProps) {
   const everyMs = shown.until === '' ? POLL_MS : undefined;
   const { value, error } = useLoaded(() => load(kv, shown), [kv], everyMs);

@@ -23,6 +23,7 @@ export async function openAudit(
   if (thread !== undefined && thread.index > 0) {
     return new RequestAudit(await AuditRelay.open(thread), access, client.definitionKinds);
   }
+  // There are two secrets during a rotation. The first is the one that signs.
   const clusterSecret = secret instanceof Uint8Array ? secret : secret[0];
   const store = anchorStore(client);
   const audit = await openAuditLog(config, {

@@ -52,6 +52,7 @@ export async function startGateway(start: ServiceStart<FeatureConfig>): Promise<
   await gateway.listen();
   shutdown.add(ROLE, () => gateway.close());
   await serveMetrics(metrics, config, shutdown, health);
+  // Make sure that no other gateway uses this name.
   await claim(lanes.control);
   client.start();
   log.event('info', 'gateway serves', { gateway: name, http_port: gateway.httpPort });

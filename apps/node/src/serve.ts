@@ -13,6 +13,7 @@ export function serve(program: URL): Promise<void> {
   const parts = ['gateway', 'consensus', 'storage'] as const;
   return runService(FEATURE_OPTIONS, 'node', parts, async (start) => {
     const addresses = await startNode(start, program);
+    // Print the banner only if a user launched this process with `start`.
     if (isStarted(process.env)) process.stdout.write(startBanner(addresses, start.config));
     flushCompileCache();
   });

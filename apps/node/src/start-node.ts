@@ -169,6 +169,8 @@ export async function startNode(
     log.event('warn', 'replace_member auto removes no member without peers: name the lost member');
   }
   if (isStarted(process.env) || lost !== undefined) {
+    // `calledHere` lists the other node names that members have tried to reach at this node's
+    // address.
     const calledHere = async () => (await consensus.nodes())?.calledHere ?? [];
     becomeMember(client, node, log)
       .then((membership) => replaceMember({ client, node, lost, membership, calledHere, log }))

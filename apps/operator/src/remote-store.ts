@@ -77,6 +77,7 @@ export class RemoteStore implements Store {
     }
   }
 
+  /** Returns false if the name or the disk has belonged to a member before. */
   async add(node: string): Promise<boolean> {
     try {
       await this.#call('MemberAdd', { node });

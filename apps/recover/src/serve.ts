@@ -5,7 +5,7 @@ import { HELP, parseOptions } from './arguments.ts';
 import { keyringFor } from './keys.ts';
 import { recover } from './recover.ts';
 
-/** Why: the stores' timers do not keep the process alive. */
+/** Keeps the process alive during the recovery, which the stores' own timers do not. */
 const keepAlive = setInterval(() => undefined, 60_000);
 
 await runMain(async () => {

@@ -271,6 +271,7 @@ async function startServices(
       'Keep this data directory: only it has the newest writes. Restore another data_dir from a copy or a backup.',
     );
   }
+  // Record that this node takes part. From now on, a missing log counts as damage.
   await directory.establish();
   // Start the client first, or it would miss the storage's first beacon (status broadcast), and
   // wait a second for the next one.

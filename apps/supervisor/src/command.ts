@@ -166,6 +166,8 @@ async function upgrade({ dataDir, timeoutMs }: UpgradeCommand): Promise<void> {
       const reply = await askSupervisor(join(dataDir, 'cluster'), request);
       if (reply?.kind === 'done') return reply.outdated as Outdated;
       isLegacySupervisor = reply?.reason === NOT_UNDERSTOOD.reason;
+      // Treat every service as outdated (`older`), and none as restarted by an earlier upgrade
+      // (`last`).
       if (isLegacySupervisor) return { older: services.map(({ name }) => name), last: [] };
       throw new CommandError(reply?.reason ?? 'the cluster has stopped');
     },

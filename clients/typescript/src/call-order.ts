@@ -199,7 +199,8 @@ export class CallOrder {
 
   /**
    * Limits the time in the queue. A call with its own timeout waits that long. Other calls wait as
-   * long as the store keeps responding, because a long queue is not a failure.
+   * long as the store keeps responding, because a long queue is not a failure. Returns a function
+   * that cancels the limit.
    */
   #limitWait({ timeout }: CallOptions, giveUp: (error: KvError) => void): () => void {
     const limitMs = timeout === undefined ? this.#transport.timeoutMs : millisecondsOf(timeout);

@@ -37,7 +37,7 @@ export interface Interval {
 
 /**
  * A sentinel that sorts after the first code unit of any character in `sortable` form. So `prefix +
- * LAST` is an upper bound for all keys with that prefix.
+ * MAX_CODE_UNIT` is an upper bound for all keys with that prefix.
  */
 const MAX_CODE_UNIT = '\uffff';
 

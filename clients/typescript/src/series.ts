@@ -49,7 +49,7 @@ export interface TimeRange {
   readonly to?: Date | number;
 }
 
-/** `timeout` is for each page. */
+/** The options of a read. `timeout` applies to each page separately. */
 export interface SeriesReadOptions extends TimeRange, CallOptions {
   /** The length of a bucket, such as `'5m'`. Without it, raw samples are returned. */
   readonly step?: Duration;

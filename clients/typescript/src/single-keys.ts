@@ -64,6 +64,10 @@ const KIB = 1_024;
 const FIELDS_BYTES = 200;
 const TAG_BYTES = 330;
 
+/**
+ * Describes a batch of writes. `together` builds the request for all items, and `readAll` splits
+ * its response into one result for each item.
+ */
 export const writes: BatchKind<WriteItem> = {
   itemsMax: 512,
   bytesMax: 340 * KIB,

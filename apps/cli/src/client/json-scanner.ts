@@ -35,6 +35,7 @@ export class JsonScanner {
    * value to store. Its numbers are sent with all their digits, so they need no check for rounding.
    */
   #isExact = false;
+  /** The index of the next character to read. */
   at = 0;
 
   constructor(text: string, { refusesLoss = false, keepsIntegers = false }: ScanOptions = {}) {

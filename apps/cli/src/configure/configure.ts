@@ -126,6 +126,7 @@ function configureOnNats(given: Arguments, to: string, previous?: Machines): str
   const { natsPort, routePort } = previous ?? { natsPort: 4222, routePort: 6222 };
   const [newLayout, backup] = [given.text('layout'), given.text('backup')];
   const empty = { founders: [], nodes: {}, gateways: {}, gone: [] };
+  // `placed` applies the `NAME=ADDRESS` arguments, after the machines of `--without` are dropped.
   const machines = placed(
     withoutMachines(
       {

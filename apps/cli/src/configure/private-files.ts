@@ -11,7 +11,7 @@ import { TLS_FILES } from './machine-files.ts';
 
 const SECRET_BYTES = 32;
 
-/** Opens the authority, or creates it. */
+/** Opens the cluster's certificate authority, or creates it. */
 export function openAuthority(folder: string, cluster: string): Authority {
   try {
     return Authority.open(folder, `KVStore cluster ${cluster}`);

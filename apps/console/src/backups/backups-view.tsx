@@ -13,6 +13,7 @@ type Health = NonNullable<Backups['health']>;
 const POLL_MS = 2_000;
 
 export function BackupsView({ session }: { session: Session }) {
+  // `standing` is the store's `WhoAmI` reply, against which `may` checks the user's permissions.
   const { kv, standing } = session;
   // Stop polling if there is no backup service, because each request would add an error to the
   // gateway's log and metrics.

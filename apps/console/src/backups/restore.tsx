@@ -91,6 +91,7 @@ function questionOf(request: Request): string {
 }
 
 export function RestoreProgress({ of }: { of: NonNullable<Backups['restore']> }) {
+  // The current phase has completed `done` out of `all` units: bytes, log entries or keys.
   const { since, phase, done, of: all, keys = 0, source, warnings = [] } = of;
   return (
     <div role="status">

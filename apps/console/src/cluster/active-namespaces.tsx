@@ -1,4 +1,7 @@
-/** The active-active namespaces: how far each is behind the other region, and its conflicts. */
+/**
+ * The active-active namespaces: how far each is behind the other region, and its conflicts. A
+ * leading `#` in a column title marks a numeric column.
+ */
 import type { ReplyOf } from '@kvstore/client';
 import { Badge, Table } from '../parts/controls.tsx';
 import { count } from '../parts/format.ts';

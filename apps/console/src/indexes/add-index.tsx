@@ -29,6 +29,8 @@ export function AddIndex({
   session: Session;
   onClose: () => void;
 }) {
+  // `standing` is the user's access. The form starts with the user's first namespace, and the
+  // shortest prefix that the user may list.
   const defaultRange = firstRange(standing);
   const [fieldNumbers, setFieldNumbers] = useState([1]);
   const action = useAction();

@@ -39,6 +39,10 @@ function IndexByName({ session, search }: { session: Session; search: Search }) 
   );
 }
 
+/**
+ * Shows the table of indexes, or the search in the selected one. A `#` before a column's name marks
+ * the column as numeric.
+ */
 function IndexListing({ session, search }: { session: Session; search: Search }) {
   const { kv, standing } = session;
   const list = useLoaded(() => kv.call('IndexList', {}, { timeout: '3s' }), [kv], POLL_MS);

@@ -35,7 +35,7 @@ export interface Seen {
 
 /**
  * Reads the key. For a user who may write but not read, reports the key as missing, so that the
- * user can still create it.
+ * user can still create it. `standing` is the reply to `WhoAmI`, with the user's permissions.
  */
 export async function read({ kv, standing }: Session, { namespace, key }: Place): Promise<Seen> {
   if (!may(standing, 'kvstore:read', key) && may(standing, 'kvstore:write', key))

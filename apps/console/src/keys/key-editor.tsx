@@ -52,12 +52,14 @@ type Confirmation = Omit<Parameters<typeof Question>[0], 'onClose'>;
 
 function Editor({ first, module, ...props }: KeyProps & { first: Seen; module: EditorModule }) {
   const { session, place } = props;
+  // `editing.round` counts the reloads of the entry, so that the history reloads too.
   const editing = useEditing(props, first);
   // `entry` is the version that the user opened, and `base` is the version that a save would
   // replace. They differ after a conflict with another writer.
   const { entry, base, conflict, editable, fields, isChanged, action, edit } = editing;
   const { text, contentType, ttl, tags } = fields;
   const [confirmation, setConfirmation] = useState<Confirmation>();
+  // `standing` is the store's `WhoAmI` reply, against which `may` checks the user's permissions.
   const mayWrite = may(session.standing, 'kvstore:write', place.key);
   const stored = editable.kind === 'text' ? editable : undefined;
   const { hasSchema, violation } = useSchemaCheck(props, stored && mayWrite ? text : undefined);

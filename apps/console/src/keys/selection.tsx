@@ -56,6 +56,8 @@ export function SelectionActions({
   const action = useAction();
   const keys = selected.map(({ key }) => key);
   const amount = plural(keys.length, 'key');
+  // Whether the user has the permission for every selected key. `session.standing` holds the user's
+  // permissions.
   const isAllowed = (needed: string): boolean =>
     keys.length > 0 && keys.every((key) => may(session.standing, needed, key));
   const remove = async (): Promise<string> => {

@@ -23,6 +23,7 @@ export function bytes(amount: Amount): string | undefined {
   return `${rounded(amount / 1024 ** power)} ${UNITS[power]}`;
 }
 
+/** Formats a number of microseconds as milliseconds. */
 export function micros(amount: Amount): string | undefined {
   return typeof amount === 'number' ? `${rounded(amount / 1_000)} ms` : undefined;
 }

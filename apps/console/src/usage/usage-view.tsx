@@ -1,6 +1,6 @@
 /**
  * Shows the space usage of a namespace as a treemap, and the hottest keys as bars. The URL holds
- * the selected folder.
+ * the selected folder. A leading `#` in a column title marks a numeric column.
  */
 import type { KvClient, Usage } from '@kvstore/client';
 import { useEffect, useMemo, useState } from 'preact/hooks';

@@ -66,7 +66,7 @@ export async function startEdge(
 }
 
 export class GraphqlEdge {
-  /** Handles a WebSocket. */
+  /** Creates the handler for a WebSocket. */
   readonly handlerFactory: SocketHandlerFactory;
   readonly documents: DocumentCache;
   readonly persisted: PersistedQueries;

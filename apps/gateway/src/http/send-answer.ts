@@ -123,6 +123,7 @@ async function measure(
       memory.release(memory.bytes - bytesBefore);
       memory.settle();
     }
+    // Let other requests run. `ownTurn` resumes only one waiting answer per event loop turn.
     if (piece.length >= PIECE_BYTES_MIN) await (isKeeping ? yieldToEventLoop() : ownTurn());
     // The client has disconnected, so the length is not needed.
     if (socket.destroyed) break;

@@ -98,6 +98,10 @@ function clusterOptions(
   };
 }
 
+/**
+ * Builds a stub for each named method of `GatewayIdentity`, which forwards the call to the main
+ * thread.
+ */
 function identityCalls(data: GatewayThreadData, thread: GatewayThread): Partial<GatewayIdentity> {
   return Object.fromEntries(
     data.identityCalls.map((name) => [

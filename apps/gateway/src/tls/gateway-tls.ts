@@ -139,6 +139,8 @@ export class GatewayTls {
     onSecure: (socket: TLSSocket, protocol: Protocol) => void,
     farewell?: TlsListenerOptions['farewell'],
   ): TlsListener {
+    // `farewell` builds the response for an HTTP/1.1 client whose certificate is missing or
+    // refused.
     const listener = new TlsListener({
       identity: this.#identity,
       clientAuth: CLIENT_AUTH[this.#config.tlsClientAuth],

@@ -2,7 +2,10 @@
 import type { RestoredFiles, RestoreFilesOptions } from '@kvstore/backup';
 import { shellWord } from '@kvstore/std';
 
-/** `nodeFlags`: the options of the new node that the command was given. */
+/**
+ * Returns the summary of a finished restore. `nodeFlags` are the flags for the new node that the
+ * user passed to the restore. They are repeated in the suggested start command.
+ */
 export function resultText(restored: RestoredFiles, nodeFlags: readonly string[]): string {
   const { source, keys, expiredKeys, leasedKeys, settings, newRevision } = restored;
   const settingsWith = (outcome: string): string =>

@@ -13,7 +13,7 @@ import { HELP, parseOptions, type RestorePoint } from './arguments.ts';
 import { progressReporter, resultText } from './report.ts';
 import { restore } from './restore.ts';
 
-/** Why: the store's timers do not keep the process alive. */
+/** This timer keeps the process alive, which the store's timers do not. */
 const keepAlive = setInterval(() => undefined, 60_000);
 
 await runMain(async () => {

@@ -47,6 +47,7 @@ export class NewStoreGuard {
     start.shutdown.add('unused store', async () => {
       if (this.#isUnusedAtStop) await setStoreAside(resolve(start.config.dataDir));
     });
+    // `isOnLaptop` means that the node listens only on loopback, with the default link port.
     if (calls.isOnLaptop)
       setTimeout(() => void calls.close().catch(crash), LOOPBACK_LISTEN_MS).unref();
   }

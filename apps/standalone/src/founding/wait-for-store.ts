@@ -107,6 +107,7 @@ class StoreWait {
 
   async #runInit(): Promise<InitResult> {
     const decision = await this.#decideInit();
+    // `found` means that this node is to found (create) the store.
     if (decision === 'found') {
       this.#initApproved.resolve(true);
       return this.#founded.promise;

@@ -37,7 +37,10 @@ export type ControlRequest =
       readonly name: string | undefined;
       readonly replaces: string | undefined;
     }
-  /** Processes that are added or restarted for an upgrade use this build from now on. */
+  /**
+   * Processes that are added or restarted for an upgrade use this build from now on. In a `Build`,
+   * `node` is the Node.js executable, and `root` is the package root.
+   */
   | ({ readonly kind: 'take-build' } & Build)
   /**
    * Restarts processes with the selected build. Stop and start are one request, so that an

@@ -170,6 +170,7 @@ async function handleRequest(
         return { kind: 'done', state: supervisor.state, outdated };
       }
       case 'renew':
+        // Restart these processes with the programs that `take-build` has selected.
         await supervisor.renew(request.names);
         break;
       case 'status':

@@ -82,6 +82,7 @@ async function adopt(standaloneDir: string, directory: ClusterDirectory): Promis
   }
   const { prepareMember, moveMember, NodeDisk } = await import('@kvstore/disk');
   await prepareMember(standaloneDir);
+  // `begun` lists unfinished additions of nodes, and a new cluster has none.
   writeMemberList(directory, { founders: [number], numbers: [number], highest: number, begun: [] });
   await new NodeDisk(directory.path).syncDirectory('');
   try {

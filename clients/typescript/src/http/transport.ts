@@ -153,6 +153,7 @@ export class Transport {
       } catch (thrown) {
         signal?.throwIfAborted();
         if (!(thrown instanceof KvError)) throw thrown;
+        // Only an error that the store itself has sent has `details.code`.
         if (thrown.details.code !== undefined || thrown.code === 'WRONG_STORE')
           lastStoreError = thrown;
         const isUnknown = thrown.code === 'COMMIT_UNKNOWN';
@@ -233,6 +234,8 @@ export class Transport {
         return answer;
       } catch (thrown) {
         if (!KvError.is(thrown, 'WRONG_STORE') || resends === RESENDS_MAX) throw thrown;
+        // Record which stores the endpoint serves. The result is an error if resending the request
+        // would not help.
         const refusal = store.refused(endpoint, thrown.details['store_ids']);
         if (refusal !== undefined) throw refusal;
       }

@@ -29,6 +29,7 @@ export interface Subscription {
   /** The fields of the request that say what is watched. */
   readonly selector: object;
   readonly namespace: string;
+  /** Whether events include the key's previous entry. */
   readonly previous: boolean;
   /** Changes after this revision are delivered. If undefined, the watch starts from now. */
   from: number | undefined;
@@ -96,6 +97,7 @@ export class WatchSocket {
   #refusals = 0;
   #lastId = 0;
   readonly #backoff = new Backoff(RETRY);
+  /** The idle timeout while there is a socket, and otherwise the pause before reconnecting. */
   #timer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(transport: Transport, webSocket: typeof WebSocket, token?: Token) {

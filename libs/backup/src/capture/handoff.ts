@@ -44,7 +44,7 @@ export class Handoff implements AsyncIterable<Uint8Array> {
     this.#wakeReader();
   }
 
-  /** The reader has stopped. Writes resolve at once from now on. */
+  /** Called when the reader has stopped. Writes resolve at once from now on. */
   leave(): void {
     this.#isReaderGone = true;
     this.#parts.length = 0;

@@ -85,6 +85,7 @@ interface Progress {
   readonly isWanted: (piece: LogPiece) => boolean;
   /** When the full round ended, on the monotonic clock. */
   readonly sinceMs: number;
+  /** The error for an object that the full round had to skip, if any. */
   readonly skipped: BackupError | undefined;
   /** The log index from which the next round lists pieces. */
   from: number;
@@ -148,7 +149,10 @@ export class BackupCopier {
     return promise;
   }
 
-  /** Copies what was archived since the last round. Has no timeout of its own. */
+  /**
+   * Stops the copier, after a final round that copies what was archived since the last one. Has no
+   * timeout of its own.
+   */
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.#timer?.cancel();

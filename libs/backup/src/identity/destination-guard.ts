@@ -42,6 +42,7 @@ export class DestinationGuard {
     const { name } = this.#target;
     this.#isAdmitted = false;
     this.#recordedBackupId = undefined;
+    // A record's `place` is the name of its destination.
     this.#registryRecord = (await registry.list()).find(({ place }) => place === name);
     if (
       this.#registryRecord &&
@@ -77,7 +78,8 @@ export class DestinationGuard {
     const { registry, clusterId, location: writer } = this.#options;
     const target = this.#target;
     const facts = await target.folderFacts?.(clusterId);
-    // Why: the folder may have been replaced since the backup was made.
+    // Check that the destination still has the backup, because the folder may have been replaced
+    // since the backup was made.
     if (!(await backupIdsIn(target, clusterId)).includes(backup)) return;
     const known = {
       clusterId,

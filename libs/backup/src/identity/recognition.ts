@@ -53,7 +53,10 @@ export async function backupIdsIn(
   return ids;
 }
 
-/** Throws `BackupError`, WRONG_KEY if none of `keys` opens the backup that the cluster remembers. */
+/**
+ * Throws `BackupError`. The code is WRONG_KEY if none of `keys` opens the backup that the cluster
+ * remembers.
+ */
 export async function checkKeys(
   target: BackupTarget,
   known: KnownDestination,
@@ -63,6 +66,7 @@ export async function checkKeys(
     // Errors are ignored: either the backup is in another history, or it is damaged, which the
     // service reports.
     const record = await backups.read(known.backup).catch(ignoreBackupError);
+    // `keyOf` is called only because it throws if no key has this id.
     if (record?.keyId !== undefined) keyOf(`the backup ${record.id}`, record.keyId, keys);
   }
 }

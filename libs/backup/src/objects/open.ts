@@ -29,7 +29,7 @@ export interface OpenOptions {
   /** Keys that the object may be encrypted with. */
   readonly keys: readonly BackupKey[];
   /**
-   * Rejects an unencrypted object. Why: anyone who can write to the target could substitute one.
+   * Rejects an unencrypted object, because anyone who can write to the target could substitute one.
    * Not needed if the SHA-256 of the content is known.
    */
   readonly mustBeEncrypted?: boolean;
@@ -77,6 +77,10 @@ export async function keyIdOf(
   }
 }
 
+/**
+ * Reads the header, and chooses the guard that verifies each frame: by decrypting it, or by its
+ * checksum.
+ */
 async function readHeaderAndGuard(
   reader: PartReader,
   { path, keys, mustBeEncrypted = false }: OpenOptions,

@@ -1,4 +1,7 @@
-/** Concurrent requests to a target. Why: an S3 request spends most of its time waiting on the network. */
+/**
+ * Runs requests to a backup target concurrently, because an S3 request spends most of its time
+ * waiting on the network.
+ */
 
 const CONCURRENCY = 16;
 

@@ -51,7 +51,7 @@ export class Repository {
     await this.folder.writeJson(ABOUT, about, this.folder.key);
   }
 
-  /** Throws `BackupError`, NOT_FOUND if the target has no `about.json` for this cluster. */
+  /** Throws `BackupError`. The code is NOT_FOUND if the target has no `about.json` for this cluster. */
   about(): Promise<About> {
     return this.folder.readJson(ABOUT, aboutSchema);
   }

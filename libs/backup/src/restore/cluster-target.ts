@@ -66,6 +66,10 @@ const REMOVAL_PAGE = { give: 'keys', limit: 500, bytesMax: 64 * 1024 } as const;
 const ENTRIES_PAGE = { limit: 1_000, bytesMax: 256 * 1024 } as const;
 
 export class ClusterTarget implements RestoreTarget {
+  /**
+   * True once a key was restored without its version and timestamps, because the cluster's feature
+   * level is too low to keep them.
+   */
   hasResetMetadata = false;
   readonly #client: ClusterCalls;
   readonly #clock: Pick<Clock, 'wallMs'>;
@@ -128,6 +132,10 @@ export class ClusterTarget implements RestoreTarget {
     return (await this.#namespaces()).reduce((sum, { keys }) => sum + keys, 0);
   }
 
+  /**
+   * Removes the selected keys, except those that are attached to a lease. Returns the number of
+   * keys that were kept.
+   */
   async remove(choice: KeySelection, onRemoved: (keys: number) => void): Promise<number> {
     const { namespace, prefix = EMPTY } = choice;
     const names =
@@ -149,6 +157,10 @@ export class ClusterTarget implements RestoreTarget {
     return kept;
   }
 
+  /**
+   * Returns false, without effect, if the cluster's feature level is too low for the `skip-ahead`
+   * command.
+   */
   skipAhead(to: Revision, idBase: number): Promise<boolean> {
     const request = { kind: 'skip-ahead', ...STORE_ORIGIN, revision: to, idBase } as const;
     return this.#retrier.until(async () => {
@@ -220,6 +232,10 @@ export class ClusterTarget implements RestoreTarget {
     } while (resumeAt !== undefined);
   }
 
+  /**
+   * Returns the reason if the cluster refuses the definition for good. An existing definition with
+   * the same id is kept, and counts as success.
+   */
   addDefinition({ id, body }: FoundDefinition): Promise<string | undefined> {
     return this.#retrier.until(async () => {
       const done = await this.#definitions.set(id, body, 0, TIMEOUT_MS);

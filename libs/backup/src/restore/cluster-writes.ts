@@ -170,6 +170,7 @@ export async function retainedChanges(
   const { oldest, revision: present } = await ask(client, { kind: 'retention' });
   if (oldest === present) return undefined;
   const all = { namespace: '', from: new Uint8Array(0), to: undefined, bytesMax: 64 * 1024 };
+  // `taken` is the number of changes to skip within that revision.
   const at = { revision: revision(oldest + 1), taken: 0 };
   const { changes, next } = await ask(client, { kind: 'changes', ...all, at });
   return next.revision > present ? changes : undefined;

@@ -37,7 +37,7 @@ export async function* inOrder<Result>(
         yield await awaitOldest();
       }
       const result = work(key);
-      // Why: the promise may reject before its turn to be awaited.
+      // Prevent an unhandled rejection: the promise may reject before its turn to be awaited.
       result.catch(() => undefined);
       inFlight.push({ bytes: key.bytes, result });
       bytes += key.bytes;

@@ -1,6 +1,6 @@
 /**
- * Finds the highest revision and the highest id (as of a lease) that the old cluster issued, even
- * after the restored point. The restored cluster must not reuse them.
+ * Finds the highest revision and the highest id (such as a lease id) that the old cluster issued,
+ * even after the restored point. The restored cluster must not reuse them.
  *
  * A restore adds a safety margin to the revision, which covers ordinary writes. But the old
  * cluster's revision may also have jumped ahead, when that cluster was itself restored or became a
@@ -40,7 +40,7 @@ export async function lastIssued(
 ): Promise<LastIssued> {
   const recorded = source.backups.reduce((last, each) => Math.max(last, each.revision), 0);
   // A backup records the revision of its last write, and so misses a jump after that write.
-  // Therefore scan the log from the newest backup that has a lower revision.
+  // Therefore scan the log from the newest backup whose revision is below `recorded`.
   const earlier = source.backups.find((each) => each.revision < recorded);
   const index = logIndex(Math.max(machine.appliedIndex, earlier?.position.index ?? 0));
   const start = { ...backup, position: { ...backup.position, index } };

@@ -27,6 +27,7 @@ export interface RestoreCheckpoint {
    * lease.
    */
   readonly held?: readonly string[];
+  /** The number of keys that the cluster has refused, and the first of them with its error. */
   readonly refused?: RefusedKeys | undefined;
   /** The point in the cluster's own backups to restore in order to undo this restore. */
   readonly undo?: { readonly history: string; readonly revision: number };

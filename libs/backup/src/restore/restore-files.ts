@@ -58,6 +58,8 @@ export async function restoreFiles(options: RestoreFilesOptions): Promise<Restor
     const rebuilt = await rebuild(scratch, { source, request, progress, signal });
     const { backup, revision: at } = rebuilt;
     expectNoWriteAfter(scratch, at);
+    // The new cluster has no definitions yet. Here and in the next call, `true` selects a full
+    // restore.
     const definitions = await planDefinitions(scratch, { definitions: async () => [] }, true);
     const { outcome } = planSettings(settingsOf(scratch), EMPTY_CLUSTER_SETTINGS, true);
     const settings = { ...outcome, ...definitions };

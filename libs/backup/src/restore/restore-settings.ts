@@ -33,6 +33,7 @@ export async function restoreSettings(
     const settings = before.settings ?? { ...outcome, ...definitions };
     progress.update({ settings, warnings: accessWarnings(settings, request) });
     if (document === undefined && retention === undefined) return;
+    // Before the first write, record that the restore may have modified the cluster.
     await progress.save({ isChanging: true });
     if (document && !(await cluster.setAccess(document, own.access.revision))) continue;
     if (retention) await cluster.setRetention(retention);

@@ -40,8 +40,8 @@ const METADATA_WARNING =
 /** Rejects with `BackupError`, or with the reason of the signal. */
 export async function runRestore(options: RestoreOptions): Promise<void> {
   const { progress, scratch: scratchOptions } = options;
-  // `note` is the checkpoint. `isEmptied` means that an earlier attempt has already cleared the
-  // range.
+  // `note` is the checkpoint. `isChanging` means that an earlier attempt may have modified the
+  // cluster, and `isEmptied` that it has already cleared the range.
   const { request, isEmptied, state } = progress.note;
   const isUntouched = progress.note.isChanging !== true && isEmptied !== true;
   const range = rangeOf(request);
@@ -127,6 +127,10 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
   progress.begin('done');
 }
 
+/**
+ * `held` lists the backup's keys that were skipped, because the cluster has a leased key of the
+ * same name.
+ */
 function warningsOf({ state: { warnings = [] }, held = [] }: RestoreCheckpoint): readonly string[] {
   if (held.length === 0) return warnings;
   return [

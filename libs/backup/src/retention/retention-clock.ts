@@ -26,7 +26,10 @@ export interface RetentionClockOptions {
   /** The file that keeps the last reading across restarts. */
   readonly notePath: string;
   readonly isSingleNode: () => boolean;
-  /** The fallback if the file at `notePath` does not exist. Throws `BackupError`. */
+  /**
+   * Lists the backups, whose times stand in for the last reading if the file at `notePath` does not
+   * exist. Throws `BackupError`.
+   */
   readonly backups: () => Promise<readonly DatedBackup[]>;
   readonly onJump: (ms: number) => void;
 }

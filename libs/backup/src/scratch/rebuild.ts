@@ -60,9 +60,9 @@ export async function rebuild(scratch: ScratchStore, options: RebuildOptions): P
         error instanceof BackupError && BACKUP_SPECIFIC_CODES.includes(error.code);
       if (!isBackupSpecific) throw error;
       failure ??= error;
-      // OUT_OF_RANGE means that the backup is intact but newer than the point, so it gets no
-      // warning. Its record showed too low a revision, which happens if the revision of an empty
-      // cluster had jumped ahead.
+      // `OUT_OF_RANGE` means that the backup is intact but newer than the point, so it gets no
+      // warning. Such a backup is a candidate only because its record shows too low a revision.
+      // That happens if the revision of an empty cluster had jumped ahead.
       if (error.code !== 'OUT_OF_RANGE') skipped.push({ backup, error });
       continue;
     }

@@ -92,6 +92,8 @@ export function revisionAt(scratch: ScratchStore, time: LogTimeMs): Revision {
  * without changing keys, so a page of changes may be empty.
  */
 function changeTime(scratch: ScratchStore, revision: Revision): number {
+  // Query all namespaces. With `bytesMax: 0`, a page holds at most one change. In a position,
+  // `taken` counts the changes of its revision that were already read.
   const all = { namespace: '', from: new Uint8Array(0), to: undefined, bytesMax: 0 };
   for (let at = { revision, taken: 0 }; at.revision <= scratch.machine.revision;) {
     const { changes, next } = scratch.ask({ kind: 'changes', ...all, at });

@@ -25,7 +25,7 @@ export async function receiveFiles(snapshot: Incoming, read: ReadFile): Promise<
       await write(snapshot, file, read, received);
       if (!(await finishing)) await receiveAgain(snapshot, file - 1, read);
       finishing = snapshot.finish(file);
-      // Why: it may reject before it is awaited.
+      // Prevent an unhandled rejection, because `finishing` may reject before it is awaited.
       finishing.catch(() => undefined);
     }
     if (!(await finishing)) await receiveAgain(snapshot, snapshot.files.length - 1, read);

@@ -354,8 +354,10 @@ export class BackupService {
 
   #copySource(): CopySource | undefined {
     if (this.#history === undefined || this.#cycle.last === undefined) return undefined;
+    // The last log index that this history may share with a fork, or -1 if it has no forks.
     const sharedTo = sharedEnd(this.#histories.forks, this.#history.id);
     const health = this.#health?.state;
+    // The id of the backup that has passed verification.
     const proven = health?.isRestorable === true ? health.point?.backup : undefined;
     return { ...this.#history, newest: this.#cycle.last, sharedTo, proven };
   }
@@ -363,6 +365,7 @@ export class BackupService {
   #onHistoryChosen(history: History, isEmpty: boolean): void {
     const isNewHistory = isEmpty || history.id !== this.#history?.id;
     this.#history = history;
+    // `endMax` is the highest log index that has been archived so far.
     this.#progress.endMax = 0;
     if (!isNewHistory) return;
     this.#verifier.forgetGoal();
@@ -372,7 +375,8 @@ export class BackupService {
 
   #onArchived(last: LogIndex): void {
     if (!this.#progress.archived(last)) return;
-    // The job has already reported any error.
+    // `wasAway` means that the target was invalid for a while, so a fresh backup is due. A
+    // rejection is ignored, because the job has already reported the error.
     if (this.#cycle.wasAway && this.#jobs.isIdle) this.make().catch(() => undefined);
   }
 

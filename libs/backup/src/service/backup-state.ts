@@ -30,6 +30,10 @@ export interface BackupState {
   readonly lag: { readonly entries: number; readonly ms: number };
   /** Number of backups made since the service started. */
   readonly made: number;
+  /**
+   * Number of errors since the service started. An error counts once, even if both a job and the
+   * archive fail with it.
+   */
   readonly failed: number;
   readonly sentBytes: number;
   /** The newest error that a later success of the same job has not cleared. */

@@ -62,6 +62,7 @@ interface Candidate {
 }
 
 const savedClaimSchema = z.object({
+  // The name of the backup target.
   place: z.string(),
   /** Absent in files written by version 0.3 or earlier. */
   clusterId: z.string().optional(),

@@ -1,4 +1,4 @@
-/** The last error of each job, cleared when the same job succeeds. */
+/** The last error of each job, cleared when the same job starts again or succeeds. */
 import type { BackupError } from '../backup-error.ts';
 import type { JobKind } from './jobs.ts';
 

@@ -23,6 +23,7 @@ interface JobRunnerOptions {
 
 export class JobRunner {
   readonly errors = new JobErrors();
+  /** The number of distinct errors so far. */
   failed = 0;
   /** No backup is scheduled before this log time. */
   retryAtMs = 0;

@@ -233,6 +233,7 @@ class Stopped extends Error {
   override readonly name = 'Stopped';
 }
 
+/** The initial state of a restore. The current phase has completed `done` out of `of` units. */
 const WAITING = {
   phase: 'waiting',
   done: 0,

@@ -99,7 +99,7 @@ export class Verifier {
     this.#retryAtMs = this.#options.clock.monotonicMs() + backoffMs(RETRY, this.#failures++);
   }
 
-  /** The destination works again, so a failed trial is worth repeating. */
+  /** Makes the retry of a failed trial restore due now. Called when the destination works again. */
   retrySoon(): void {
     if (this.#blockingError !== undefined) this.#retryAtMs = -Infinity;
   }

@@ -38,6 +38,8 @@ export class AbandonedUploads {
     const { Uploads = [] } = await client.send(listing);
     const cutoffMs = Date.now() - ABANDONED_AFTER_MS;
     const old = Uploads.filter(({ Initiated }) => Initiated && Initiated.getTime() <= cutoffMs);
+    // Abort only uploads that also looked abandoned in the previous scan, because a jump of the
+    // wall clock can make a running upload look a day old.
     const abandoned = this.#leftovers.confirm(old.flatMap(({ UploadId }) => UploadId ?? []));
     for (const { Key, UploadId = '' } of old) {
       if (!abandoned.includes(UploadId)) continue;

@@ -47,6 +47,7 @@ export class UnfinishedFiles {
       const { mtimeMs } = await lstat(path);
       if (nowMs - mtimeMs > ABANDONED_AFTER_MS) old.push(path);
     }
+    // Remove only the files that also looked abandoned in the previous scan.
     for (const path of this.#leftovers.confirm(old)) await unlink(path);
   }
 }

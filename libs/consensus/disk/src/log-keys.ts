@@ -22,7 +22,10 @@ interface LogFolder {
   readonly keyring?: Keyring | undefined;
 }
 
-/** `names`: the files of the log. Rejects with `KeyUnavailableError`. */
+/**
+ * Unwraps the data keys of the log, whose files are listed in `names`. An encrypted file stores its
+ * wrapped key in its `seal`. Rejects with `KeyUnavailableError`.
+ */
 export async function openLogKeys(
   { disk, directory, label, keyring }: LogFolder,
   names: readonly string[],

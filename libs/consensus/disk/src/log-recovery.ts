@@ -10,8 +10,8 @@
  *   - A saved durable sequence (`durable-mark.ts`, `durable-note.ts`), or the newest record's
  *     acknowledged index, is at or above the record.
  *
- * Without such proof it may be either. Before the tail is truncated, the caller is then told the
- * highest index that it might contain.
+ * Without such proof it may be either. Before the tail is truncated, the highest index that it
+ * might contain is then reported to the caller.
  *
  * Segments that precede the log's base are left over from a compaction that a crash interrupted.
  * They are removed first.

@@ -31,6 +31,8 @@ export async function openSegmentedLog(options: SegmentedLogOptions): Promise<Se
   await disk.makeDirectory(directory);
   const names = await disk.list(directory);
   const keys = await openLogKeys(options, names);
+  // `damage.accept` resolves if the caller lets the log continue without the lost entries, and
+  // rejects otherwise.
   const damage = new Damage(options);
   const open: { close(): Promise<void> }[] = [];
   let fail: (error: unknown) => void = () => undefined;
@@ -80,7 +82,7 @@ async function openMark(
 ): Promise<DurableMark> {
   const path = joinPath(directory, DURABLE_MARK_FILE);
   if (names.includes(DURABLE_MARK_FILE)) {
-    // Why: after a kill, the name of the file may have been only in the page cache.
+    // Sync the directory, because after a kill the file's name may exist only in the page cache.
     await disk.syncDirectory(directory);
     const opened = await unlessDamaged(openDurableMark(disk, directory, label), damage);
     if (opened !== undefined) return opened;

@@ -31,6 +31,7 @@ const VERSION_PLAIN = 1;
 const VERSION_ENCRYPTED = 2;
 
 export interface SegmentHeader {
+  /** Names the cluster and group that own the log. */
   readonly label: string;
   readonly segmentBytes: number;
   readonly firstSequence: number;

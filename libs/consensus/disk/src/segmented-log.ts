@@ -249,6 +249,8 @@ export class SegmentedLog implements LogStore {
     for (;;) {
       this.#assertUsable();
       if (from <= this.#index.base.index) return [];
+      // A cut during the read may delete its files, so the read starts over if the number of cuts
+      // changes. Queued appends take precedence over the stored entries that they replace.
       const { cuts } = this.#index;
       const waiting = this.#queue.overlay();
       const stored = (waiting[0]?.index ?? this.#index.last.index + 1) - 1;
@@ -275,6 +277,10 @@ export class SegmentedLog implements LogStore {
     return entry === undefined ? undefined : { term: entry.term, chain: entry.chain };
   }
 
+  /**
+   * Returns the highest index, at most `limit`, at which a cut deletes a segment and leaves at
+   * least `keptBytes`. Returns undefined if there is none.
+   */
   cutPlace(limit: LogIndex, keptBytes: number): LogIndex | undefined {
     return this.#files.cutPlace(limit, keptBytes, this.#active?.offset ?? 0);
   }
@@ -288,7 +294,7 @@ export class SegmentedLog implements LogStore {
         if (position.index < this.#lastIndex) this.#terms.cut(position);
         else this.#terms.reset(position);
       });
-      // Why: an append may be waiting for the space that was just freed.
+      // Retry now, because an append may be waiting for the space that was just freed.
       this.#retry.retryNow();
     });
   }
@@ -395,7 +401,7 @@ export class SegmentedLog implements LogStore {
   // --- writing ----------------------------------------------------------------------------------
 
   async #runWriteLoop(): Promise<void> {
-    // Why: appends of one event-loop turn share a group.
+    // Wait for one microtask, so that appends of one event-loop turn share a group.
     await Promise.resolve();
     try {
       while (!this.#queue.isEmpty || this.#segmentWaiters.length > 0) {

@@ -1,7 +1,7 @@
 /**
  * Records the process starts of this member and of the others, so that a rolled-back disk can be
- * detected (`disk-starts.ts` in the sequencer). Each start is identified by a mark: a counter and a
- * random token. The file holds two checksummed copies.
+ * detected (`disk-starts.ts` in the sequencer). Each start is identified by a mark: a counter
+ * (`at`) and a random token. The file holds two checksummed copies.
  *
  * A member announces its mark at each start. If another member remembers a mark that the disk does
  * not know, the disk was rolled back. If the file's newest copy is damaged, the previous copy is

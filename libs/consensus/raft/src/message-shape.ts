@@ -58,7 +58,7 @@ function isAppend(message: AppendRequest): boolean {
   return true;
 }
 
-/** A base that is sent is never LOG_START, and always has voters. */
+/** A base that is sent is never `LOG_START` (index 0), and always has voters. */
 function isBase({ base, term }: BaseRequest): boolean {
   const { position, configuration, note } = base;
   if (!isPosition(position.index, position.term) || position.index === 0) return false;

@@ -89,7 +89,7 @@ export interface TimeoutNow extends Addressed {
 /** Sent every heartbeat interval, and at once when a read round starts. */
 export interface HeartbeatRequest extends Addressed {
   readonly kind: 'heartbeat-request';
-  /** min(leader's commit, match of this follower). */
+  /** The lower of the leader's commit index and this follower's match index. */
   readonly commitIndex: LogIndex;
   /** Number of this round of heartbeats in this term, from 1. Never reused (etcd#20418). */
   readonly round: number;

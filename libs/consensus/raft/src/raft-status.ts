@@ -59,7 +59,10 @@ export interface MemberStatus {
   readonly matchIndex: LogIndex;
   /** Whether the member has responded within the last minimum election timeout. */
   readonly recentlyActive: boolean;
-  /** See `RaftNode.setReluctant`. */
+  /**
+   * True if the member should lead only when no other can, as with a full disk. See
+   * `RaftNode.setReluctant`.
+   */
   readonly isReluctant: boolean;
   /**
    * How many ticks the voter has kept up with this leader. After `yieldTicks`, leadership may move

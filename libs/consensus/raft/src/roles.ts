@@ -67,6 +67,7 @@ export class Roles {
     return { ...this.#dropped };
   }
 
+  /** Returns the internal state, for diagnosis and for model checkers. */
   inspect(): readonly unknown[] {
     return [this.#role.kind, this.#voter.owed, this.#role.inspect()];
   }
@@ -118,6 +119,7 @@ export class Roles {
     this.#state.timer.holdBack();
   }
 
+  /** A reluctant node leads only if no other replica can, for example because its disk is full. */
   setReluctant(node: NodeId, isReluctant: boolean): void {
     const { config, reluctant, timer } = this.#state;
     if (isReluctant) reluctant.add(node);
@@ -281,6 +283,7 @@ export class Roles {
     else this.#becomeLeader();
   }
 
+  /** A leader is dismissed once a configuration in which it does not vote is committed. */
   #stepDownIfDismissed(): void {
     if (this.#role.kind !== 'leader' || !this.#role.isDismissed) return;
     this.#role.handOverToSuccessor();

@@ -119,7 +119,10 @@ export type SequencerNotice =
       readonly priority: number;
       readonly own: number;
     }
-  /** Why a member with a higher priority than this leader does not take over. */
+  /**
+   * A member's `priority` is above this leader's (`own`), but the member does not take over. `by`
+   * is the reason.
+   */
   | {
       readonly kind: 'held-back';
       readonly node: NodeId;

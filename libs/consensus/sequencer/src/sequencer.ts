@@ -308,6 +308,7 @@ export class Sequencer {
         votes: each.votes,
         matchIndex: each.matchIndex,
         healthy: each.recentlyActive && this.#canStore(each.node),
+        // `isReluctant` marks a member whose disk is full or faulty.
         isDiskFull: each.isReluctant && this.#disks.faultOf(each.node) === undefined,
         isStuck: this.#progress.isStuck('consensus', each.node),
         isStorageStuck: this.#progress.isStuck('storage', each.node),

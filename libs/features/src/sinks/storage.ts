@@ -34,6 +34,7 @@ function observeSinks(metrics: MetricRegistry, replica: Replica, labels: Labels)
     ({ since }) => (since === undefined ? 0 : Math.max(nowMs() - since, 0) / 1_000),
   );
   observe('paused', '1 while a sink is paused.', ({ mode }) => mode !== 'active');
+  // `isHoldName` excludes the sinks that only retain history for a standby.
   observe(
     'needs_resync',
     '1 while a sink of a primary is paused by a restore, a recovery or a promotion.',

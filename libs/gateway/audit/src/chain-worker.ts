@@ -1,4 +1,8 @@
-/** The worker thread of a `Chainer`. Replies to each task with the chained records. */
+/**
+ * The worker thread of a `Chainer`, which links audit records into a hash chain. Each task has
+ * newline-separated `entries`, and in `after` the head of the chain so far. The reply has the
+ * chained records and the new head.
+ */
 import { parentPort, workerData } from 'node:worker_threads';
 import type { ChainerData, ChainTask } from './chainer.ts';
 import { AuditKey, chainRecords } from './record.ts';

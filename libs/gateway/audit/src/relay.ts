@@ -12,6 +12,7 @@ import { crash } from '@kvstore/std';
 import type { AuditLog, AuditRecorder } from './audit-log.ts';
 import { type AuditEntry, type AuditEvent, encodeEntry } from './record.ts';
 
+/** `plainPlaces` lists the remote destinations that receive records unencrypted. */
 type Settings = Pick<AuditLog, 'events' | 'plainPlaces'>;
 
 interface Batch {

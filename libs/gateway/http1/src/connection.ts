@@ -32,7 +32,7 @@ export interface ConnectionOwner {
   readonly serves: (target: string, head: RequestHead) => boolean;
   readonly servesBody: (target: string, head: RequestHead, body: Buffer) => boolean;
   readonly handler: (request: Http1Request) => void;
-  /** Returns the last lines of a response head. */
+  /** Returns the last lines of a response head. `last` is true for the connection's final response. */
   ends(last: boolean): string;
   /** `flush` has to be called at the end of the turn. */
   scheduleFlush(connection: Http1Connection): void;
@@ -79,6 +79,7 @@ export class Http1Connection implements AnswerSink {
   #requestStartMs: number;
   /** The time of the last activity. */
   #lastActivityMs: number;
+  /** The socket's unsent bytes at the last stall check. An unchanged count is taken as no progress. */
   #stalledBytes = 0;
   /** Whether the response to the oldest request is being streamed in parts. */
   #isStreaming = false;

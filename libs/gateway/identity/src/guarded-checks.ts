@@ -9,6 +9,7 @@ import { systemClock } from '@kvstore/lifecycle';
 import { type Clock, Semaphore } from '@kvstore/std';
 
 export interface GuardedChecksOptions {
+  /** The maximum number of concurrent checks. */
   readonly atOnce: number;
   readonly clock?: Clock | undefined;
 }

@@ -61,7 +61,7 @@ export interface JwtParts {
    * verified again.
    */
   readonly onKeysChanged?: () => void;
-  /** For tests. */
+  /** Replaces the system clock and timers in tests. */
   readonly time?: Clock & Timers;
 }
 

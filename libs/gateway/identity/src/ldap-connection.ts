@@ -46,6 +46,7 @@ export async function withConnection<Result>(
       connectTimeout: timeoutMs,
       createConnection: () => socket,
     });
+  // `isLocal` restricts an unencrypted connection to this machine.
   const plain = connectPlain({
     host,
     port,

@@ -16,6 +16,7 @@ export interface UserEntry extends NamingAttribute {
 
 /** Servers also return this code for an entry that the user may not see. */
 const NO_SUCH_OBJECT = 32;
+/** LDAP's special attribute name that asks the server to return no attributes. */
 const NO_ATTRIBUTES = '1.1';
 
 /** `client` is bound as the user. `groups` are DNs. Rejects if the connection fails. */

@@ -1,4 +1,4 @@
-/** What a feature adds to the public API (`libs/features/DESIGN.md`). */
+/** The interface through which a feature extends the public API (`libs/features/DESIGN.md`). */
 import type { FeedSource, KvClient } from '@kvstore/cluster-client';
 import type { GatewayThread } from '@kvstore/lifecycle';
 import type { MetricRegistry } from '@kvstore/metrics';
@@ -30,7 +30,7 @@ export interface ApiFeature extends StatusSource {
   open?(gateway: GatewayParts): ApiHooks;
 }
 
-/** What the OpenAPI document needs besides the declaration in the proto. */
+/** The details that the OpenAPI document needs besides the declaration in the proto. */
 interface FeatureDocs {
   /** The group of the feature's operations: a new group, or the name of a core group. */
   readonly group: OperationGroup | string;

@@ -77,6 +77,7 @@ export class Service {
     this.featureState = featureState;
     this.#hooks = hooks;
     this.identity = identity;
+    // The hook `relatives` names the stores that exchange keys with this one.
     this.storeIdentity = new StoreIdentity(client, soleHook(hooks, 'relatives'));
     this.monitor = monitor;
     this.audit = parts.audit;

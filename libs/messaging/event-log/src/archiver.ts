@@ -224,7 +224,10 @@ export class Archiver {
       : this.#beginEpochFromTail(tenure, 0);
   }
 
-  /** Starts an epoch whose stream holds as much of the log's tail as fits into one stream. */
+  /**
+   * Starts the epoch after `epoch`. The new stream holds as much of the log's tail as fits into one
+   * stream.
+   */
   #beginEpochFromTail(tenure: Tenure, epoch: number): number {
     this.#budget.begun(this.#nowMs());
     const startIndex = this.#options.source.beginningOf(this.#config.streamBytesMax);
@@ -249,6 +252,8 @@ export class Archiver {
     const mayCreate = tenure.asked === state.epoch && (known === undefined || known.sequence === 0);
     this.counters.inspections += 1;
     const acknowledged = mayCreate ? undefined : known;
+    // The verdict is `whole` if the stream is intact, `new` if it has never had a message, and
+    // `undecided` if it cannot be checked against our log at the moment.
     const verdict = await inspect(this.#streams, this.#options, state, acknowledged);
     if (!this.#isStillLeader(tenure)) return NO_PAUSE;
     switch (verdict.kind) {

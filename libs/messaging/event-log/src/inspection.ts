@@ -40,6 +40,10 @@ export const Loss = {
 } as const;
 export type Loss = (typeof Loss)[keyof typeof Loss];
 
+/**
+ * The result of an inspection. 'whole' means that the stream is complete, and `end` is where the
+ * next append goes.
+ */
 export type Verdict =
   | { readonly kind: 'whole'; readonly end: StreamEnd }
   /** The stream has never had a message, as after its creation. */

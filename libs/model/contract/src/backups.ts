@@ -165,6 +165,7 @@ export interface BackupHealth {
   /** When the files of the newest backup were last read. */
   readonly verifiedAtMs: number | undefined;
   readonly trouble: BackupTrouble | undefined;
+  /** The most recently resolved fault. */
   readonly repaired: { readonly atMs: number; readonly message: string } | undefined;
 }
 

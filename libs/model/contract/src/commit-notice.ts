@@ -16,6 +16,7 @@ import {
 import { decodeRoute, encodeRoute, type OutcomeRoute } from './propose.ts';
 
 export interface CommitNotice {
+  /** Identifies the leader's cluster among separately founded clusters of the same name. */
   readonly clusterTag: number;
   readonly firstIndex: LogIndex;
   readonly lastIndex: LogIndex;

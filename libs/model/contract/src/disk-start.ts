@@ -7,7 +7,7 @@ import { DecodeError, isNodeId, type NodeId } from '@kvstore/std';
 
 /** Identifies one start of a member's process; `token` is random. */
 export interface StartMark {
-  /** Increases with each start on the same disk. */
+  /** A number that increases with each start on the same disk. */
   readonly at: number;
   readonly token: string;
 }

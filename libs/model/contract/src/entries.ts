@@ -62,6 +62,7 @@ export const LIVE: BodyFormat<Live> = {
 };
 
 export function encodeLive(live: Live): Uint8Array {
+  // The initial capacity allows 98 bytes for each route, which holds two names.
   const writer = ByteWriter.pooled(
     8 + ENTRY_OVERHEAD_BYTES + live.entry.body.length + 2 + live.routes.length * 98,
   ).u64(live.clusterTag);
@@ -139,6 +140,7 @@ export function decodeArchived(body: Uint8Array): Archived {
 }
 
 function archivedBytes({ entries }: Archived): number {
+  // The commit index takes 8 bytes, and the number of entries takes 2.
   let bytes = 10;
   for (const entry of entries) bytes += ENTRY_OVERHEAD_BYTES + entry.body.length;
   return bytes;

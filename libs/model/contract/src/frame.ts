@@ -67,6 +67,8 @@ export const FrameKind = {
   queryReply: 24,
   compareRequest: 25,
   compareReply: 26,
+  // A reply "under rules" also carries the revision of the access rules under which the data was
+  // read.
   readReplyUnderRules: 27,
   queryReplyUnderRules: 28,
   encryptedArchive: 29,

@@ -54,6 +54,8 @@ export const Limits = {
   frameBytesMax: 512 * KiB,
   /** Maximum size of one piece in a snapshot transfer. */
   snapshotPieceBytesMax: 256 * KiB,
+  // Maximum number of reads that a gateway sends to a storage in one batch.
   readBatchMax: 512,
+  // Maximum span of a session's batch numbers, from its oldest outstanding batch to the next one.
   sessionBatchesMax: 4096,
 } as const;

@@ -80,7 +80,7 @@ export type RefusalReason = (typeof RefusalReason)[keyof typeof RefusalReason];
 export type ProposeReply =
   /** Committed at this index. */
   | { readonly kind: 'committed'; readonly index: LogIndex }
-  /** Certainly not appended by this attempt. */
+  /** This attempt has certainly not appended the batch. */
   | { readonly kind: 'not-leader'; readonly leader: NodeId | undefined }
   | { readonly kind: 'refused'; readonly reason: RefusalReason }
   /** The batch was appended before leadership was lost, and may still be committed. */

@@ -106,6 +106,8 @@ export interface ReadReply {
 }
 
 export function encodeReadReply(reply: ReadReply): Uint8Array {
+  // The reply's header takes 11 bytes, and each answer takes 5 more than its record (see the layout
+  // above).
   let bytes = 11;
   for (const answer of reply.answers) bytes += 5 + answer.bytes.length;
   const writer = ByteWriter.pooled(bytes)

@@ -216,6 +216,8 @@ interface QuotaReport {
   readonly limits: Readonly<Record<'keys' | 'bytes', number | undefined>>;
   readonly keys: number;
   readonly bytes: number;
+  /** The bytes that uploads in progress will add. */
   readonly uploadBytes: number;
+  /** True while existing keys are being counted. The quota is not enforced meanwhile. */
   readonly isCounting: boolean;
 }

@@ -2,6 +2,8 @@
  * Validates commands against their limits when they are applied. Gateways refuse invalid commands
  * first, but the state machine does not trust gateways. The checks are the same on every replica.
  * After them, every field fits its storage format.
+ *
+ * Each `invalid…` function returns the violated rule as text, or undefined if its input is valid.
  */
 import { isCount } from '@kvstore/std';
 import type { Content } from './commands/content.ts';
@@ -40,7 +42,7 @@ export function invalidSession(command: RegisterSessionCommand): string | undefi
   return isDuration(command.ttlMs) ? undefined : 'ttl must be 1 to 2^53-1 ms';
 }
 
-/** `[a-z0-9][a-z0-9._-]{0,62}`. */
+/** Whether the text matches `[a-z0-9][a-z0-9._-]{0,62}`. */
 export function isNamespace(text: string): boolean {
   if (text.length > NAMESPACE_BYTES_MAX || !isName(text)) return false;
   return isLetterOrDigit(text.charCodeAt(0));
@@ -109,7 +111,7 @@ function isDuration(ms: number): boolean {
   return isCount(ms) && ms >= 1;
 }
 
-/** `[a-z0-9._-]+`. */
+/** Whether the text matches `[a-z0-9._-]+`. */
 function isName(text: string): boolean {
   for (let i = 0; i < text.length; i++) {
     const unit = text.charCodeAt(i);

@@ -1,7 +1,7 @@
 /**
- * The chunks of large values that were replaced or deleted, ordered by the revision that did so
- * (released them). They are removed when the watermark (the oldest readable revision) has reached
- * that revision: then no read can need them.
+ * Replacing or deleting a large value releases its chunks. This table lists the released chunks,
+ * ordered by the revision that released them. The chunks are removed when the watermark (the oldest
+ * readable revision) has reached that revision: then no read can need them.
  *
  * The expiry index cannot be used: history is dropped by age, by the number of revisions, or by a
  * command, so it is not known in advance when the watermark will reach a revision.

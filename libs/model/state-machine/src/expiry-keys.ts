@@ -44,7 +44,7 @@ export function expiryKey(
   return bytes;
 }
 
-/** The start of an expiry index at `dueAt`. */
+/** Returns the lower bound for a scan of the items that are due at `dueAt` or later. */
 export function expiryFrom(dueAt: number, table: ExpiryTable): Uint8Array {
   const bytes = new Uint8Array(10);
   bytes[1] = table;
@@ -66,7 +66,7 @@ export interface ExpiryItem {
   readonly id: Uint8Array;
 }
 
-/** The id is a view. Throws `DecodeError`. */
+/** The returned `id` is a view into `bytes`, not a copy. Throws `DecodeError`. */
 export function decodeExpiryKey(bytes: Uint8Array): ExpiryItem {
   const kind = bytes[10];
   if (

@@ -22,6 +22,7 @@ export interface NewValue extends Content {
 }
 
 export interface KeyChange {
+  /** The key, with its state before the change. */
   readonly at: LoadedKey;
   /** Undefined if the key is deleted. */
   readonly content: NewValue | undefined;
@@ -49,6 +50,7 @@ export interface Growth {
 export function growthOf({ key, live }: LoadedKey, valueLength: number | undefined): Growth {
   const before = live === undefined ? 0 : key.length + live.valueLength;
   const after = valueLength === undefined ? 0 : key.length + valueLength;
+  // No key is empty, so the sign of a size is 1 if the key exists, and 0 otherwise.
   return { keys: Math.sign(after) - Math.sign(before), bytes: after - before };
 }
 

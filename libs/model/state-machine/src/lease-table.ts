@@ -238,8 +238,8 @@ export class LeaseTable {
   }
 
   /**
-   * Moves a key from lease `from` to lease `to`, and records its `work` there if given. An
-   * undefined id means no lease.
+   * Moves a key from lease `from` to lease `to`, and records its `work` there if given. `identity`
+   * is the key's encoded namespace and name. An undefined id means no lease.
    */
   move(
     identity: Uint8Array,

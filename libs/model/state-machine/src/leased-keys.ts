@@ -6,6 +6,7 @@ import { type LeasedOutcome, RejectCode, type Rejected, rejected } from './outco
 import type { TombstoneCause } from './stored-record.ts';
 
 interface LeasedWrite {
+  /** The state of the key before the write. `at.live` is its current record, if the key exists. */
   readonly at: LoadedKey;
   /** The lease to attach the key to. */
   readonly lease: number | undefined;

@@ -361,7 +361,7 @@ export function leaseMemberKey(lease: number, identity: Uint8Array): Uint8Array 
   return bytes;
 }
 
-/** The identity in a lease member key. A view. */
+/** Returns the identity in a lease member key, as a view. */
 export function memberOf(leaseMember: Uint8Array): Uint8Array {
   return leaseMember.subarray(10);
 }

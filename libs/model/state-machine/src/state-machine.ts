@@ -207,6 +207,7 @@ export class StateMachine {
     return this.#keyspace.table(type);
   }
 
+  /** The retention rule, and the range of revisions that can still be read. */
   get retained(): Retained {
     return this.#keyspace.retention.retained;
   }
@@ -310,7 +311,7 @@ export class StateMachine {
       position += batch.commands.length;
     }
     features.endEntry(hasCommands);
-    // Check this at the end, because the watermark may have risen in this entry.
+    // Check this at the end, because the oldest retained revision may have risen in this entry.
     this.#isBehind ||= this.#keyspace.uploads.ended.isDue || features.hasWork();
     features.flush();
     this.#sessions.flush();

@@ -134,6 +134,8 @@ export class StateSum {
     if (this.#space === Space.changes) {
       return { from, to: changeKey((revision + 1) as Revision, 0) };
     }
+    // Lets the scan skip a key's remaining versions after one at or below `oldest`. The result is
+    // the length of the prefix to skip, or 0 to skip nothing.
     const unwantedAfter = (key: Uint8Array): number =>
       revisionOf(key) <= oldest ? versionPrefixLength(key) : 0;
     return { from, to: VERSIONS_END, unwantedAfter };

@@ -528,6 +528,7 @@ export class RecordView {
     return this.#bytes[this.#take(1)] as number;
   }
 
+  /** Advances by `count` bytes, and returns the offset of the first of them. */
   #take(count: number): number {
     const at = this.#at;
     if (count > this.#end - at) throw new DecodeError('truncated');

@@ -129,7 +129,7 @@ export class UploadTable {
     return bytes;
   }
 
-  /** `replaces`: size of the value that the key has now. */
+  /** Starts an upload. `replaces` is the size of the key's current value. */
   begin(namespace: string, replaces: number): Upload {
     const id = Math.max(this.#lastId + 1, this.#state.nextId());
     this.#lastId = id;
@@ -210,7 +210,10 @@ export class UploadTable {
     return joined;
   }
 
-  /** A view, valid until the next write. Undefined if there is no such chunk, or it is removed. */
+  /**
+   * Returns a view of chunk `n`, which is valid until the next write. Returns undefined if there is
+   * no such chunk, or it is removed.
+   */
   chunk(upload: number, n: number): Uint8Array | undefined {
     return this.#store.get(chunkKey(upload, n));
   }

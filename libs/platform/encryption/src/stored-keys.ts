@@ -9,7 +9,10 @@ import { type WrappedKey, wrappingText } from './wrapped-key.ts';
 
 export class StoredKeys {
   readonly #sources = new Set<Pick<SealedData, 'keys'>>();
-  /** The result of each key's last check, by `wrappingText`. The latest check comes last. */
+  /**
+   * The result of each key's last check, by `wrappingText` (the master key's name and the wrapped
+   * bytes). The latest check comes last.
+   */
   readonly #results = new Map<string, KeyUnavailableError | undefined>();
   readonly #current: () => WrappedKey;
 

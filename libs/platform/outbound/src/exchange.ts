@@ -75,7 +75,8 @@ export async function exchange<Answer>(
     const waiting = setTimeout(expire, silenceMs, silenceMs).unref();
     request.on('socket', () => clearTimeout(waiting)).on('timeout', () => expire(silenceMs));
   }
-  // Why: without a listener, an error after the response would end the process.
+  // Ignore errors here, because without a listener an error after the response would end the
+  // process.
   request.on('error', () => undefined).end(body);
   try {
     const [response] = (await once(request, 'response')) as [IncomingMessage];

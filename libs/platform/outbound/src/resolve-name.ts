@@ -57,9 +57,9 @@ export function dialOptions(
 }
 
 /**
- * Applies `dialOptions` to the sockets that libraries open in this thread. Kafka's client without
- * TLS and the credential providers of AWS accept no custom lookup. So this replaces `dns.lookup`,
- * the default of `node:net`.
+ * Applies `dialOptions` to the sockets that libraries open in this thread. Two libraries accept no
+ * custom lookup: the AWS credential providers, and the Kafka client when it runs without TLS. So
+ * this function replaces `dns.lookup`, the default of `node:net`.
  */
 export function setDialDefaults(): void {
   setDefaultAutoSelectFamilyAttemptTimeout(ATTEMPT_MS);

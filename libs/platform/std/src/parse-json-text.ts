@@ -1,8 +1,8 @@
 /**
  * Parses user-supplied JSON. `JSON.parse` alone is unsafe in Node.js 24 and 25: it may replace a
  * member name that has an escape by a name from an earlier text (nodejs/node#63785). For texts with
- * such a name `JSON.parse` only checks the syntax, and the value is built here. Both functions
- * throw the `SyntaxError` of `JSON.parse`.
+ * such a name `JSON.parse` only checks the syntax, and the value is built here. `parseJsonText` and
+ * `parseExactJson` throw the `SyntaxError` of `JSON.parse`.
  */
 import { skipJsonString, skipJsonValue, unquote } from './json-text.ts';
 

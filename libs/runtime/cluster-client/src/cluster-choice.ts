@@ -115,6 +115,8 @@ export class ClusterChoice {
     if (seen.tag === followed.tag) return this.#follow(seen);
     const isRival = mayHaveSplit(followed, seen);
     const silentMs = seen.heardAtMs - followed.heardAtMs;
+    // Switch once the followed cluster is silent. A cluster that is no rival may have been started
+    // by mistake, so it must wait for the longer `CLUSTER_FORGOTTEN_MS`.
     if (silentMs >= (isRival ? CLUSTER_SILENT_MS : CLUSTER_FORGOTTEN_MS)) return this.#follow(seen);
     if (isRival) this.#rival = seen;
     // Report two stores only if their marks alternate. A recovered cluster that succeeds the old

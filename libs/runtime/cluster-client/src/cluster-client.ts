@@ -78,7 +78,7 @@ export interface ClusterClientOptions extends ClusterChoiceOptions {
   readonly group: string;
   readonly incarnation: number;
   readonly secret: FrameSecret;
-  /** See `FrameIdentity`. */
+  /** Replaces the MAC in frames that stay within this process. See `FrameIdentity`. */
   readonly localTag?: Uint8Array | undefined;
   /** The initial members. Later, the members are taken from marks (the leader's periodic announcements). */
   readonly nodes: readonly NodeId[];
@@ -204,6 +204,7 @@ export class ClusterClient implements KvClient, FeedSource {
       timers,
       onFatal,
     });
+    // `knows` is the highest feature level that this build supports.
     this.#features = new Features({
       knows: FEATURE_LEVEL,
       isAlone: options.isAlone ?? false,

@@ -90,7 +90,7 @@ function bestHome(
   const first = all[index];
   if (first !== undefined && good.includes(first)) return first;
   // The preferred storage is not good. Gateways that prefer it have the same `index`, but differ in
-  // `number / all.length`. Adding that quotient spreads them over the good storages.
+  // `gatewayNumber / all.length`. Adding that quotient spreads them over the good storages.
   return good.toSorted(byName)[(index + Math.floor(gatewayNumber / all.length)) % good.length];
 }
 

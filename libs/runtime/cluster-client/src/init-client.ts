@@ -62,6 +62,7 @@ export class InitClient {
   }
 }
 
+/** Whether the answering node belongs to a cluster, or knows a node that does (`clusterAt`). */
 function knowsCluster(answer: ConsensusStatus | undefined): boolean {
   return answer?.clusterId !== undefined || answer?.founding?.clusterAt !== undefined;
 }

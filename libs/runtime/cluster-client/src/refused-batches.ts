@@ -35,6 +35,11 @@ export class RefusedBatches {
     batch.nextActionMs = nextMs + pauseMs < batch.earliestDeadlineMs ? nextMs : Infinity;
   }
 
+  /**
+   * Whether to retry the batch now. Its pause must be over, and it must be the oldest outstanding
+   * batch. All outstanding batches must also be waiting for room, so that none can reach the log
+   * ahead of it.
+   */
   isDue(batch: OutstandingBatch, nowMs: number): boolean {
     if (nowMs < batch.nextActionMs) return false;
     return [...this.#outstanding.values()].every(

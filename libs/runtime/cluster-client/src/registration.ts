@@ -36,7 +36,7 @@ export interface RegistrationOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly sessionTtlMs: number;
-  /** The highest level of this build. */
+  /** The highest feature level that this build supports. */
   readonly knows: number;
   /** Feature level of the cluster's state, as far as it is known. */
   readonly featureLevel: () => number;
@@ -135,7 +135,7 @@ export class Registration {
     return undefined;
   }
 
-  /** Claims the sessions of its own registrations whose outcomes were lost. */
+  /** Claims the sessions of this gateway's registrations whose outcomes were lost. */
   recognize(sessions: readonly LiveSession[]): void {
     for (const { id, registration } of sessions) {
       if (registration !== undefined && this.#batchNos.includes(registration)) this.#claim(id);

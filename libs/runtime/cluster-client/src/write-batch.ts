@@ -39,6 +39,7 @@ export function encodeBatch(
   beginBatch(writer, {
     session: session.id,
     batchNo,
+    // All batches with a lower number have ended, so the state machine may drop their outcomes.
     doneBelow: session.doneBelow,
     commands: requests.length,
   });

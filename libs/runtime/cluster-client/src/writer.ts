@@ -389,6 +389,10 @@ export class Writer {
     this.#finish(batch, () => why);
   }
 
+  /**
+   * `isOvertaken` means that a later batch, which may write the same key, is already in the log. A
+   * retry could reorder those writes, so the batch fails instead.
+   */
   #retryRefused(batch: OutstandingBatch, now: number): void {
     if (batch.isOvertaken || batch.earliestDeadlineMs <= now) this.#finish(batch, overloaded);
     else if (this.#refusedBatches.isDue(batch, now)) this.#propose(batch);

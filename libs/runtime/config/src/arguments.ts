@@ -81,7 +81,10 @@ export class Arguments {
   }
 }
 
-/** Throws `UsageError`. What follows `--` is a program to start if `takesProgram`, else positional arguments. */
+/**
+ * Throws `UsageError`. If `takesProgram` is set, the words after `--` are a program to start.
+ * Otherwise they are positional arguments.
+ */
 export function readArguments(
   line: readonly string[],
   options: Options,

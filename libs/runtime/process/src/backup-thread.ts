@@ -30,6 +30,7 @@ export interface BackupThreadData extends ThreadData {
 
 export type ToBackupThread =
   { readonly kind: 'begin' } | { readonly kind: 'trouble'; readonly id: number };
+/** `opened`: the service has opened its destination. `serves`: it has started working, after `begin`. */
 export type FromBackupThread = { readonly kind: 'opened' | 'serves' };
 
 export interface BackupHost extends Pick<

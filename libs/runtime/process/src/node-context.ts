@@ -20,7 +20,7 @@ export interface NodeContext {
   readonly established: boolean;
   readonly directory: DataDirectory;
   readonly secret: FrameSecret;
-  /** See `FrameIdentity`. */
+  /** Replaces the MAC in frames that stay within this process. See `FrameIdentity`. */
   readonly localTag?: Uint8Array | undefined;
   /** The founding members of the group. Nodes that join later contact them to discover the cluster. */
   readonly nodes: readonly NodeId[];

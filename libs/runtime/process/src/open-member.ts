@@ -55,6 +55,8 @@ export async function openMember(options: MemberOptions): Promise<NodeContext> {
     cluster: config.cluster,
     node,
   });
+  // `established` means that the member has taken part in the cluster before, so missing files
+  // count as damage.
   const { incarnation, established } = directory.identity;
   const otherDataWarning = dataBeside(resolve(config.dataDir), options.folder);
   if (otherDataWarning !== undefined) log.event('warn', otherDataWarning);

@@ -114,7 +114,7 @@ export function runService<Values>(
     const logFilePath = process.env[OWN_LOG_VARIABLE];
     if (logFilePath !== undefined) rotateOwnLog(logFilePath).catch(crash);
     const log = serviceLogger(outcome.config);
-    // Why: otherwise Node prints the line that threw, which in a bundle is the whole file.
+    // Without this handler, Node prints the line that threw, which in a bundle is the whole file.
     process.on('uncaughtException', stopOn(log));
     const config = isNode
       ? { ...outcome.config, ...(await withNames(outcome.config, outcome.set, log)) }

@@ -221,6 +221,7 @@ export class LsmEngine {
       reverse: false,
       prefix: filtered ? hashPrefix(from, filterPrefix) : undefined,
     });
+    // Skip tombstones, which have a negative value length.
     while (!cursor.done && cursor.entry.valueLength < 0) cursor.next();
     if (cursor.done || !cursor.entry.begins(from, prefixLength)) return undefined;
     return { key: cursor.entry.copyKey(), value: cursor.entry.stored() as Uint8Array };

@@ -1,6 +1,6 @@
 /**
- * The port through which a process is told of each log entry that it applies, so that it can
- * identify an entry that crashes it. If a monitor throws, the store must be discarded.
+ * Observes each log entry that a process applies, so that the process can identify an entry that
+ * crashes it. If a monitor throws, the store must be discarded.
  */
 import type { WorkObserver } from '@kvstore/state-machine';
 import type { LogIndex } from '@kvstore/std';

@@ -3,28 +3,29 @@
  * it cannot (the store is "fenced"). `Recovery` carries out the steps. The replica only asks what
  * it may do.
  *
- *     sound, pulling ── fence ─► found ── attend ─► asking ── a snapshot is installed ─► sound
+ *     sound, pulling ── fence ─► found ── handle ─► asking ── a snapshot is installed ─► sound
  *                                  ▲                 │ │
  *                                  └───── fence ─────┘ └─ no snapshot ─► pulling ── caught up ─► sound
  *
- *   state     meaning                                          takes           pulls  serves
+ * A state may allow three things. Access: the store may be read and written. Live entries are
+ * applied, the hash chain is compared with the leader's, and beacons (status messages) report the
+ * next expiry. Pull: missing entries are requested. Serve: reads, outcome queries and snapshot
+ * requests are answered, and beacons say healthy.
+ *
+ * `keeps` is true while the store still holds the untrusted data.
+ *
+ *   state     meaning                                          access          pull   serve
  *   sound     the data is trusted                              yes             yes    yes
  *   found     damage is known, and not handled yet             unless `keeps`  no     no
  *   asking    other storages are asked for a snapshot          unless `keeps`  no     no
  *   pulling   the store is filled from the start of the log    yes             yes    no
  *   any       while the store is being replaced                no              no     no
  *
- * keeps: the store still holds the untrusted data.
- *
- * takes: the store may be read and written. Live entries are applied, the hash chain is compared
- * with the leader's, and beacons (status messages) report the next expiry. pulls: missing entries
- * are requested. serves: reads, outcome queries and snapshot requests are answered, and beacons say
- * healthy.
- *
  * Invariants
- *   1. A replica that serves also pulls, and one that pulls also takes. Untrusted data that is
- *      still in the store (`keeps`) is not touched until it is replaced.
- *   2. Damage that is found while earlier damage is being handled is handled as well: only `attend` leaves `found`.
+ *   1. A replica that may serve may also pull, and one that may pull may also access the store.
+ *      Untrusted data that is still in the store is not touched until it is replaced.
+ *   2. Damage that is found while earlier damage is being handled is handled as well: only `attend`
+ *      leaves `found`.
  */
 import { assert } from '@kvstore/std';
 

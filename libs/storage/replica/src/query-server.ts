@@ -23,6 +23,7 @@ import type { Awaited, Waiters } from './waiters.ts';
 export interface QueryServerOptions {
   readonly frames: FrameCodec;
   readonly waiters: Waiters;
+  /** The replica, as seen by the code that answers reads. */
   readonly served: Served;
   readonly readers: Pick<Readers, 'read'>;
   readonly clock: Clock;

@@ -130,8 +130,8 @@ export class ReadServer {
     const found = this.#served.stateMachine().get(read.namespace, read.key, at);
     switch (found.kind) {
       case 'found':
-        // Why a copy: the record is valid only until the next write, and a gateway in this thread
-        // receives the bytes without serialization.
+        // Copy the record, because it is valid only until the next write, and a gateway in this
+        // thread receives the bytes without serialization.
         return { kind: AnswerKind.found, bytes: pooledCopy(found.record) };
       case 'not-found':
         return { kind: AnswerKind.notFound, bytes: EMPTY_BYTES };

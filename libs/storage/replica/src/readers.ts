@@ -30,7 +30,10 @@ export class Readers {
     this.#report = report;
   }
 
-  /** Called for each request, with the state that it waits for. */
+  /**
+   * Called for each request, with the state that it waits for. A linearizable read waits for a log
+   * index, and an eventual read waits for nothing, so its index and revision are both 0.
+   */
   read(awaited: Awaited): void {
     const isLinearizable = awaited.index > 0;
     if (isLinearizable) return;

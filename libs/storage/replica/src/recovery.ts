@@ -165,6 +165,10 @@ export class Recovery {
     store.dropIncoming().catch(failed);
   }
 
+  /**
+   * Rebuilds the data for as long as the fence is in the state `found`, which means that damage is
+   * known and not handled yet.
+   */
   async #run(): Promise<void> {
     const { store, resume } = this.#options;
     this.#isRunning = true;
@@ -228,6 +232,10 @@ export class Recovery {
     await new Promise<void>((resolve) => void timers.after(FENCE_PAUSE_MS, resolve));
   }
 
+  /**
+   * Runs `step`, which replaces the store's data. `by` is `nothing` if the step only empties the
+   * store.
+   */
   async #replace(by: 'snapshot' | 'nothing', step: () => Promise<void>): Promise<void> {
     const { withdraw, renew, changed, resume } = this.#options;
     this.fence.beginReplacing();

@@ -289,6 +289,7 @@ export class Replica {
     const { segments, segmentBytes, memtableBytes, flushError } = store.statistics;
     return {
       node,
+      // The highest feature level that this build supports.
       knows: FEATURE_LEVEL,
       featureLevel,
       appliedIndex: store.applied.index,

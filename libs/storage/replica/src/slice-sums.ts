@@ -87,7 +87,7 @@ export class SliceSums {
         }
       };
       if (index <= served.reached().index) done(true);
-      // Do not ask the replica to pull this entry, because it may not exist yet.
+      // Only wait for the entry. Do not ask the replica to pull it, because it may not exist yet.
       else if (!waiters.add({ index, revision: revision(0) }, WAIT_MS, done)) done(false);
     });
   }

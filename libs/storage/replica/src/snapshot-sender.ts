@@ -111,7 +111,7 @@ export class SnapshotSender {
   async #open(receiver: string, clusterTag: number, minIndex: LogIndex): Promise<SnapshotReply> {
     const { store, serves, incarnation, clock } = this.#options;
     for (const [id, each] of this.#transfers) {
-      // Why: a receiver that asks again has given up its last transfer, or was restarted.
+      // A receiver that asks again has given up its last transfer, or was restarted.
       if (each.receiver === receiver) this.#end(id, 'expired');
     }
     if (!serves(clusterTag)) return refused(SnapshotRefusal.unavailable);

@@ -7,6 +7,7 @@ import { readFile, rm } from 'node:fs/promises';
 import { replaceFile } from '@kvstore/files';
 
 export interface Fence {
+  /** The name under which the fenced data is set aside. */
   readonly aside: string;
   readonly why: string;
 }

@@ -124,6 +124,10 @@ export class SegmentDirectory implements SegmentStore {
     await this.#removeLeftovers();
   }
 
+  /**
+   * Turns off the worker thread's pauses, because a caller is waiting for its current task or the
+   * next write.
+   */
   hurry(): void {
     this.#thread.hurry();
   }

@@ -27,7 +27,7 @@ export class SegmentFiles implements SegmentSinks {
   readonly #secret: Uint8Array | undefined;
   #values: SegmentBlobWriter | undefined;
 
-  /** With `secret`, the files are encrypted. */
+  /** `duty` throttles the work by pausing it at intervals. With `secret`, the files are encrypted. */
   constructor(options: SegmentOptions, duty: DutyCycle, secret: Uint8Array | undefined) {
     this.segment = new SegmentBlobWriter(options.compression, duty, secret);
     this.#secret = secret;

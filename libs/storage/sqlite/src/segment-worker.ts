@@ -1,6 +1,6 @@
 /**
- * The worker thread: builds and merges segments and hashes files, one task at a time, until it is
- * told to end.
+ * The worker thread: builds and merges segments and hashes files, one task at a time, until it
+ * receives the task `end`.
  */
 import { createHash } from 'node:crypto';
 import { open } from 'node:fs/promises';
@@ -80,7 +80,8 @@ port.on('message', (task: SegmentTask) => {
     },
     (error: unknown) => port.postMessage(failureOf(error)),
   );
-  // Collect in a later event-loop turn, because the memtable is still referenced in this one.
+  // Collect garbage in a later event-loop turn, because the memtable is still referenced in this
+  // one.
   answered.finally(() => setImmediate(freeMemory)).catch(crash);
 });
 

@@ -82,8 +82,8 @@ function reasonOf(access: 'read' | 'write', path: string): unknown {
 }
 
 /**
- * Why `path` cannot be read. Undefined if it can. Only for files on which this process has no
- * locks, because closing a file releases them.
+ * Returns the error with which a read of `path` fails, or undefined if it succeeds. Use this probe
+ * only for files on which this process has no locks, because closing a file releases them.
  */
 function probeReading(path: string): unknown {
   return probe(path, 'r', (file) => readSync(file, new Uint8Array(PROBE_BYTES)));

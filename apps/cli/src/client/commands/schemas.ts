@@ -13,6 +13,7 @@ type Schema = NonNullable<ReplyOf<'SchemaGet'>['schema']>;
 const SCHEMA_HELP =
   "SCHEMA is JSON Schema 2020-12 or draft 7: text, - for standard input, or @FILE. The PREFIX '' is the whole namespace.";
 const COLUMNS = ['prefix', 'version', 'compatibility'];
+/** Lists the arguments in `usage` that may be empty. */
 const emptyWords = (): readonly string[] => ['PREFIX'];
 
 const set: ClientCommand = {
@@ -137,6 +138,8 @@ const remove: ClientCommand = {
 export const schemaCommands: readonly ClientCommand[] = [set, get, list, check, validate, remove];
 
 async function readSchema(word: string): Promise<string> {
+  // `refusesLoss` rejects what `JSON.parse` would lose: duplicate member names, and numbers that it
+  // would round. `keepsIntegers` still accepts integers of any length.
   return validatedJson(await readValue(word, 'the schema'), 'the schema', {
     refusesLoss: true,
     keepsIntegers: true,

@@ -241,6 +241,7 @@ function parseTimes(
   });
   // `unused` is the error message for a time option that had no effect.
   if (reader.unused !== undefined) refuse(reader.unused);
+  // `doubt` is the warning about a numeric time that does not look like milliseconds.
   if (reader.doubt !== undefined) onWarning(reader.doubt);
   if (reader.hasTruncated) notice('times are truncated to whole milliseconds');
   return times;

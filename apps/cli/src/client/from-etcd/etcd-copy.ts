@@ -73,7 +73,10 @@ export class EtcdCopy {
     this.#report = report;
   }
 
-  /** Writes the differences from etcd's current state, regardless of what an earlier attempt left. */
+  /**
+   * Makes the store equal to etcd's current state by writing the differences. This works regardless
+   * of what an earlier attempt left.
+   */
   async copy(): Promise<void> {
     await this.#writer.flush();
     await this.leases.hold(await listLeases(this.#target));

@@ -53,6 +53,7 @@ export async function scanCsv(
   const keyIndex = keyColumnOf(header, options.keyColumn);
   const columns = columnsOf(heading, keyIndex, options);
   const suspects = new SuspectRows(header, keyIndex);
+  // Detects rows that stray quotes have merged into one cell.
   const swallowed = new SwallowedRows(header, separator, options);
   let last: Row | undefined;
   let hasFirstCells = false;

@@ -22,10 +22,12 @@ export interface DotenvOptions {
 }
 
 interface Assignment {
+  /** The assignment's location for messages, such as `line 3`. */
   readonly place: string;
   readonly key: string;
   /** The offset of the assignment's line in the text. */
   readonly start: number;
+  /** The value as written in the file, with any quotes. */
   readonly source: string;
 }
 

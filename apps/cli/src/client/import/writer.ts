@@ -51,6 +51,7 @@ export class ImportWriter {
     const first = results.find((result) => result.status === 'rejected');
     if (first === undefined) return;
     const [failed, ...others] = part.filter((_, i) => results[i]?.status === 'rejected');
+    // A record's `place` is its location in the input, for messages.
     const last = part.at(-1) as Imported;
     const { message, exitCode, code } = writeError(failed as Imported, first.reason);
     const sentences = [message.replace(/[.]$/, '')];

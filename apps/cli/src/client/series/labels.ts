@@ -49,6 +49,8 @@ export class Labels {
   constructor(layout: Layout, { series, ignoresLabels = false }: LabelOptions) {
     this.#layout = layout;
     this.#name = series;
+    // `layout.time`, `layout.value` and `layout.labels` hold column positions. `layout.first` is
+    // the header, or the first sample of a file without a header.
     const used = new Set([...layout.time, layout.value, ...layout.labels]);
     const length = ignoresLabels ? 0 : Math.min(widthOf(layout.first), COMPARED_MAX);
     this.#unusedColumns = Array.from({ length }, (_, column) => column).filter(
@@ -56,7 +58,10 @@ export class Labels {
     );
   }
 
-  /** Throws `Unreadable`. */
+  /**
+   * Returns the name of the row's series. Throws `Unreadable` if its labels cannot name one, and
+   * `UsageError` if there are too many series.
+   */
   seriesOf({ cells, line }: Row): string {
     const labels = this.#layout.labels.map((column) => cells[column] ?? '');
     if (labels.length === 0) return this.#name;

@@ -70,6 +70,7 @@ class Hour {
 
   enter(step: number): void {
     this.#timesEntered += 1;
+    // The step into the hour constrains the file's order in the same way as the step out of it.
     this.leave(step);
   }
 
@@ -98,6 +99,8 @@ class Hour {
     const jumpsIfDescending = isHourly ? this.#equal : this.#forward;
     if (this.#mayAscend && jumpsIfAscending.count === 1)
       return position >= jumpsIfAscending.position;
+    // If the surrounding rows allow both orders, the hour counts as descending only if it steps
+    // back more than once.
     const isDescending = this.#mayDescend && (!this.#mayAscend || this.#back.count > 1);
     return isDescending && jumpsIfDescending.count === 1
       ? position < jumpsIfDescending.position

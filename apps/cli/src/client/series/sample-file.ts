@@ -34,6 +34,7 @@ export interface SampleOptions extends LayoutOptions, LabelOptions, TimeOptions 
   /** Values whose rows are left out. */
   readonly missing?: readonly string[];
   readonly valueUnit?: string | undefined;
+  /** `--keep-last`: of several samples with the same time, the last one is kept without a warning. */
   readonly keepsLast?: boolean;
 }
 
@@ -118,7 +119,10 @@ class SampleFile {
     const { decimal, missing, where = [], warn } = this.#options;
     const { layout, isCsv } = this.#table;
     const decimals = new DecimalMarkDetector(layout.separator, decimal);
+    // Detects rows that stray quotes have merged into one cell.
     const swallowed = new SwallowedRows(layout.first, layout.separator, this.#options);
+    // A warning about the first value that looks like a marker for missing data, but was not
+    // declared with `--missing`.
     let sentinel: string | undefined;
     let position = 0;
     for await (const rows of this.#table.read()) {

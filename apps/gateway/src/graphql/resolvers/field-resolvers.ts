@@ -116,6 +116,7 @@ export const fieldResolvers = {
   KeyEventType: { PUT: 'put', DELETE: 'delete', EXPIRE: 'expire' },
   KeyEvent: {
     ...valueFields,
+    // True if the key still exists, but has left the result of a live query.
     left: ({ left = false }: { readonly left?: boolean }) => left,
     tags: ({ tags }: StoredValue) => tagsOf(tags),
     entryId,

@@ -30,6 +30,8 @@ export class QueryResolver {
     @Info() info: FieldInfo,
   ): Promise<ReplyOf<'Get'> | null> {
     const entry = await readEntry(args, context, info);
+    // An entry read at an earlier revision may be outdated. `asPast` marks it, so that a client's
+    // cache does not take it for the current version.
     return entry && args['revision'] ? asPast(entry) : entry;
   }
 
@@ -48,6 +50,8 @@ export class QueryResolver {
     @Context() context: GraphqlContext,
     @Info() info: FieldInfo,
   ): Promise<object> {
+    // `pageFields` are the fields that the query selects on the page itself, and `ofEntries` those
+    // that it selects on the entries.
     const { own: pageFields, ofEntries } = askedFields(info);
     const pageArgs = pageArguments(args, (given) => unpinListCursor(requestOf('List', given)));
     // Counts the entries of all pages. With `every: N`, the listing has only every Nth key.

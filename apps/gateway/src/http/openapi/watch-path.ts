@@ -33,5 +33,6 @@ export function watchPath(schemas: Schemas): Readonly<Record<string, Schema>> {
       ...problems([400]),
     },
   };
+  // OpenAPI has no wildcard syntax for path parameters, so `{name=**}` becomes `{name}`.
   return { [route.path.replace('=**}', '}')]: { get } };
 }

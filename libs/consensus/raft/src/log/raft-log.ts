@@ -192,7 +192,7 @@ export class RaftLog {
     return this.#options.decodeConfiguration(entry.body) !== undefined;
   }
 
-  /** Appends the next entry. The caller has verified its chain, and `understands` it. */
+  /** Appends the next entry. The caller has verified its chain, and checked `understands`. */
   append(entry: Entry): void {
     assert(entry.index === this.#last.index + 1, 'an appended entry does not follow the last');
     assert(entry.term >= this.#last.term, 'an appended entry is of an older term than the last');

@@ -32,7 +32,10 @@ export class Preference {
     this.#tracker = tracker;
   }
 
-  /** The voter that should lead instead, once it has kept up for long enough. */
+  /**
+   * Updates how long each voter has kept up. Returns the voter that should lead instead, once it
+   * has kept up for long enough.
+   */
   tick(tick: number): NodeId | undefined {
     const { config, membership, log } = this.#state;
     const { configuration } = membership;
@@ -54,7 +57,7 @@ export class Preference {
     return best;
   }
 
-  /** The voter that a reluctant leader hands over to now. */
+  /** Returns the voter that a reluctant leader should hand over to now, if any, and records the attempt. */
   relief(tick: number): NodeId | undefined {
     const { config, membership, reluctant, log } = this.#state;
     if (!reluctant.has(config.id)) return undefined;

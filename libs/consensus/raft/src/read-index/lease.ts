@@ -45,8 +45,8 @@ export class Lease {
   #isGivenUp = false;
 
   /**
-   * Why one tick less: a follower counts whole ticks, and the first one may come right after the
-   * leader's heartbeat.
+   * The duration leaves out one tick, because a follower counts whole ticks, and the first one may
+   * come right after the leader's heartbeat.
    */
   constructor(electionTicks: number, tickMs: number) {
     this.#durationMs = LEASE_SHARE * (electionTicks - 1) * tickMs;

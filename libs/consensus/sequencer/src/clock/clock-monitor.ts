@@ -165,6 +165,7 @@ export class ClockMonitor {
    * If the first majority to answer confirms the jump, that is enough. Otherwise the remaining
    * voters are awaited until the timeout, because one that answered may have been set back, as in a
    * machine without a battery. Of three clocks, only the third then shows which is right.
+   * `clusterClock.now()` is called only to refresh `clusterClock.aheadMs`.
    */
   #awaitsAnswers(): boolean {
     if (this.#timeRequest === undefined) return false;

@@ -67,6 +67,8 @@ export class LogCutter {
   constructor(options: LogCutterOptions, nowMs: number) {
     this.#options = options;
     const { backupHold, config } = options;
+    // Whether a backup service held the log before this start. Undefined if that was never stored,
+    // in which case a service may exist.
     const wasHeld = backupHold === undefined ? false : backupHold.wasHeld;
     if (config.expectsBackups || wasHeld === true) this.#backups.holdEverything(nowMs);
     else if (wasHeld === undefined) this.#backups.beginAbsent();
@@ -260,7 +262,8 @@ export function cutIndex(
   const needed = Math.min(...readers.map(({ needs }) => needs));
   const lastUnneeded = logIndex(Math.max(0, Math.min(limit, needed - 1)));
   // `cutPlace` returns the highest possible cut, up to the given index, that leaves the given
-  // number of bytes in the log.
+  // number of bytes in the log. The first cut spares all readers, and the second is forced by the
+  // size limit.
   const kind = log.cutPlace(lastUnneeded, logReserveBytes);
   const hard = log.cutPlace(limit, Math.max(logReserveBytes, logLagBytesMax));
   return hard === undefined || (kind !== undefined && kind > hard) ? kind : hard;

@@ -133,6 +133,7 @@ export class MemberRequests {
       if (this.#of.clock.monotonicMs() >= deadlineMs) {
         return hasStarted ? { kind: 'unsettled' } : timeoutFailure;
       }
+      // `greet` means that the node must first report its disk id.
       if (step.kind === 'greet') {
         const diskOrFailure = await this.#fetchDiskId(request.node);
         if (typeof diskOrFailure === 'object') return diskOrFailure;

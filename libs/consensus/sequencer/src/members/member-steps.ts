@@ -27,7 +27,7 @@ export type ChangeRequest = Exclude<MemberRequest, { kind: 'list' | 'transfer' }
 
 export type Step =
   | { readonly kind: 'wait' }
-  /** The requested state is reached. */
+  /** `so` means "already so": the configuration is in the requested state. */
   | { readonly kind: 'so' }
   | { readonly kind: 'change'; readonly change: Change }
   /** The node must first report its disk id. */

@@ -9,6 +9,7 @@ import { type MemberStatus, priorityOf, type RaftStatus } from '@kvstore/raft';
 import type { NodeId } from '@kvstore/std';
 import type { SequencerConfig } from '../sequencer-options.ts';
 
+/** Either the member becomes the leader in `inMs`, or `by` gives the reason why it does not. */
 export type Prospect =
   | { readonly kind: 'leads'; readonly inMs: number }
   | { readonly kind: 'held-back'; readonly by: HeldBack };
@@ -57,6 +58,7 @@ export function prospects(
 function obstacle(member: MemberStatus, voters: readonly NodeId[]): HeldBack | undefined {
   if (!member.recentlyActive) return 'silent';
   if (!voters.includes(member.node)) return 'learner';
+  // A reluctant member should lead only when no other can, as with a full disk.
   if (member.isReluctant) return 'disk-full';
   return member.keptUpTicks === undefined ? 'lags' : undefined;
 }

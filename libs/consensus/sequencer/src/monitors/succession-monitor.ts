@@ -61,6 +61,8 @@ export class SuccessionMonitor {
       if (!this.#shouldReport(node, prospect, nowMs)) continue;
       const priority = priorityOf(configuration, node);
       const own = priorityOf(configuration, status.leader as NodeId);
+      // In both notices, `priority` is the member's priority and `own` is the leader's. `by` is the
+      // reason why the member will not take over.
       if (prospect.kind === 'leads') {
         const { inMs } = prospect;
         this.#onNotice?.({ kind: 'leadership-goes', to: node, inMs, priority, own });

@@ -22,7 +22,7 @@ import type { NodeId } from '@kvstore/std';
  * are durable.
  */
 export interface StartStore {
-  /** What this disk announces about the current start. */
+  /** The marks that this disk announces for the current start. */
   readonly own: OwnStart;
   /** Whether other evidence has shown that the log lacks entries that this replica has acknowledged. */
   readonly isDoubted: boolean;
@@ -45,7 +45,8 @@ export interface StartStore {
 
 /**
  * Handles another member's start announcement. If its disk has forgotten a start, returns that
- * start's mark. Otherwise records the announced start.
+ * start's mark. Otherwise records the announced start. The check is skipped if the member has
+ * already recognised its disk as an older copy (`isRepaired`).
  */
 export async function answerStart(
   starts: StartStore,

@@ -23,9 +23,13 @@
 import type { MemberHello } from '@kvstore/contract';
 import type { NodeId } from '@kvstore/std';
 
-/** The disk id of each founding member. In a decision, 'found' means that this disk is one of them. */
+/** The disk id of each founding member. */
 export type Founders = Readonly<Record<NodeId, string>>;
 
+/**
+ * The decision for an empty disk. `found` (as in "to found a cluster") means that this disk is one
+ * of the founders. `reporter` is the node whose answer led to the decision.
+ */
 export type Founding =
   | { readonly kind: 'found'; readonly founders: Founders }
   /** This disk was admitted by the log of a cluster that other disks have founded. */

@@ -157,11 +157,9 @@ export class Storages {
   }
 
   /**
-   * Whether a clock entry is needed at log time `now`:
-   * - 'due': a storage has applied the last clock entry, and still has something that expires by
-   *   `now`.
-   * - 'unheard': unknown, because no storage has sent a beacon recently.
-   * - 'idle': nothing is due.
+   * Whether a clock entry is needed at log time `now`. Returns `due` if a storage has applied the
+   * last clock entry, and still has something that expires by `now`. Returns `unheard` if no
+   * storage has sent a beacon recently, and `idle` if nothing is due.
    */
   expiry(now: LogTimeMs, lastClockEntry: LogIndex, nowMs: number): 'due' | 'unheard' | 'idle' {
     let heard = false;

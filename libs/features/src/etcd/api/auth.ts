@@ -38,6 +38,7 @@ async function proofOf(
   { client }: OperationContext,
   { ldapSessions }: Authenticator,
 ): Promise<Proof> {
+  // `mapped` is set for a caller who is not a user of the store, and gets roles from groups.
   const { principal, passwordId, mapped } = client.caller;
   if (passwordId !== undefined) {
     return client.featureLevel < PASSWORD_ID_LEVEL ? login : { name: principal, passwordId };

@@ -64,6 +64,7 @@ export class FirstRevision {
       await this.#client.query({ kind: 'retention' }, LINEARIZABLE, timeoutMs),
     );
     let { revision } = result;
+    // The history has no change if the current revision is also the oldest one.
     if (revision === result.oldest) {
       const done = await this.#putAndDelete(timeoutMs);
       if (!isFailure(done)) ({ revision } = done);

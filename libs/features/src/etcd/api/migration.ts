@@ -51,9 +51,9 @@ export function serveMigration(registry: EtcdRegistry): void {
     return quotaRefusal(orThrow(quota), request) ?? { header };
   });
 
-  // Raises the store's revision above etcd's, so that clients never see it go back. The margin is
-  // large because etcd keeps issuing revisions during the import. A request with revision 0 changes
-  // nothing.
+  // Raises the store's revision above etcd's, so that clients never see it go back. The margin,
+  // `REVISIONS_AHEAD`, is large because etcd keeps issuing revisions during the import. A request
+  // with revision 0 changes nothing.
   registry.unary('AdvanceRevision', async (request, context) => {
     if (request.revision < 0) return NEGATIVE_REVISION;
     const { present } = await historyOf(keyspace, context);
@@ -79,7 +79,10 @@ export function serveMigration(registry: EtcdRegistry): void {
   });
 }
 
-/** Half the margin is enough, so that a retry with a slightly higher etcd revision does not jump again. */
+/**
+ * Whether the store's revision must be raised. A lead of half of `REVISIONS_AHEAD` is enough, so
+ * that a retry with a slightly higher etcd revision does not jump again.
+ */
 function needsJump(etcdRevision: number, present: Revision): boolean {
   return etcdRevision > 0 && present <= etcdRevision + REVISIONS_AHEAD / 2;
 }

@@ -10,7 +10,11 @@ export function presentQuery({ namespace, prefix }: FeedRange): ChangesQuery {
   return { kind: 'changes', namespace, ...keys, at: undefined, bytesMax: 0 };
 }
 
-/** The caller's identity, without credentials, for later checks against the access rules. */
+/**
+ * Returns the caller's identity, without credentials, for later checks against the access rules.
+ * `isOwner` means that the caller may do everything, and `isKnown` that it has authenticated as a
+ * user. `mapped` is set if the caller gets its roles from its groups, or as a guest.
+ */
 export function ownerOf({ caller, claimValues }: GuardedClient): Sink['owner'] {
   const { principal, isOwner, isKnown, mapped } = caller;
   const owner = { principal, isOwner, isKnown, mapped, claimValues };

@@ -112,6 +112,8 @@ export class Feed {
 
   async #readChanges(from: Cursor, limit: number): Promise<Page> {
     const { client, clock, timers } = this.#parts;
+    // The cursor has passed every change up to `revision`, and the first `taken` changes of the
+    // next revision.
     const at = { revision: (from.revision + 1) as Revision, taken: from.taken };
     const askedMs = clock.monotonicMs();
     const next = await client.nextChanges(at, WAIT_MS);
@@ -187,6 +189,8 @@ export class Feed {
 
   /** Reads a page of a snapshot. The `reset` event gets a page of its own. */
   async #readSnapshotPage(from: Cursor, limit: number): Promise<Page> {
+    // `run` makes the event ids of this snapshot unique. `sent` counts the events read so far, and
+    // `place` encodes the next key.
     const { run, sent, next: place } = from.snapshot as NonNullable<Cursor['snapshot']>;
     const { namespace: onlyNamespace, prefix } = this.#range;
     const idOf = (n: number) => `${clusterOf(this.#parts.client)}:${from.revision}:${run}.${n}`;

@@ -37,6 +37,7 @@ export function decodeSinkBody(body: Uint8Array): SinkBody {
   return { mode, cursor: readU64(body, 1) as Revision, rest: body.subarray(HEADER_BYTES) };
 }
 
+/** Returns the rule that the sink violates, or undefined if it is valid. */
 export function invalidSink({ namespace }: DefinitionId, body: Uint8Array): string | undefined {
   if (namespace !== '') return 'the id of a sink has no namespace';
   const hasHeader = body.length >= HEADER_BYTES && (body[0] as number) < MODES.length;

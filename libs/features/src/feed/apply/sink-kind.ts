@@ -49,7 +49,10 @@ function hasSameDeliverySettings(inBackup: Uint8Array, inCluster: Uint8Array): b
   return DELIVERY_SETTINGS.every((name) => backupSettings[name] === clusterSettings[name]);
 }
 
-/** Gateways write this part of the body: see `encodeSink`. */
+/**
+ * Reads the settings from `rest`, the JSON part of a sink's body, which gateways write (see
+ * `encodeSink`).
+ */
 function settingsOf(body: Uint8Array): Readonly<Record<string, unknown>> {
   const json = decodeUtf8(decodeSinkBody(body).rest);
   return (JSON.parse(json) as { settings: Record<string, unknown> }).settings;

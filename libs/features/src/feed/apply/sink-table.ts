@@ -48,6 +48,7 @@ export class SinkTable {
     });
   }
 
+  /** Returns the cursors that keep history from being compacted. */
   heldRevisions(): readonly Revision[] {
     const { logTime, featureLevel } = this.#keyspace;
     return this.all.flatMap(({ name, cursor, revisions, since }) => {
@@ -57,6 +58,7 @@ export class SinkTable {
     });
   }
 
+  /** Sets every sink to the mode `restored`, which pauses the sink until an operator resumes it. */
   pauseAll(): void {
     const { definitions } = this.#keyspace;
     const sinks = Array.from(definitions.ofKind(SINK_KIND), (sink) => ({

@@ -25,10 +25,13 @@ export const indexes: ApplyFeature = {
         'index-terms': (query, run) => runIndexTerms(store, table, query, run),
       },
       beginEntry(hasCommands) {
+        // Builds and drops of indexes advance by one step in each entry without commands.
         if (!hasCommands) stepIndexes(keyspace);
       },
       flush: () => table.flush(),
       hasWork: () => table.hasWork,
+      // When a standby is promoted, its unfinished builds are marked as indexes that were already
+      // ready in the former primary.
       promoted: () => table.inheritBuilds(),
       refuseValues: (changes, namesOperations) =>
         keyspace.work.interruptible(() => refusedByIndex(keyspace, changes, namesOperations)),

@@ -65,7 +65,7 @@ export function levelOfIndex(body: Uint8Array): number {
   }
 }
 
-/** Returns why the spec is invalid, or undefined if it is valid. */
+/** Returns the rule that the spec violates, or undefined if it is valid. */
 export function invalidIndexSpec({ prefix, fields }: IndexSpec): string | undefined {
   if (prefix.length > 0 && !isKey(prefix)) return 'the prefix of an index has at most 1024 bytes';
   if (fields.length === 0 || fields.length > FIELDS_MAX) {
@@ -80,6 +80,7 @@ export function invalidIndexSpec({ prefix, fields }: IndexSpec): string | undefi
   return fields.map(invalidField).find((reason) => reason !== undefined);
 }
 
+/** Returns the rule that the field violates, or undefined if it is valid. */
 function invalidField({ type, path, isArray, ignoresCase }: IndexField): string | undefined {
   if (OPTIONS.test(path)) {
     return 'each: and nocase: come before the type, as in each:number:/scores';
@@ -101,7 +102,10 @@ function invalidField({ type, path, isArray, ignoresCase }: IndexField): string 
     : `a JSON pointer has at most ${PATH_BYTES_MAX} bytes and ${DEPTH_MAX} levels`;
 }
 
-/** Returns why the id or the encoded spec is invalid, or undefined if both are valid. */
+/**
+ * Returns the rule that the id or the encoded spec violates, or why the spec cannot be decoded.
+ * Returns undefined if both are valid.
+ */
 export function invalidIndex(id: DefinitionId, body: Uint8Array): string | undefined {
   if (id.namespace === '' || !isNamespace(id.name)) {
     return 'an index has a namespace, and a name that matches [a-z0-9][a-z0-9._-]{0,62}';

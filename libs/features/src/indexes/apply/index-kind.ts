@@ -34,6 +34,7 @@ export const indexKind: DefinitionKind = {
     delete: (keyspace, id) => keyspace.table(IndexTable).delete(id),
   },
   restore: {
+    // Indexes are not paused: they stay in force during a restore.
     pause: undefined,
     setting: 'indexes',
     isEquivalent: equalBytes,
@@ -47,6 +48,7 @@ export const indexKind: DefinitionKind = {
     isCopied: () => true,
     isWritableWhenDemoted: false,
     phase: (state) => decodeIndexState(state).phase,
+    // Names what an active-active namespace does not support.
     unsupportedIfActive: (body) => (decodeIndexSpec(body).isUnique ? 'unique indexes' : undefined),
   },
   permissions: { read: 'read', change: 'write' },

@@ -195,6 +195,10 @@ export function keysEverIn(
   return keys;
 }
 
+/**
+ * Strips the term from a row's key. The second argument is the row's value: the term's length as a
+ * u16.
+ */
 function keyOfRow(rowKey: Uint8Array, [high = 0, low = 0]: Uint8Array): Uint8Array {
   return rowKey.slice((high << 8) | low);
 }

@@ -1,7 +1,8 @@
 /**
  * Runs the storage queries behind live queries, which watch the keys that match an index query. A
- * result begins with 1, or is just 0 if that build of the index no longer exists. The result
- * formats are in the state machine's `formats/live-query.ts`.
+ * term is an encoded field value, and `slice` is the work budget of one page. A result begins with
+ * 1, or is just 0 if that build of the index no longer exists. The result formats are in the state
+ * machine's `formats/live-query.ts`.
  */
 import {
   decodeRecord,
@@ -103,6 +104,8 @@ function changeFilter(
   let candidates: ReadonlySet<string> | undefined;
   return (key, revision) => {
     if (examined++ === DIRECT_CHANGES) {
+      // The result is undefined if the range has too many rows. Every change is then tested
+      // directly.
       const keys = keysEverIn(store, index.rows, range, CANDIDATE_ROWS_MAX);
       candidates = keys && new Set(keys.map(termText));
     }

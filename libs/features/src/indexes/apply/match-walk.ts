@@ -34,11 +34,11 @@ export interface Selection {
   readonly at: ReadPoint;
 }
 
-/** The read of a key takes about as long as this many steps of a walk, and one more for each KiB. */
+/** The cost of reading a key, in steps of a walk. Each KiB of the record costs one more step. */
 const STEPS_PER_READ = 8;
 
 export class MatchWalk {
-  /** This walk is positioned at the row of the last match. The caller closes it. */
+  /** The underlying row iterator, positioned at the row of the last match. The caller closes it. */
   readonly rows: RowWalk;
   readonly #store: OrderedStore;
   readonly #index: Index;

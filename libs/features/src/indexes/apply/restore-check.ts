@@ -30,7 +30,10 @@ export async function checkIndexable(
   };
 }
 
-/** Returns why the index would refuse a key, if it would. */
+/**
+ * Returns why the index would refuse a key, or undefined if it accepts all keys. For a value that
+ * cannot be indexed, `termsOf` returns the reason as a string.
+ */
 async function conflictWith(
   restore: RestorePreview,
   { body, state }: FoundDefinition,
@@ -62,6 +65,8 @@ async function conflictWith(
     }
     if (terms.size === 0) continue;
     for await (const present of restore.presentKeys(indexPrefix)) {
+      // `stays` means that the restore leaves the key in place, so its terms can conflict with the
+      // restored ones.
       const existingTerms = present.stays ? reader.termsOf(present.record) : [];
       if (
         typeof existingTerms !== 'string' &&

@@ -29,6 +29,8 @@ export function runIndexQuery(
   writer: ByteWriter,
 ): void {
   if (index === undefined) return writeRefusal(writer, index, 'missing');
+  // `readyAt` is the first revision at which the index can be read. `leftOut` counts the keys that
+  // have no index row.
   const { phase, readyAt, leftOut } = index.state;
   if (phase !== 'ready') return writeRefusal(writer, index, phase);
   if (at.revision < readyAt) return writeRefusal(writer, index, 'too-early');

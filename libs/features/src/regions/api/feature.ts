@@ -17,7 +17,8 @@ export const regionsApi = {
     },
   },
   traits: {
-    // Every gateway of the other region calls this once a second.
+    // Every gateway of the other region calls this once a second, so `isRoutine` audits only the
+    // calls that are denied.
     FailoverStatus: { audit: { isRoutine: true } },
     MirrorRead: { reservesMemory: true },
     ActiveRead: { reservesMemory: true },
@@ -30,6 +31,7 @@ export const regionsApi = {
     const checkPeer = (timeoutMs: number) => mirror.follower.monitor.beforeFirstWrite(timeoutMs);
     return {
       callersClient: failover?.client ?? gateFirstWrites(client, checkPeer),
+      // This hook names the stores that exchange keys with this one.
       relatives: mirror.follower,
       watchExpiryLimit: expiryLimitOfWatches(region),
       wrapHandler: withRetryCheck,

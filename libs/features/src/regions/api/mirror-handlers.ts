@@ -117,7 +117,8 @@ export const read: Handler<'MirrorRead'> = async (request, context) => {
   // Called for its access check: throws unless the caller may read the range.
   await new SinkRequest(context).present(range);
   orThrow(await refusal());
-  // A hold's name embeds a cluster id, so this validates the id's format.
+  // A hold is the sink that retains history for a standby. Its name embeds the standby's cluster
+  // id, so checking the name validates the id's format.
   if (!isHoldName(holdName(request.mirror))) refuseField('mirror is not the id of a cluster');
   // A primary without a failover lease may have been replaced. It refuses edges, which would take
   // its keys for current.

@@ -24,6 +24,7 @@ async function documentsOf(context: OperationContext): Promise<ReplyOf<'Status'>
   const { client, gateway, timeoutMs } = context;
   const follower = regionOf(context).mirror?.follower;
   if (follower === undefined) return {};
+  // `refusalOfStatus` is set if the caller lacks the permission `cluster:read`.
   const mayRead = client.refusalOfStatus === undefined && gateway.client.notReady === undefined;
   if (mayRead) {
     const timeout = delay(Math.min(timeoutMs, QUORUM_WAIT_MS), undefined, { ref: false });

@@ -11,6 +11,7 @@ import { MirrorTable } from './mirror/mirror-table.ts';
 import { refusedByRole } from './mirror/read-only.ts';
 
 export const regions: ApplyFeature = {
+  // `isCopied: false` keeps these definitions local to one region: a standby does not copy them.
   definitionKinds: [
     opaqueKind(REGION_PEER, { isCopied: false }),
     opaqueKind(FAILOVER_KIND, { isCopied: false }),

@@ -55,6 +55,7 @@ export class PatchTurns {
     queue.last = earlier.then(() => ended.promise);
     queue.waiting++;
     try {
+      // Wait for the earlier patches. `until` returns a failure if the deadline comes first.
       if (isFailure(await until(endMs, earlier))) return CONTENDED;
       return await takeTurn(queue, endMs, attempt);
     } finally {

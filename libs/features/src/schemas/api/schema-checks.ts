@@ -75,6 +75,8 @@ export const check: Handler<'SchemaCheck'> = async (request, context) => {
   const verdictOf = async ({ chunks, contentEncoding, value }: ValueRecord): Promise<Verdict> => {
     if (chunks !== undefined) return TOO_LARGE;
     if (contentEncoding !== undefined) return COMPRESSED;
+    // Validate on the slow thread, so that writes are not delayed. `flow` identifies a sender, and
+    // this job names none.
     return validator.validateSlowly({ schema, value, endMs, flow: '' });
   };
   const violations: Violation[] = [];

@@ -57,6 +57,7 @@ type ValueWrite = { readonly key: Uint8Array } & (
 );
 
 type PatchRequest = Extract<WriteRequest, { readonly kind: 'patch' }>;
+/** A schema violation, a failure that prevented validation, or undefined if no problem was found. */
 type Finding = Violation | Failure | undefined;
 
 interface ValidationResult {
@@ -86,7 +87,10 @@ export class ValidatedWrites {
     this.#client = client;
   }
 
-  /** Makes one attempt, with the cached schemas. */
+  /**
+   * Makes one attempt, with the cached schemas. `allowedBy` is the revision of the access rules
+   * that authorized the write.
+   */
   write(request: WriteRequest, timeoutMs: number, allowedBy: number): Promise<WriteResult> {
     const known = this.#cachedSchemas.get(request.namespace);
     const isWaiting = this.#orders.size > 0 && this.#orders.has(senderKeyOf(request));
@@ -134,6 +138,7 @@ export class ValidatedWrites {
     if (isFailure(known)) return known;
     if (coveredBy(known, [put]).length === 0) return undefined;
     const stage = await this.#validateValues(put, [put], known, endMs);
+    // A `Stage` has its result in `now`, or a promise of it in `later` if the validation is slow.
     const { finding } = 'now' in stage ? stage.now : await stage.later;
     return isFailure(finding) ? finding : { violation: finding };
   }

@@ -11,7 +11,10 @@ import { decodeKey } from '@kvstore/service';
 import type { WriteRequest } from '@kvstore/state-machine';
 import { crash } from '@kvstore/std';
 
-/** The result of a validation, or `later` if it is slow. */
+/**
+ * The result of a validation: `now` if it is ready, or `later`, a promise of it, if the validation
+ * is slow.
+ */
 export type Stage<Result> = { readonly now: Result } | { readonly later: Promise<Result> };
 
 /**

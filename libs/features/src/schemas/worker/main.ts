@@ -61,6 +61,7 @@ function validate({ limitMs, schemas, values, items }: ValidateTask): Validated 
   return verdicts;
 }
 
+/** Checks that a new schema is valid, and compatible with the previous one. */
 function vetWithTimeout(task: VetTask): Vetted {
   let vetted: Vetted = {
     kind: 'invalid',

@@ -15,6 +15,7 @@ const WARNINGS_MAX = 50;
 const PLACES_SHOWN_MAX = 3;
 
 export function vet({ schema: text, previous }: Omit<VetTask, 'kind'>): Vetted {
+  // Error messages refer to the schema as "it".
   const read = readJson(Buffer.from(text), 'it');
   if (!('json' in read)) return { kind: 'invalid', why: read.detail };
   const schema = JSON.stringify(read.json);
@@ -39,6 +40,8 @@ export function vet({ schema: text, previous }: Omit<VetTask, 'kind'>): Vetted {
     // round the new ones too, so that an unchanged bound does not count as stricter.
     const compared =
       dialect === 3 && previous?.dialect !== 3 ? normalize(rounded(read.json), 2) : next;
+    // `loss` describes an incompatibility. `assumed` has warnings about optional properties that
+    // values are assumed not to have.
     const { loss, assumed } = compareWith(previous, compared);
     if (loss !== undefined) return { kind: 'incompatible', why: loss };
     return { kind: 'accepted', schema, dialect, warnings: warningsOf(next, assumed) };

@@ -34,7 +34,10 @@ const SCALED_MAX = 2 ** 50;
 const VARINT_BYTES_MAX = 8;
 const FLOAT_VIEW = new DataView(new ArrayBuffer(8));
 
-/** Equal seeds give equal salts. */
+/**
+ * Derives a salt from `seed`: equal seeds give equal salts. With `keepsOthers`, the block's samples
+ * do not replace earlier ones with the same time.
+ */
 export function uniqueSalt(seed: string, keepsOthers: boolean): number {
   const min = keepsOthers ? KEEP_OTHERS_SALT_MIN : UNIQUE_SALT_MIN;
   return min + hash('sha256', seed, 'buffer').readUIntBE(0, 6);
@@ -73,6 +76,7 @@ function isExact(value: number, scale: number): boolean {
 
 /** Iterates over the samples of a block. Throws `DecodeError`. */
 export class BlockReader {
+  /** The times of the block's first and last samples, in milliseconds. */
   readonly first: number;
   readonly last: number;
   readonly keepsOthers: boolean;

@@ -180,7 +180,8 @@ class Deletion {
     let bytes = BLOCK_BYTES + 3 * key.length;
     if (rest.length > 0) {
       // The salt keeps the key unique: another block may have exactly these samples, with a
-      // different stamp.
+      // different stamp. The salt also carries `keepsOthers`, which is true if the block's samples
+      // do not hide others with the same time.
       const seed = `${block.key} ${stamp.logTime} ${stamp.revision}`;
       const value = encodeBlock(rest, uniqueSalt(seed, samples.keepsOthers));
       operations.push({

@@ -36,6 +36,8 @@ export async function ascendingPage(
   limit: number,
 ): Promise<Page> {
   const buckets = new Buckets(bucketing, limit);
+  // `buckets.closed` holds the completed buckets, and `openAt` is the start time of the one being
+  // filled.
   const isWhole = await fill(
     buckets,
     scan,

@@ -33,6 +33,7 @@ const POINTS_MAX = 10_000;
 
 /** Where a page begins. */
 interface Position {
+  /** The revision and log time at which all pages read the store. */
   readonly at: ReadPoint;
   readonly time: number;
   /**
@@ -63,6 +64,7 @@ export const read: Handler<'SeriesGet'> = async (request, context) => {
   const blocks = new BlockScan(scan, prefix, { ...query, at });
   const readPage = reverse ? descendingPage : ascendingPage;
   const { samples, next } = await readPage(blocks, rest, bucketing, skip + limit);
+  // Report to the memory accounting that no blocks are held any more.
   scan.retain(0);
   const { point } = blocks;
   return {

@@ -71,6 +71,7 @@ export const changes: Handler<'Changes'> = async (request, context) => {
     sink === undefined
       ? { from: requestedCursor ?? cursorAfter(present), run: undefined }
       : await acknowledge(name, requestedCursor, sinkRequest);
+  // In a two-region setup, the region limits which key expiries a sink may report (`expiryLimit`).
   const region = regionOf(context);
   const { client } = context.gateway;
   const parts = {

@@ -27,7 +27,7 @@ export async function recordRead(found: FoundDefinition, sinkRequest: SinkReques
 }
 
 /**
- * Returns a warning for a pull sink that nobody reads. Returns undefined if the sink has a reader
+ * Returns a warning for a pull sink that has no reader. Returns undefined if the sink has a reader
  * or needs none, such as a sink that retains history for a standby.
  */
 export function noReaderWarning(

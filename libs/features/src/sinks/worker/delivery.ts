@@ -61,6 +61,7 @@ export class Delivery {
   readonly #dropped = new AbortController();
   readonly #memory: PageMemory;
   readonly #queuedPages: Page[] = [];
+  /** The read and send loops wait on this promise for a change of the page queue. */
   #changed = Promise.withResolvers<void>();
   #stored: Sink;
   /** The version of the stored sink, or undefined once the claim is lost. */
@@ -93,7 +94,7 @@ export class Delivery {
     const reading = this.#readLoop().finally(() => this.stop());
     await Promise.race([Promise.all(loops), reading.then(() => Promise.all(loops))]);
     await this.#storeProgress();
-    // Shorten the claim, so that another gateway need not wait for it to expire.
+    // Shorten the claim to 1 ms, so that another gateway need not wait for it to expire.
     await this.#claim(1);
   }
 

@@ -126,6 +126,8 @@ export class Dispatcher {
     const destination = destinations.get(sink.settings.destination);
     if (destination === undefined) return;
     const tracked = this.#track(found);
+    // The cursor of a restored sink counts revisions of the original store, so it cannot be
+    // compared with this store's history.
     const isLost = sink.mode !== 'restored' && hasGap(sink, history.oldest);
     if (isLost && tracked.isLost !== true) {
       const remedy =
@@ -184,8 +186,8 @@ export class Dispatcher {
   }
 
   /**
-   * The process keeps running, because requests do not depend on sinks, and the next turn begins at
-   * the stored cursor.
+   * Logs an unexpected error. Unless an invariant is violated, the process keeps running: requests
+   * do not depend on sinks, and the next delivery begins at the stored cursor.
    */
   #logBug(error: unknown): void {
     crashIfInvariant(error);

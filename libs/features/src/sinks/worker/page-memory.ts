@@ -69,7 +69,7 @@ export class PageMemory {
   }
 
   /**
-   * After a failed delivery, releases the pages' memory and requests it anew from the `failing`
+   * After a failed delivery, releases the pages' memory and requests it again from the `failing`
    * pool. Sinks that already wait for that pool are served first. Returns false if a page got no
    * memory, in which case the pages must be dropped.
    */

@@ -24,6 +24,7 @@ function closingQuote(text: string, start: number): number {
   for (let at = text.indexOf('"', start + 1); at !== -1; at = text.indexOf('"', at + 1)) {
     let before = at - 1;
     while (text.charCodeAt(before) === BACKSLASH) before--;
+    // A quote ends the string if an even number of backslashes precedes it.
     if ((at - before) % 2 === 1) return at;
   }
   return text.length;

@@ -4,6 +4,7 @@ import type { EnumSchema, ScalarKind } from '../schema.ts';
 export interface NumberRange {
   readonly min: number;
   readonly max: number;
+  /** The range in words, for error messages. */
   readonly shown: string;
 }
 

@@ -3,8 +3,8 @@
  * is wrong.
  *
  * If a field occurs twice, the last value wins, messages are merged, and lists are concatenated.
- * Unknown fields are skipped, and `reader.is` skips a field that has the wrong wire type. Bytes
- * fields are views of the input buffer.
+ * Unknown fields are skipped, and so is a field that has the wrong wire type. Bytes fields are
+ * views of the input buffer.
  */
 import { DecodeError } from '@kvstore/std';
 import { NO_BYTES, NO_TEXTS } from '../defaults.ts';

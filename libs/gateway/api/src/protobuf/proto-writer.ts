@@ -133,7 +133,7 @@ export class ProtoWriter {
     return this.#close(start, prefixBytes);
   }
 
-  /** The message, owned by the caller; the writer starts again empty. */
+  /** Returns the message, which the caller then owns, and empties the writer. */
   finish(): Buffer {
     const length = this.#at;
     this.#at = 0;
@@ -184,7 +184,10 @@ export class ProtoWriter {
     return this;
   }
 
-  /** The text in `bytes[from, to)`. Invalid UTF-8 is replaced, because readers refuse the whole message for it. */
+  /**
+   * Writes `bytes[from, to)` as a string field. Invalid UTF-8 is replaced, because readers refuse
+   * the whole message for it.
+   */
   shortText(field: number, bytes: Uint8Array, from: number, to: number): this {
     if (from === to) return this;
     const start = this.#at;

@@ -38,6 +38,10 @@ export class SyslogDestination implements Destination {
   readonly place: string;
   readonly isPlain: boolean;
   readonly #options: SyslogOptions;
+  /**
+   * The fields of RFC 5424 that follow the timestamp: host name, application, process id, message
+   * id, and `-` for no structured data.
+   */
   readonly #sender = `${hostname().replaceAll(/[^!-~]/g, '') || '-'} kvstore ${process.pid} audit -`;
   readonly #stream = new SyslogStream(() => this.#connect(), {
     clock: systemClock,
@@ -78,6 +82,7 @@ export class SyslogDestination implements Destination {
   /** Uses a new connected socket for each batch, to detect a closed port and to pick up DNS changes. */
   async #sendDatagrams(messages: readonly string[]): Promise<void> {
     const { host, port } = this.#options;
+    // `isLocal: false` allows a server on another machine.
     const addresses = await checkedAddresses(host, { isLocal: false });
     const { address, family } = addresses.find((each) => each.family === 4) ?? addresses[0];
     const socket = createSocket(family === 6 ? 'udp6' : 'udp4');

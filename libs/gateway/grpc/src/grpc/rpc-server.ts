@@ -170,7 +170,10 @@ function refused(stream: Http2Stream, answer: Buffer): StreamReceiver {
   return IGNORE;
 }
 
-/** The receiver of a call that was refused at once. */
+/**
+ * The receiver of a call that was refused at once. `endsSoon` subjects the stream to the time limit
+ * for sending a whole request.
+ */
 const IGNORE: StreamReceiver = {
   endsSoon: true,
   data: () => undefined,

@@ -226,7 +226,7 @@ export class StreamCall implements StreamReceiver {
     return false;
   }
 
-  /** Called when the server shuts down. Unrelated to `onDrain`. */
+  /** Called when the server shuts down. */
   drain(): void {
     // A single message that is being sent in parts may finish, like the response of a unary call.
     if (this.#isEnded || this.#isWriting) return;

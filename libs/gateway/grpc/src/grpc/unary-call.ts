@@ -33,6 +33,7 @@ import type { CompressedCall } from './decompress.ts';
 export type UnaryHandler = (message: Buffer, call: UnaryCall) => void;
 
 export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
+  /** The request is a single message, so a peer that does not finish it in time is cut off. */
   readonly endsSoon = true;
   /** Sent with the status of `respond` and `fail`. */
   trailing: ResponseMetadata | undefined;
@@ -151,7 +152,8 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
 
   /**
    * Called with a message's length, before its body is collected. A message larger than the initial
-   * flow-control window needs a memory permit.
+   * flow-control window needs a memory permit. A second message is refused with `CARDINALITY`, the
+   * status for a wrong number of messages.
    */
   announced(length: number): void {
     if (this.#message !== undefined) return this.refused(CARDINALITY);

@@ -20,6 +20,7 @@ export function encodeHeaders(fields: readonly HeaderField[]): Buffer {
   for (const { name, value } of fields) {
     const whole = wholeFields.get(`${name}\n${value}`);
     if (whole !== undefined) {
+      // An indexed field (section 6.1): a set top bit, then the index with a 7-bit prefix.
       writeInteger(block, whole, 7, 0x80);
       continue;
     }

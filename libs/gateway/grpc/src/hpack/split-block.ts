@@ -64,6 +64,8 @@ function literalEnd(bytes: Buffer): number {
   const integer = new IntegerReader();
   const end = bytes.length;
   let at = 0;
+  // A literal starts with the table index of its name, which has a 6-bit or 4-bit prefix. Index 0
+  // means that the name follows as a string.
   if (integer.read(bytes, 0, end, isIndexed(bytes) ? 6 : 4) === 0) {
     const nameLength = integer.read(bytes, integer.at, end, 7);
     at = integer.at + nameLength;

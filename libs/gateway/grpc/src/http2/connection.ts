@@ -172,7 +172,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
     this.#drop(stream);
   }
 
-  /** Called when windows have grown or the socket accepts more. */
+  /** Sends queued data. Called when windows have grown or the socket accepts more. */
   pump(): void {
     this.#sender.pump();
   }
@@ -191,6 +191,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
   dropStalled(): void {
     const beforeMs = this.nowMs - this.#limits.stalledMsMax;
     for (const stream of this.#streams.values()) {
+      // `endsSoon` means that the request is a single message, which the peer must finish in time.
       const waits = stream.remoteOpen && stream.receiver?.endsSoon === true;
       if (waits && stream.arrivedMs < beforeMs) this.resetStream(stream, ErrorCode.cancel);
     }

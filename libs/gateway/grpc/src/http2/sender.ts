@@ -163,7 +163,7 @@ export class Sender implements StreamSender {
     return stream.sendWindow <= WINDOW_MAX;
   }
 
-  /** The stream no longer exists. Its queue is dropped. */
+  /** Drops the stream's queue, once the queue is empty or the stream no longer exists. */
   forget(stream: Http2Stream): void {
     this.#queuedBytes -= stream.queuedBytes;
     stream.queue = undefined;
@@ -231,6 +231,8 @@ export class Sender implements StreamSender {
     this.#queuedBytes -= length;
     stream.sendWindow -= length;
     stream.movedMs = this.#host.nowMs;
+    // The receiver is notified once when the queue shrinks to `roomBelow` bytes. -1 disables the
+    // notification.
     if (queue.length <= stream.roomBelow) {
       stream.roomBelow = -1;
       this.#drainedStreams.push(stream);

@@ -40,6 +40,8 @@ export class PeerSettings {
         this.initialWindow = value;
         return;
       case SettingId.maxFrameSize:
+        // `FRAME_BYTES_MAX`, the 16 KiB that this side uses, is also the lowest value that HTTP/2
+        // allows. `FRAME_BYTES_LIMIT` is the highest.
         if (value < FRAME_BYTES_MAX || value > FRAME_BYTES_LIMIT) {
           refuse(ErrorCode.protocolError, 'MAX_FRAME_SIZE', value);
         }

@@ -189,8 +189,8 @@ export class HttpApp {
    * the connections passed to `acceptor` have closed.
    */
   async close(graceMs: number, drained?: Promise<void>): Promise<void> {
-    // Why an interval: Node closes connections that are idle when it stops accepting, not those that
-    // become idle afterwards.
+    // Repeat the sweep, because Node closes only the connections that are idle when it stops
+    // accepting, and not those that become idle afterwards.
     const sweep = setInterval(() => this.#server.closeIdleConnections(), SWEEP_MS);
     const force = setTimeout(() => {
       this.#edge?.cut();

@@ -12,6 +12,7 @@ interface Turn {
   readonly isRead: boolean;
   /** The turn's last response. Responses are sent in order, so the turn is over once it is sent. */
   last: ServerResponse;
+  /** Resolves when the previous turn is over, and the requests of this turn may run. */
   readonly begins: Promise<void>;
 }
 

@@ -41,7 +41,7 @@ export function unescapeClaims(text: string): string {
   return text.split('$${').join('${');
 }
 
-/** Also true if the claim is malformed. */
+/** Whether the text has an unescaped `${`, even if that placeholder is malformed. */
 export function hasClaimPlaceholder(text: string): boolean {
   return /(?<!\$)\$\{/.test(text);
 }

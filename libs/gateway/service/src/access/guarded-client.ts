@@ -499,6 +499,9 @@ export class GuardedClient implements KvClient {
    * the caller is unrestricted.
    */
   get #user(): KnownUser | Failure | undefined {
+    // `isOwner` exempts the caller from the rules. `isKnown` means that the caller has
+    // authenticated. `mapped` is set if the caller is not a user of the store, and gets its roles
+    // from its groups or as a guest.
     const { isOwner, revoked, isKnown, mapped } = this.#caller;
     if (revoked !== undefined) return revoked;
     const { rules } = this.#access;

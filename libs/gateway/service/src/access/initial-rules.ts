@@ -60,7 +60,7 @@ function isPassword(method: string): boolean {
   return method === 'password' || method === '';
 }
 
-/** Refuses rules under which nobody could administer the store. */
+/** Refuses rules that would leave the store without an administrator who can log in. */
 function refuseLockout(document: AccessDocument, config: Settings): void {
   const logins = loginsOf(config);
   const isOpen = document.users.length === 0 && !assignsRoles(logins);

@@ -51,6 +51,8 @@ export class RoleTable {
   constructor(roles: readonly Role[]) {
     this.#roles = new Map(roles.map((role) => [role.name, parseRole(role)]));
     const withClaims = [...this.#roles.values()].flatMap((role) => role.withClaims);
+    // The separators are `/` and every character that follows a claim in some permission. A claim
+    // value that contains one is unusable, because it could reach the keys of another user.
     this.#separators = [...new Set(['/', ...withClaims.flatMap(separatorsOf)])];
   }
 

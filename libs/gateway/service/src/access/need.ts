@@ -194,6 +194,7 @@ export function needsOfQuery(query: Query, kinds: DefinitionKinds): readonly Nee
     case 'definitions':
       return needsOfDefinitions(query.prefix[0], kinds);
     case 'active':
+      // This query is about active-active namespaces. With `after`, it also returns their writes.
       return query.after === undefined
         ? [CLUSTER_READ]
         : needsOfChanges(query.namespace, { from: new Uint8Array(0), to: undefined });

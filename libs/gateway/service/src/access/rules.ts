@@ -61,7 +61,10 @@ export class Rules {
     return this.#limits.get(namespace);
   }
 
-  /** Without users, requests need no credentials. */
+  /**
+   * Whether requests need credentials, which a store without users does not require. An unreadable
+   * document counts as having users, so that it cannot open the store to everyone.
+   */
   get hasUsers(): boolean {
     return this.isUnreadable || this.#users.size > 0;
   }
@@ -118,6 +121,7 @@ export function administratorRoles({ roles }: AccessDocument): ReadonlySet<strin
   );
 }
 
+/** A `permission` that is a string could not be parsed, and permits nothing. */
 function permits(permission: Permission | string, service: Service, verb: Verb): boolean {
   if (typeof permission === 'string' || permission.service !== service) return false;
   return permission.verbs.includes(verb);
@@ -163,6 +167,7 @@ export function isIsolated(user: KnownUser): boolean {
   return !allows(user, { service: 'cluster', verb: 'access' });
 }
 
+/** An undefined `namespaces` stands for all namespaces. */
 function isAmong(
   namespace: string | undefined,
   namespaces: readonly string[] | undefined,

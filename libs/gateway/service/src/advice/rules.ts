@@ -202,7 +202,10 @@ function cacheMisses({ storage }: NodeStatus): Advice | undefined {
   };
 }
 
-/** Prefers advice that needs no additional memory. */
+/**
+ * Prefers advice that needs no additional memory. `cacheSizedBy` says where the cache's size comes
+ * from: an option, the memory limit, or the default.
+ */
 function largerCache(memory: StorageMemory): Omit<Advice, 'evidence'> {
   const { cacheSizedBy, poolBytes, cacheLimitBytes, limitBytes, neededBytes } = memory;
   if (cacheSizedBy !== 'option' && poolBytes === 0) {

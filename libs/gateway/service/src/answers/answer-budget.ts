@@ -237,8 +237,9 @@ export class AnswerBudget {
     }
     this.#wake();
     this.#ledger?.setWaiting(this.#waiters.size);
-    // Threads queue for priority. If `#wake` had asked for it in vain, that would have scheduled a
-    // sweep. So without a scheduled sweep, this thread no longer needs its place in the queue.
+    // Threads queue for priority, and a failed claim schedules another sweep. If `#wake` has
+    // scheduled none, no answer of this thread waits for another thread's priority, so this thread
+    // leaves the queue.
     if (!this.#isSweepScheduled) this.#ledger?.leaveQueue();
     if (this.#waiters.size > 0) this.#scheduleSweep();
   }

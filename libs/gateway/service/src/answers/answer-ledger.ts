@@ -20,6 +20,7 @@ export class AnswerLedger {
   /** Each thread's position in the queue for priority, or 0 if it is not queued. */
   readonly #tickets: BigInt64Array;
   readonly #lastTicket: BigInt64Array;
+  /** A single cell: 1 while a thread has the priority, and 0 otherwise. */
   readonly #priority: BigInt64Array;
 
   constructor(thread: GatewayThread) {

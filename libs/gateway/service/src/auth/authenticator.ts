@@ -21,7 +21,7 @@ export interface Caller {
   readonly kind: 'caller';
   /** Recorded in every command, and so in the log of the store. */
   readonly principal: string;
-  /** Whether the caller may do everything, regardless of the access rules. */
+  /** Whether the caller is the store's owner, who may do everything, regardless of the access rules. */
   readonly isOwner?: boolean;
   /** The caller has authenticated as the user `principal`. */
   readonly isKnown?: boolean;

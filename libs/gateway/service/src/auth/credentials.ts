@@ -12,7 +12,7 @@ const BASIC = /^basic /i;
 /** Separates a password from the address of the client that sent it. */
 const ADDRESS_SEPARATOR = '\0';
 
-/** What a token holds in place of an LDAP password: see `ldap-sessions.ts`. */
+/** The session that a token holds in place of an LDAP password: see `ldap-sessions.ts`. */
 export interface LdapSession {
   readonly id: string;
   readonly username: string;

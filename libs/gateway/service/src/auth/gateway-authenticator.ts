@@ -47,10 +47,12 @@ export class GatewayAuthenticator implements Authenticator {
     tokens?.onRevoked(notifyRevoked);
   }
 
+  /** Whether requests without credentials may do everything. */
   get isOpen(): boolean {
     return !this.isProtected && !this.#access.rules.hasUsers;
   }
 
+  /** Whether the configuration requires credentials, even in a store without users. */
   get isProtected(): boolean {
     return this.hasToken || this.#assignsRoles;
   }

@@ -177,6 +177,7 @@ export class Identities {
     return verifying;
   }
 
+  /** Returns the result that `verify` has cached. Credentials without a cached result count as expired. */
   admit(credentials: string | undefined): Caller | Failure {
     if (credentials === undefined) return MISSING;
     const known = this.#refusals.get(credentials) ?? this.#entries.get(credentials);

@@ -26,7 +26,10 @@ export interface GatewayIdentity {
   /** The traffic that this process sends or receives over the network without encryption. */
   readonly plainTraffic?: readonly string[];
   readonly warnings?: () => readonly ProcessWarning[];
-  /** See `OpenGateways.find`. Absent if the store has no other gateways. */
+  /**
+   * Finds the gateways that need no credentials (see `OpenGateways.find`). Absent if the store has
+   * no other gateways.
+   */
   readonly openGateways?: (timeoutMs: number) => Promise<readonly string[]>;
   /** Returns a warning while an import from etcd is not finished. Absent if there is no etcd port. */
   readonly unfinishedImport?: (timeoutMs: number) => Promise<string | undefined>;
@@ -45,6 +48,7 @@ export interface BackupDuties {
   readonly node: string | undefined;
   /** The standby nodes, excluding those that cannot use their backup destination. */
   readonly standby: readonly string[];
+  /** The problems that nodes have with their backup destinations. */
   readonly troubles?: readonly (DestinationTrouble & { readonly node: string })[];
 }
 

@@ -21,6 +21,8 @@ export function membersDocument(
       match_index: member.matchIndex,
       healthy: member.healthy,
       leads_in_seconds: leadsInMs === undefined ? null : Math.ceil(leadsInMs / 1_000),
+      // The reason why leadership does not move to a member whose priority is higher than the
+      // leader's.
       held_back: heldBack ?? null,
       address: addresses?.get(member.node) ?? null,
     })),

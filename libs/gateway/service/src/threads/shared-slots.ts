@@ -1,8 +1,8 @@
 /**
  * Limits the chunks of large values that all threads together have in flight. Each chunk needs a
- * slot, which the main thread grants. The other threads report the latency of their small writes to
- * the main thread, so that uploads slow down when they delay writes on any thread. The chunks
- * themselves stay in their thread.
+ * slot, which the main thread (index 0) grants. The other threads report the latency of their small
+ * writes to the main thread, so that uploads slow down when they delay writes on any thread. The
+ * chunks themselves stay in their thread.
  */
 import type { KvClient } from '@kvstore/cluster-client';
 import type { GatewayThread } from '@kvstore/lifecycle';

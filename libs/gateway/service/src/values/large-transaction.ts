@@ -131,6 +131,7 @@ function withUploads<Request extends TransactionRequest>(
     const upload = each.kind === 'put' ? uploads.get(each) : undefined;
     if (each.kind !== 'put' || upload === undefined) return each;
     const { chunks, checksum } = upload;
+    // `whole` keeps the full value in the gateway, which validates it against schemas.
     return { ...each, value: EMPTY_VALUE, uploaded: { chunks, checksum, whole: each.value } };
   };
   const listsOf = (branch: Record<'success' | 'failure', readonly AnyOperation[]>) => ({

@@ -253,7 +253,10 @@ export class ChangeQueue {
     for (const { hold } of this.#waiting.splice(0)) hold?.release();
   }
 
-  /** The size of the message if each previous entry is as large as it can be. */
+  /**
+   * A watch may ask for the previous entry of each changed key, whose size is unknown until it is
+   * read. Returns the size of the message if all those entries have the maximum size.
+   */
   #worstCaseBytes(watched: WatchedRevision, format: MessageFormat): number {
     const bytes = format.bytesOf(watched.as(sizesOf));
     const reads = this.#previousCount(watched);

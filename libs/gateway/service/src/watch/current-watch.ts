@@ -166,6 +166,8 @@ export class CurrentWatch implements Watch {
 
   #deliver(revision: WatchedRevision): Delivered {
     const outcome = this.#sink.deliver(revision);
+    // Both other outcomes pause delivery: `false` means accepted by a sink that is now full, and
+    // `'declined'` means not accepted.
     if (outcome !== true) this.#startStallTimer();
     return outcome;
   }

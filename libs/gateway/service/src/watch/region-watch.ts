@@ -54,7 +54,11 @@ export class RegionWatch implements Watch, WatchSink {
     this.#sink.open(at);
   }
 
-  /** Returns the sink's answer, or false to pause the underlying watch while the revision is held back. */
+  /**
+   * Returns the sink's answer, or false to pause the underlying watch while the revision is held
+   * back. A sink answers true (accepted), false (accepted, but now full) or 'declined' (not
+   * accepted).
+   */
   deliver(watched: WatchedRevision): Delivered {
     const limit = watched.changes.some(isExpiry) ? this.#limit() : Infinity;
     if (limit !== undefined && watched.revision <= limit) {

@@ -23,6 +23,10 @@ export function eventsOf({ changes, previous }: WatchedRevision): readonly Draft
   return changes.map((change, at) => eventOf(change, previous?.[at]));
 }
 
+/**
+ * Converts a change to an event. Two fields are set only for live queries. `order` is the key's
+ * first matching index value, and `left` means that the key still exists, but no longer matches.
+ */
 export function eventOf(
   { namespace, key, record, order, left }: WatchedChange,
   before?: KvEntry,

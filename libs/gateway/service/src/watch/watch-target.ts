@@ -44,6 +44,7 @@ export interface WatchTarget {
   readonly afterStore?: string | undefined;
   /** If absent, the watch does not notice that the store is replaced. */
   readonly store?: Pick<StoreIdentity, 'id'>;
+  /** Whether each event includes the entry as it was before the change. */
   readonly previous: boolean;
   readonly progressMs: number;
   /** Begins with a snapshot, unless it can resume at `after`. */

@@ -120,8 +120,8 @@ export class Watching implements WatchSink {
   }
 
   /**
-   * Queued changes are dropped. The output is told the last revision before them, so a resumed
-   * watch receives them.
+   * Ends the watch, and drops the queued changes. The output gets the last revision before them, so
+   * a resumed watch receives them.
    */
   end(why: Failure, delivered: Revision | undefined): void {
     if (this.#queue.isClosed) return;
@@ -165,7 +165,10 @@ export class Watching implements WatchSink {
   #watchAfter(after: Revision | undefined): Watch {
     const { client, memory, timeoutMs, expiryLimit } = this.#parts;
     const { range } = this.#queue;
+    // A watch with `current` begins with a snapshot of the existing keys.
     const { current = false } = this.#target;
+    // With `waitsForStore`, the start waits through an outage instead of failing. A watch that is
+    // already open, and so has a progress timer, always waits.
     const waitsForStore = this.#target.waitsForStore === true || this.#progressTimer !== undefined;
     const request = { range, after, timeoutMs, waitsForStore };
     if (this.#target.leaseOnly === true) return client.watch(request, this.#sinkWithoutKeys());

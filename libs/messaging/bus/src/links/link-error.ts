@@ -39,8 +39,8 @@ export interface LinkCall {
 }
 
 /**
- * With code `name`, the dialer has proved that it belongs to this cluster. With code `secret`, it
- * has not, so the names in `call` are unverified.
+ * Thrown when the listener refuses a dialer. With code `name`, the dialer has proved that it
+ * belongs to this cluster. With code `secret`, it has not, so the names in `call` are unverified.
  */
 export class RefusedCallError extends LinkError {
   readonly call: LinkCall;

@@ -19,7 +19,10 @@ import { isExpiry, type NatsTls } from '../nats/nats-tls.ts';
 export interface LinkRefusal {
   readonly why: LinkFault;
   readonly address: string | undefined;
-  /** See `RefusedCallError`. */
+  /**
+   * The names of the dialer and of the process that it asked for. Set only if the secret or the
+   * name was wrong (see `RefusedCallError`).
+   */
   readonly call?: LinkCall | undefined;
 }
 

@@ -35,6 +35,7 @@ export interface LinkedBusOptions {
   readonly peerOf: (subject: string) => string | undefined;
   /** Whether this process accepts the subject over links. */
   readonly isOwn: (subject: string) => boolean;
+  /** Looks up the peer's link address. */
   readonly locate: (peer: string) => Promise<Located>;
   /**
    * Whether this lane carries heartbeats while the process is idle. If so, a message that follows

@@ -28,6 +28,7 @@ export type AcceptResult = boolean | 'name-taken';
 
 export interface ReceivingOptions {
   readonly frames: LinkFrames;
+  /** Delivers a received message. Any result but true closes the link. */
   readonly take: (message: LinkMessage) => AcceptResult;
   /** Maximum acknowledgement delay. Must be well below the sender's `ackTimeoutMs`. */
   readonly receiptMs: number;

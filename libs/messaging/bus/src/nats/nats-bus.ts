@@ -98,6 +98,7 @@ type Handler = (message: BusMessage) => void;
 interface Subscribed {
   readonly subject: string;
   readonly take: (message: Msg) => void;
+  /** The NATS library's subscription. Undefined until `#listen` creates it. */
   live: Subscription | undefined;
 }
 

@@ -48,6 +48,7 @@ export class PortServer {
     this.#channel.close();
   }
 
+  /** In a request, `detail` is the timeout in milliseconds. */
   #serve({ kind, id, detail, subject, payload }: Operation): void {
     switch (kind) {
       case PortOperation.publish:

@@ -40,6 +40,7 @@ export const advanceRevision: WriteType<AdvanceRevisionCommand> = {
     digest: 0,
     to: revision(reader.u64()),
   }),
+  // Returns the violated rule, or undefined if the command is valid.
   invalidReason: ({ to }) =>
     to > ADVANCED_REVISION_MAX ? 'a revision advances to 2^52 at most' : undefined,
   apply({ retention, revision: current, keys: totalKeys, leases, features, featureLevel }, { to }) {

@@ -139,7 +139,10 @@ export function levelOfChange(
   return kinds.of(id.kind).level(change.kind === 'set' ? change.body : undefined);
 }
 
-/** Why the change is invalid. A gateway checks this first, because only valid ones can be encoded. */
+/**
+ * Returns the rule that the change violates, or undefined if the change is valid. A gateway checks
+ * this first, because only valid changes can be encoded.
+ */
 export function invalidDefinitionChange(
   kinds: DefinitionKinds,
   { id, change }: Pick<ChangeDefinitionCommand, 'id' | 'change'>,

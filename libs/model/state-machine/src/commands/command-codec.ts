@@ -57,7 +57,10 @@ export interface CommandHeader {
   readonly trace?: Uint8Array;
 }
 
-/** The lowest feature level that can express the command. */
+/**
+ * The lowest feature level that can express the command. In a session's registration, `knows` is
+ * the feature level that the gateway supports.
+ */
 export function levelOf(command: Encodable): number {
   switch (command.kind) {
     case 'keep-alive':

@@ -19,6 +19,7 @@ export interface CompactCommand extends Write {
 
 const NO_KEY = new Uint8Array(0);
 
+/** `number` identifies this kind of command in the log, and `level` is the feature level that it needs. */
 export const compact: WriteType<CompactCommand> = {
   number: 12,
   level: () => 3,

@@ -41,6 +41,7 @@ export const leaseImport: WriteType<LeaseImportCommand> = {
     ttlMs: reader.u64(),
     remainingMs: reader.u64(),
   }),
+  // Returns the rule that the command violates, or undefined if it is valid.
   invalidReason({ lease, ttlMs, remainingMs }) {
     if (lease === 0n) return 'an imported lease needs an id';
     if (remainingMs > ttlMs) return 'the remaining time of a lease is at most its time to live';

@@ -19,6 +19,7 @@ export interface MarkCompactedCommand extends Write {
 
 const NO_KEY = new Uint8Array(0);
 
+/** `number` identifies this kind of command in the log, and `level` is the feature level that it needs. */
 export const markCompacted: WriteType<MarkCompactedCommand> = {
   number: 28,
   level: () => COMPACTION_MARKS_LEVEL,
@@ -32,6 +33,7 @@ export const markCompacted: WriteType<MarkCompactedCommand> = {
     revision: revision(reader.u64()),
   }),
   invalidReason: () => undefined,
+  // Moving the mark returns a rejection if the mark cannot move, and undefined otherwise.
   apply: ({ marks, revision: current }, { namespace, revision: at }) =>
     marks.mark(namespace, at) ?? { kind: 'marked', revision: current },
 };

@@ -40,6 +40,7 @@ export interface PatchCommand extends SingleKeyWrite, Pick<Content, 'ttlMs'> {
 export const patch: WriteType<PatchCommand> = {
   number: NUMBER,
   level: () => PATCH_LEVEL,
+  // The 22 bytes are the two flags, the TTL, the length of the patch and the mod revision.
   bytesMax: (request) =>
     keyWriteBytesMax(request.key, request.conditions) + request.patch.length + 22,
   encode(writer, request) {

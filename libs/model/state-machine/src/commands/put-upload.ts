@@ -72,6 +72,7 @@ export const putUpload: WriteType<PutUploadCommand> = {
     const write = { namespace, key, conditions, principal, idempotencyKey, digest };
     return { kind: 'put-upload', ...write, ...content, chunks, checksum };
   },
+  // Returns the rule that the command violates, if any.
   invalidReason: (command) =>
     invalidKey(command.key) ??
     invalidContent(command) ??

@@ -49,6 +49,8 @@ export const put: WriteType<PutCommand> = {
     const start = reader.offset;
     const conditions = readConditions(reader);
     let content = readContent(reader);
+    // The digest is a hash of the request. It tells a retry from a different request with the same
+    // idempotency key.
     const digested = { namespace, idempotencyKey, key };
     let digest = digestOf(reader, start, NUMBER, digested);
     if (level > 1) {

@@ -34,6 +34,7 @@ export const setAccess: WriteType<SetAccessCommand> = {
     replaces: reader.u64(),
     document: reader.bytes32(),
   }),
+  // Returns the violated rule, or undefined if the command is valid.
   invalidReason({ document, principal }) {
     if (utf8Length(principal) > PRINCIPAL_BYTES_MAX) return 'a principal has at most 255 bytes';
     return document.length > ACCESS_DOCUMENT_BYTES_MAX

@@ -28,6 +28,7 @@ export const setRetention: WriteType<SetRetentionCommand> = {
     ageMs: reader.u64(),
     revisions: reader.u64(),
   }),
+  // Returns the rule that the command violates, or undefined if the command is valid.
   invalidReason({ ageMs, revisions }) {
     if (!isCount(ageMs) || !isCount(revisions)) return 'a rule has numbers of 53 bits';
     if (ageMs === 0 || ageMs >= HISTORY_AGE_MS_MIN) return undefined;

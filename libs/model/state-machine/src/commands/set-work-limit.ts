@@ -40,6 +40,7 @@ export const setWorkLimit: WriteType<SetWorkLimitCommand> = {
     limit: readWorkLimit(reader),
     ifAutomatic: reader.flag(),
   }),
+  // Returns the violated rule, or undefined if the command is valid.
   invalidReason: ({ limit }) =>
     limit.bytes < WORK_LIMIT_MIN || limit.bytes > WORK_LIMIT_MAX
       ? `the work limit is ${WORK_LIMIT_MIN} to ${WORK_LIMIT_MAX} bytes`

@@ -103,6 +103,7 @@ export const transaction: WriteType<TransactionCommand> = {
     const kind = 'transaction';
     return { kind, namespace, principal, idempotencyKey, digest, compares, success, failure };
   },
+  // Returns the violated rule, or undefined if the transaction is valid.
   invalidReason({ compares, success, failure }) {
     const operations = success.length + failure.length;
     if (Math.max(operations, compares.length) > OPERATIONS_MAX) {

@@ -36,6 +36,7 @@ export const uploadBegin: WriteType<UploadBeginCommand> = {
     const conditions = readConditions(reader);
     return { kind: 'upload-begin', ...write, key, conditions, bytes: reader.u64() };
   },
+  // Returns the violated rule, or undefined if the command is valid.
   invalidReason: ({ key, bytes }) =>
     invalidKey(key) ??
     (bytes > UPLOAD_BYTES_MAX ? `a value has at most ${UPLOAD_BYTES_MAX} bytes` : undefined),

@@ -33,6 +33,7 @@ export const uploadChunk: WriteType<UploadChunkCommand> = {
     const chunk = { upload: reader.u64(), n: reader.u32(), bytes: reader.bytes32() };
     return { kind: 'upload-chunk', ...write, ...chunk };
   },
+  // Returns the rule that the chunk violates, if any.
   invalidReason({ n, bytes }) {
     if (n >= UPLOAD_CHUNKS_MAX) return `an upload has at most ${UPLOAD_CHUNKS_MAX} chunks`;
     const isValid = bytes.length >= 1 && bytes.length <= CHUNK_BYTES_MAX;

@@ -162,6 +162,10 @@ function readTag(reader: ByteReader): Tag {
   return { name: reader.name8(), value: decodeUtf8(reader.bytes16()) };
 }
 
+/**
+ * An upper bound on the encoded size of the content and its extras. 24 bytes cover the fixed fields
+ * and length prefixes, and a UTF-16 code unit takes at most 3 bytes of UTF-8.
+ */
 export function contentBytesMax(content: Content): number {
   const { value, contentType, tags, contentEncoding = '' } = content;
   return (
@@ -226,7 +230,7 @@ function readRestored(reader: ByteReader): RestoredMetadata {
   };
 }
 
-/** u8 is negative · u64 amount. */
+/** Writes a signed integer: u8 sign (1: negative) · u64 absolute value. */
 export function writeInteger(writer: ByteWriter, value: number): ByteWriter {
   return writer.u8(value < 0 ? 1 : 0).u64(Math.abs(value));
 }

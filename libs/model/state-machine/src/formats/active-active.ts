@@ -47,6 +47,10 @@ export type ActiveAction =
 /** `step` counts the commands for this namespace, and `holder` is the gateway that sends this one. */
 type Step = Pick<ActiveState, 'step' | 'holder'>;
 
+/**
+ * Turns replication on. If `winsTies` is set, the local write wins a conflict between writes with
+ * equal timestamps.
+ */
 export interface AddActiveAction extends Pick<
   ActiveState,
   'epoch' | 'peer' | 'winsTies' | 'backlogMax'
@@ -83,6 +87,7 @@ export const activeActive: WriteType<ActiveActiveCommand> = {
     digest: 0,
     action: readAction(reader),
   }),
+  // Returns the violated rule, or undefined if the command is valid.
   invalidReason({ action }) {
     if (action.kind === 'add') return action.epoch === 0 ? 'an epoch is not 0' : undefined;
     const isLong = action.kind === 'report' && utf8Length(action.problem) > PROBLEM_BYTES_MAX;

@@ -46,6 +46,7 @@ export interface ActiveState {
   readonly peer: string;
   /** The peer's epoch, or 0 if nothing has been received from the peer yet. */
   readonly peerEpoch: number;
+  /** Whether the local write wins a conflict between equal stamps. True in only one of the two regions. */
   readonly winsTies: boolean;
   /**
    * Whether the namespace had keys when it was added, at revision `since`. This may be true in only
@@ -66,11 +67,12 @@ export interface ActiveState {
   readonly acknowledged: number;
   /** The backlog entries up to this stamp have been deleted. */
   readonly freed: number;
+  /** The number of backlog entries. Above `backlogMax`, replication stops in the phase `overflowed`. */
   readonly backlog: number;
   readonly backlogMax: number;
   /** The position up to which the peer's writes have been received. */
   readonly cursor: ActivePosition;
-  /** Rises with every command for this namespace. */
+  /** A counter that rises with every command for this namespace. Each such command is called a step. */
   readonly step: number;
   /** The gateway that made the last step. */
   readonly holder: string;

@@ -1,6 +1,6 @@
 /**
- * The keys and fields that an index covers, stored as the body of its definition. The id of the
- * definition has the namespace and the name.
+ * The keys and fields that an index covers, stored as the body of its definition. The index's
+ * namespace and name are in the definition's id instead.
  *
  *   body   u8 is unique · u16+prefix · u8 fields × (u8 type (+ 64: nocase, + 128: each) · u8+path)
  *

@@ -97,6 +97,7 @@ export const mirrorControl: WriteType<MirrorControlCommand> = {
     digest: 0,
     action: readAction(reader),
   }),
+  // Returns the rule that the action violates, if any.
   invalidReason({ action }) {
     if (action.kind === 'claim') return action.holder === '' ? 'a claim has a holder' : undefined;
     if ('base' in action && action.base > BASE_MAX) return 'a revision advances to 2^52 at most';

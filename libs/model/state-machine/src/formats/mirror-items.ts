@@ -96,6 +96,11 @@ export type MirrorItem =
       readonly body: Uint8Array | undefined;
     };
 
+/**
+ * `syncedAt` is the last time at which the source had nothing newer. `drained` is 0 until the
+ * source is demoted and all its writes are copied; it then holds the source's `turn` at that
+ * demotion.
+ */
 type Progress = Pick<MirrorState, 'sourceRevision' | 'syncedAt' | 'drained' | 'problem'>;
 
 /** The index in this list is the kind's number on the wire. */

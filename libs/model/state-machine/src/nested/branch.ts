@@ -55,6 +55,7 @@ export interface NestedPut {
    * below, affect only the permissions that the request needs.
    */
   readonly withPrevious: boolean;
+  /** Set if the value was uploaded beforehand. `value` is then empty. */
   readonly uploaded?: Uploaded;
 }
 

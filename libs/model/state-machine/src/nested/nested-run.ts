@@ -42,12 +42,16 @@ const CONTENT_TYPE = 'application/octet-stream';
  */
 const NOT_LOOKED_UP = { live: undefined, stored: undefined, recordBytes: 0, derived: undefined };
 
+/**
+ * A put that is ready to be written. `at` is the key's state before the put, and `at.live` its
+ * current version, if the key exists.
+ */
 interface PutStep {
   readonly at: LoadedKey;
   readonly lease: number | undefined;
   readonly ttlMs: 'keep' | undefined;
   readonly keepsValue: boolean;
-  /** Undefined if the key keeps its value. */
+  /** The value to write, or undefined if the key keeps its value. */
   readonly content: NewValue | undefined;
 }
 
@@ -118,6 +122,7 @@ export class NestedRun {
   #refusalOfDuplicates(puts: readonly NestedPut[], deletes: readonly Span[]): Rejected | undefined {
     if (puts.length === 0 || puts.length + deletes.length === 1) return undefined;
     const keys = puts.map(({ key }) => key).sort(compareBytes);
+    // `earlierWrites` gives, for each put, the index of an earlier put of the same key, or -1.
     const hasDuplicate =
       earlierWrites(puts).some((place) => place !== -1) ||
       deletes.some((span) => containsAny(span, keys));
@@ -261,7 +266,10 @@ export class NestedRun {
   }
 }
 
-/** `keys` must be sorted. */
+/**
+ * Whether the span contains any of `keys`, which must be sorted. A span without `end` is one key,
+ * and an empty `end` means no upper bound.
+ */
 function containsAny({ key, end }: Span, keys: readonly Uint8Array[]): boolean {
   let [low, high] = [0, keys.length];
   while (low < high) {

@@ -76,7 +76,10 @@ export const nestedTransaction: WriteType<NestedTransactionCommand> = {
   },
 };
 
-/** Why the transaction is invalid, whichever branches are taken. Undefined if it is valid. */
+/**
+ * Returns the rule that the transaction violates, whichever branches are taken. Returns undefined
+ * if it is valid.
+ */
 export function invalidBranch(root: Branch): string | undefined {
   const { compares, leaves, branches, depth } = partsOf(root);
   const { operationsMax, depthMax } = NestedLimits;

@@ -75,7 +75,7 @@ export interface ChangesResult {
   readonly changes: readonly Change[];
 }
 
-/** What a change adds to a result besides its key and record. */
+/** The bytes that a change adds to a result besides its key and record: their two length prefixes. */
 const CHANGE_BYTES = 6;
 const NONE = new Uint8Array(0);
 

@@ -18,9 +18,9 @@ import type { Slice } from './slice.ts';
 const STEPS_MAX = 16;
 /** Reading this many bytes of a value takes about as long as a step. */
 const BYTES_PER_STEP = 1024;
-/** Sorts after all versions of a key. */
+/** A revision that sorts after all versions of a key, because versions are ordered newest first. */
 const BELOW_ALL = 0 as Revision;
-/** Sorts before all versions of a key. */
+/** A revision that sorts before all versions of a key. */
 export const ABOVE_ALL = Number.MAX_SAFE_INTEGER as Revision;
 const NOTHING = new Uint8Array(0);
 

@@ -89,6 +89,7 @@ export function countFrom(
       bytes += userKeyLength(walk.key, walk.keyLength, keyAt);
       bytes += readValueLength(walk.bytes, walk.recordAt);
     }
+    // `ahead` is the next version key that the walk would visit, or undefined at the end.
     const { ahead } = walk;
     const resumeAt = ahead && userKeyOf(ahead, keyAt);
     return { count: { name, keys, bytes }, resumeAt };

@@ -55,6 +55,8 @@ export function runLeases(
       count += 1;
     }
     slice.spend(1);
+    // A slice counts as spent only after some progress, so every page moves past at least one
+    // lease.
     slice.progress();
   }
   writer.patchU32(countAt, count);

@@ -16,12 +16,12 @@ export interface RangeEntry {
   readonly key: Uint8Array;
   readonly modRevision: Revision;
   readonly version: number;
-  /** Set with `give: 'entries'` or `'attributes'`. */
+  /** Set if the query's `give` option is `'entries'` or `'attributes'`. */
   readonly record: ValueRecord | undefined;
 }
 
 export class RangeResult {
-  /** The point that was read, for later pages. */
+  /** The revision and log time that were read. Later pages read at the same point. */
   readonly at: ReadPoint;
   /** Number of keys and common prefixes in this page. See also `countsRest` of the query. */
   readonly count: number;
@@ -94,7 +94,7 @@ export class RangeItems {
   isPrefix = false;
   modRevision = 0 as Revision;
   version = 0;
-  /** Set with `give: 'entries'` or `'attributes'`. */
+  /** Set if the query's `give` option is `'entries'` or `'attributes'`. */
   record: RecordView | undefined;
   readonly #view = new RecordView();
 

@@ -52,8 +52,8 @@ export interface RangeQuery {
   readonly to: Uint8Array | undefined;
   readonly reverse: boolean;
   /**
-   * What is returned for each key: the whole entry, or its revision and version, or only the number
-   * of keys. `attributes`: an entry with an empty value, and without content type and tags.
+   * The data returned for each key: the whole entry, or its revision and version, or only the
+   * number of keys. `attributes`: an entry with an empty value, and without content type and tags.
    */
   readonly give: RangeProjection;
   /**

@@ -139,6 +139,7 @@ class RestoredCursor implements PairCursor, PairView {
   bytes: Uint8Array = NOTHING;
   readonly valueAt = 0;
   valueLength = 0;
+  /** Whether the value is in a separate value file. Only its first byte is available until `load`. */
   isSeparated = false;
   readonly #cursor: PairCursor;
   readonly #records: RestoredRecords;

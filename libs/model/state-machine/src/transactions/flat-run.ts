@@ -75,12 +75,13 @@ function failedCompares(
 /** An operation whose key was looked up. */
 interface Step {
   readonly operation: Operation;
+  /** The key's state before the transaction. */
   readonly at: LoadedKey;
   readonly lease: number | undefined;
   readonly isRead: boolean;
   /** The record that a get has found before the transaction, if it is small. */
   readonly record: Uint8Array | undefined;
-  /** What a put or an addition stores. */
+  /** The value that a put or an addition stores. */
   content: NewValue | undefined;
   /** The result of an addition. */
   sum: number;
@@ -90,6 +91,7 @@ function stepOf(keyspace: Keyspace, namespace: string, operation: Operation): St
   const at = keyspace.touch(namespace, operation.key);
   let content: Content | undefined;
   if (operation.kind === 'put') {
+    // With `isStamped`, the tags are replaced by one that records when the put was applied.
     content = operation.isStamped ? { ...operation, tags: stampTags(keyspace) } : operation;
   }
   const isRead = operation.kind === 'get';

@@ -148,7 +148,7 @@ interface Line {
   readonly err?: { readonly stack?: string };
 }
 
-/** `12:30:01.250 info  message field=value`, with an error's stack below. */
+/** Formats a JSON log line as `12:30:01.250 info  message field=value`, with an error's stack below. */
 export function readableLine(json: string): string {
   const { level, time, msg, err, ...fields } = JSON.parse(json) as Line;
   const shown = Object.entries(fields).map(

@@ -21,7 +21,12 @@ export interface WatcherHub {
   readonly delivered: Revision;
   readonly nowMs: number;
   readonly largeRevisions: LargeRevisions;
+  /** Reads one page of history. The read is linearizable if `timeoutMs` is set. */
   read(query: WatcherQuery, timeoutMs: number | undefined): Promise<QueryAnswer<ChangesQuery>>;
+  /**
+   * Adds a listener that has received all changes up to `delivered`. Returns false if it has not
+   * caught up with the hub.
+   */
   join(range: WatchRange, listener: Listener, delivered: Revision): boolean;
   leave(range: WatchRange, listener: Listener): void;
   resume(watcher: Watcher): void;
@@ -104,6 +109,8 @@ export class Watcher implements Watch, Listener {
   #deliver(revision: WatchedRevision): boolean {
     if (this.#delivered !== undefined && revision.revision <= this.#delivered) return true;
     this.#delivered = revision.revision;
+    // `false` means that the sink has accepted the revision and is now full. 'declined' means that
+    // the revision must be delivered again.
     const outcome = this.#sink.deliver(revision);
     if (outcome === true) return true;
     if (outcome === 'declined') this.#delivered = (revision.revision - 1) as Revision;
@@ -162,6 +169,8 @@ export class Watcher implements Watch, Listener {
       const { revision } = next;
       return revision === at?.revision ? { large: revision } : { at: { revision, taken: 0 } };
     }
+    // `taken` counts the changes of `next.revision` that were already read. Finish that revision
+    // before joining the hub.
     if (next.taken > 0) return { at: next };
     this.#delivered = Math.max(this.#delivered ?? 0, next.revision - 1) as Revision;
     if (this.#hub.join(range, this, this.#delivered)) {
@@ -182,6 +191,8 @@ export class Watcher implements Watch, Listener {
       isStillReading,
     );
     if (!isStillReading()) return undefined;
+    // The read, which watchers share, was abandoned because none of them needed it at that moment,
+    // so repeat it.
     if (whole === undefined) return { large: revision };
     if (isFailure(whole)) return this.#retry(whole, { large: revision });
     return this.#deliver(whole) ? { at: positionAfter(revision) } : undefined;

@@ -1,4 +1,4 @@
-/** The options of backups and their copies. */
+/** The options of backups and their copies. `within` places an option in a section of `kvstore.yaml`. */
 import {
   integer,
   name,

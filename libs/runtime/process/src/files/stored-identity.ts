@@ -6,12 +6,23 @@ export interface StoredIdentity {
   readonly cluster: string;
   readonly node: string;
   readonly incarnation: number;
+  /**
+   * Set before the member first takes part in its cluster. From then on, a missing log counts as
+   * damage.
+   */
   readonly established: boolean;
-  /** Absent in directories from the first version, which ran only single nodes. */
+  /**
+   * A random id that distinguishes this directory from a later one of the same name. Absent in
+   * directories from the first version, which ran only single nodes.
+   */
   readonly disk?: string | undefined;
   readonly cluster_id?: string | undefined;
   readonly founders?: Readonly<Record<string, string>> | undefined;
   readonly cluster_tag?: number | undefined;
+  /**
+   * Set when an empty store stops permanently in favor of an older cluster. Names a node of that
+   * cluster.
+   */
   readonly yielded_to?: string | undefined;
   /** Absent in files written before checksums were introduced. */
   readonly checksum?: number | undefined;

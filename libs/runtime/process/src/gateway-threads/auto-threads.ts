@@ -2,6 +2,7 @@
 export interface Machine {
   /** The usable cores, capped by the container's CPU quota. */
   readonly cores: number;
+  /** The memory limit. */
   readonly limitBytes: number;
 }
 

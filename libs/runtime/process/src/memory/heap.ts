@@ -48,7 +48,8 @@ const YOUNG_HEAP_BYTES = 32 * MIB;
 
 /**
  * Called once, in the main thread: V8's flags apply to all threads. They also invalidate compiled
- * code that was cached under other flags, so it is best called after all code has been loaded.
+ * code that was cached under other flags, so this function is best called after all code has been
+ * loaded.
  *
  * Half of `garbageBytes` may be young buffers, and `limitGarbage` bounds the rest.
  */

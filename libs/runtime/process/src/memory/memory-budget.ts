@@ -104,7 +104,10 @@ const GATEWAY_THREAD_BYTES = 64 * MIB;
 
 /** The share of the limit that the kernel uses for sockets and file reads. */
 const KERNEL_SHARE = 0.05;
-/** The garbage that V8 tolerates by default. Memory is short if that is more than `GARBAGE_SHARE`. */
+/**
+ * The garbage that V8 tolerates by default. Memory counts as tight (`isShort`) if this amount for
+ * every gateway thread exceeds `GARBAGE_SHARE` of the limit.
+ */
 const RELAXED_GARBAGE_BYTES = 130 * MIB;
 const GARBAGE_SHARE = 0.1;
 /**

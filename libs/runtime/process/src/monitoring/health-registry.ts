@@ -19,7 +19,10 @@ export interface CheckResult {
   readonly isNote: boolean;
 }
 
-/** A request for `/livez` or `/readyz`. */
+/**
+ * A request for `/livez` or `/readyz`. With `inquires`, the inquiries run too. With
+ * `awaitsCatchUp`, the process is ready only if the catch-up inquiry passes.
+ */
 export type HealthQuery =
   | { readonly kind: 'live' }
   | { readonly kind: 'ready'; readonly inquires: boolean; readonly awaitsCatchUp: boolean };

@@ -10,6 +10,10 @@ import { NameMonitor } from './name-monitor.ts';
 import { NatsMonitor } from './nats-monitor.ts';
 import { SecretMonitor } from './secret-monitor.ts';
 
+/**
+ * `log` is used only as a lookup key: the monitors of a thread are registered under that thread's
+ * logger.
+ */
 export function processWarnings(
   log: EventLog,
   keyring?: RotatingKeyring,

@@ -14,7 +14,10 @@ export class SecretMonitor {
   static readonly #byLog = new WeakMap<EventLog, SecretMonitor>();
   readonly #files = new Map<string, PolledFiles<string>>();
 
-  /** Call it once in a process. A secret from a pipe is not monitored. */
+  /**
+   * Starts to poll the secret files. Must be called only once in a process. A secret from a pipe is
+   * not monitored.
+   */
   static start(paths: ReadonlyMap<ConfigField, string>, log: EventLog): void {
     const monitor = new SecretMonitor();
     this.#byLog.set(log, monitor);

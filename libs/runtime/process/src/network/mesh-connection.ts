@@ -87,6 +87,8 @@ export async function connectToMesh(
   const plainLinks = await PlainLinks.open(config.dataDir, node);
   const alarm = OtherStoreAlarm.of(metrics, log);
   const calledHere = new Set<string>();
+  // Handles an incoming link that this node refused. The reason 'name' means that the caller
+  // expected another node, `call.to`, at this address.
   const onRefused = ({ why, call, address = 'an unknown address' }: LinkRefusal): void => {
     if (call === undefined) return;
     if (why === 'name') calledHere.add(call.to);

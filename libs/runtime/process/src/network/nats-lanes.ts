@@ -87,6 +87,8 @@ function connectLane(
     password: config.natsPassword,
     tls,
     name: `${role}-${name}-${lane}`,
+    // The control lane carries heartbeats, so its traffic alone does not count as activity for the
+    // liveness checks.
     hasBeats: lane === 'control',
     inboxPrefix: new Subjects(config.cluster, group).inbox(inbox.role, inbox.name),
     hearsItself,

@@ -55,6 +55,7 @@ export async function openNatsTls(
     throw new StartError('CONFIGURATION', `nats_tls has no ${missing}`, remedy);
   }
   const ca = { option: 'nats_tls.ca_file', path: caFile };
+  // `own` is this process's client certificate with its key.
   const own =
     certFile === undefined || keyFile === undefined
       ? undefined

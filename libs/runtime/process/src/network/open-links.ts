@@ -150,6 +150,7 @@ function linkedBus(lane: keyof Lanes, options: LinksOptions, listener: LinkListe
     peerOf: subjects.nodeOf(OPERATIONS[lane]),
     isOwn: (subject) => subject === own,
     locate: (peer) => locate(peer, subjects, options),
+    // The control lane carries Raft's heartbeats.
     hasBeats: lane === 'control',
     onEvent: (event) => logLinkEvent(log, lane, event),
   });

@@ -148,6 +148,10 @@ export class LevelMetadata {
   }
 }
 
+/**
+ * Removes the revision from a version key, and returns other keys unchanged. `begins` is the first
+ * byte of all keys of one kind: versions, or change records.
+ */
 export function stemOf(key: Uint8Array, { history }: KeyRules): Uint8Array {
   if (history === undefined || key[0] !== history.versions.begins) return key;
   return key.subarray(0, Math.max(1, key.length - REVISION_BYTES));

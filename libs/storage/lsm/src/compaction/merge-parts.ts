@@ -32,6 +32,8 @@ export function mergeParts(
   let from: Uint8Array | undefined;
   for (let part = 1; part < count; part++) {
     const { firstKey } = longest[Math.floor((part * longest.length) / count)] as Segments[number];
+    // `stemOf` removes the revision from the key of a version, so the cut falls before all versions
+    // of that user key.
     const until = stemOf(firstKey, keys);
     if (from !== undefined && compareBytes(until, from) <= 0) continue;
     parts.push({ from, until });

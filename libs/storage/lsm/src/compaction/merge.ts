@@ -70,6 +70,9 @@ export function mergeRuns(task: MergeTask, sources: MergeSources, sinks: Segment
   /** How many bytes the current key shares with the last one that was written. */
   let shared = 0;
 
+  // `top` is the entry with the lowest key of all runs. Its `code` encodes how many bytes that key
+  // shares with the previous one. `DUPLICATE` marks the same key from an older run, and `END` means
+  // that all runs are exhausted.
   while (tree.top.code !== END) {
     const { top } = tree;
     if (top.code === DUPLICATE) {
@@ -83,7 +86,7 @@ export function mergeRuns(task: MergeTask, sources: MergeSources, sinks: Segment
     if (verdict === 'keep') {
       const { key, keyLength } = top;
       // Change-log records get segments of their own, so the current segment ends before the first
-      // one.
+      // one. `changes.begins` is the first byte of their keys.
       const isChange = key[0] === task.keys.history?.changes.begins;
       if (isFull || (isChange && !hasChanges && !isEmpty)) {
         return finish(key.slice(0, keyLength));

@@ -54,7 +54,10 @@ export function unreferencedFiles(files: Segments, segments: Iterable<SegmentMet
 export class ValueWear {
   /** All value files, by id. */
   readonly #files: ReadonlyMap<number, SegmentMetadata>;
-  /** The value files that are mostly garbage, by id, the most worn first. */
+  /**
+   * The value files that are mostly garbage, by id, the most worn first. `needed` is the number of
+   * bytes that are still referenced.
+   */
   readonly #worn: ReadonlyMap<number, { readonly file: SegmentMetadata; readonly needed: number }>;
 
   constructor(files: Segments, segments: Iterable<SegmentMetadata>) {

@@ -1,6 +1,6 @@
 /**
- * Reads live values from value files that are mostly garbage. A merge copies them to its new value
- * file, and the old files are deleted once nothing refers to them.
+ * Reads live values from value files that are mostly garbage ("worn" files). A merge copies them to
+ * its new value file, and the old files are deleted once nothing refers to them.
  */
 import { readReference } from '../segment/value-reference.ts';
 import { SegmentError } from '../segment/segment-error.ts';

@@ -42,7 +42,10 @@ export class Block {
   readonly #restartCount: number;
   /** Cached long skips, keyed by their start offset. */
   #shortcuts: Map<number, Shortcut> | undefined;
-  /** The entry that `#decode` has decoded last. */
+  /**
+   * The fields of the entry that `#decode` decoded last. `#valueLength` is -1 for a tombstone, and
+   * `#isSeparated` means that the value is a reference to a value file.
+   */
   #shared = 0;
   #suffixAt = 0;
   #suffixLength = 0;
@@ -58,6 +61,10 @@ export class Block {
     if (this.#restartCount === 0 || this.#restartsAt <= 0) throw new DecodeError('block restarts');
   }
 
+  /**
+   * Returns the key's value, its tombstone, or a reference to a value file. Returns undefined if
+   * the block does not have the key.
+   */
   find(key: Uint8Array): Placed | undefined {
     const at = this.#seek(key);
     if (at === this.#restartsAt || !this.#matches(key)) return undefined;
@@ -272,6 +279,10 @@ export class Block {
     return this.bytes.subarray(start, start + this.#valueLength);
   }
 
+  /**
+   * An entry begins with three varints: the shared key length, the suffix length (plus `SEPARATED`
+   * for a value reference), and the value length plus 1 (0 for a tombstone).
+   */
   #decode(offset: number): void {
     this.#next = offset;
     this.#shared = this.#varint();

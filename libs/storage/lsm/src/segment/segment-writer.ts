@@ -112,7 +112,7 @@ export class SegmentWriter {
 
   /**
    * Whether the entry about to be appended is an older version of the previous entry's key.
-   * Versions are adjacent, newest first.
+   * Versions are adjacent, newest first. `versions.begins` is the first byte of all version keys.
    */
   isOlderVersion({ key, keyLength }: PlacedEntry, shared: number): boolean {
     return (

@@ -9,7 +9,7 @@ import type { SnapshotSegment, SnapshotState } from './snapshot-manifest.ts';
 export interface ReceivedFile {
   readonly sha256: string;
   readonly bytes: number;
-  /** Number of bytes that had been received before. */
+  /** The number of bytes of this file that an earlier, abandoned transfer has already received. */
   readonly received: number;
 }
 

@@ -25,7 +25,10 @@ export class Levels {
   readonly zero: readonly SegmentReader[];
   /** The deeper levels that have segments, from the upper to the lower ones. */
   readonly runs: readonly Run[];
-  /** Reads reach value files through the segments that refer to them. */
+  /**
+   * The files that hold large values. They belong to no level: reads reach them through the
+   * segments that refer to them.
+   */
   readonly valueFiles: readonly SegmentReader[];
 
   /** Throws `InvariantError` if segments of a deeper level overlap. */

@@ -24,6 +24,8 @@ export class IndexResolver {
     const pageArgs = pageArguments(args, (given) =>
       unpinIndexCursor(requestOf('IndexQuery', given)),
     );
+    // `pageFields` are the fields that the query selects on the page itself, and `ofEntries` those
+    // that it selects on the entries.
     const { own: pageFields, ofEntries } = askedFields(info);
     const countAt = (revision: unknown) =>
       context.run('IndexQuery', { ...args, revision, countOnly: true });

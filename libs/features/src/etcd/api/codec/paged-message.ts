@@ -16,7 +16,8 @@ interface RowsPiece {
 
 /**
  * Returns the message's paged rows if there are any and `slot` is the `KeyValue` field in which
- * they are sent.
+ * they are sent. A slot describes one field of a message, and `slot.of` is the layout of its nested
+ * message.
  */
 export function pagedRowsOf({ paged }: MaybePaged, slot: Slot): PagedRows | undefined {
   return slot.of?.schema === KeyValue && paged?.protobufBytes !== 0 ? paged : undefined;

@@ -1,4 +1,9 @@
-/** etcd's messages as protobuf. Decoded byte fields are views of the input. */
+/**
+ * Encodes and decodes etcd's messages as protobuf. Decoded byte fields are views of the input.
+ *
+ * A `Layout` describes a message type, and has one `Slot` for each field. If a field holds a nested
+ * message, the slot's `of` is the layout of that message.
+ */
 import { ProtoReader, ProtoWriter, WireType } from '@kvstore/api';
 import { KeyValue, ResponseHeader } from '../messages.ts';
 import { isPaged, type LargeRow } from '../paged-rows.ts';

@@ -11,6 +11,8 @@ const EXPIRED = etcdError('LEASE_NOT_FOUND', 'mutex: session is expired', GrpcSt
 export function serveLock(registry: EtcdRegistry, kv: KvService): void {
   registry.waiting('Lock', async ({ name, lease }, context, signal) => {
     const queue = new Queue(kv, registry.keyspace, name, context);
+    // Wait to be first in the queue. The result has no `kv` if the caller's key was removed
+    // meanwhile.
     const { header, kv: own } = await queue.acquire(lease, NO_BYTES, signal);
     // `lease` is for the audit log. It is not a field of the response, and is not sent.
     return own === undefined ? EXPIRED : { header, key: own.key, lease: own.lease };

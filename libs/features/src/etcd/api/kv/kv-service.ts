@@ -33,6 +33,7 @@ const NONE = [] as const;
 
 export class KvService {
   readonly #keyspace: EtcdKeyspace;
+  /** Whether the caller needs whole responses, or also accepts ones whose rows are read in pages. */
   readonly #delivery: Delivery;
 
   constructor(keyspace: EtcdKeyspace, delivery: Delivery) {

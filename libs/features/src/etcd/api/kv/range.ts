@@ -58,7 +58,8 @@ export async function readRange(
   const scan = scanOf(request);
   const found = await reads.scanIfSmall(span, at, scan);
   const header = headerOf();
-  // For a large result, `found` has no rows and is the read point at which to read it in pages.
+  // A small result has `rows`. For a large result, `found` is instead the read point for reading it
+  // in pages.
   if ('rows' in found) return rangeResponse(request, found, header, reads);
   const isInKeyOrder = request.sort_target === SortTarget.KEY || span.end === undefined;
   const pagedInOrder = request.sort_target === SortTarget.VALUE ? pagedByValue : pagedByAttribute;

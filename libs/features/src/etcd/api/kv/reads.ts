@@ -54,6 +54,7 @@ export interface Row extends KeyValue {
   readonly chunked?: KvEntry | undefined;
 }
 
+/** `give` selects what the scan returns: entries, only keys, or only a count. */
 export interface Scan extends Pick<RangeQuery, 'give' | 'reverse'> {
   /** The maximum number of rows, or `Infinity`. */
   readonly limit: number;

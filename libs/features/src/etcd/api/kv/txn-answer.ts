@@ -41,6 +41,10 @@ export interface Decision extends Pick<NestedOutcome, 'revision' | 'branches' | 
 type Draft<Message> = { -readonly [Field in keyof Message]: Message[Field] };
 
 const PLAIN_RANGE = blank(RangeRequest);
+/**
+ * A scan's `give` selects what is read for each key: `entries` includes the value, and `attributes`
+ * does not.
+ */
 const EVERYTHING: Scan = { give: 'entries', reverse: false, limit: Infinity };
 
 export class TxnAnswer {

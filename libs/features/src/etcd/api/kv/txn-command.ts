@@ -113,6 +113,7 @@ function operationOf(operation: RequestOp): NestedOperation {
   if (range !== undefined) {
     checkRange(range);
     const { key, end } = spanOf(range);
+    // `give` is the part of each key that the scan returns. Only 'entries' includes the value.
     const withValues = end === undefined || scanOf(range).give === 'entries';
     return {
       kind: 'range',

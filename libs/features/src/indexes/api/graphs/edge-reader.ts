@@ -75,6 +75,10 @@ function idIn(json: string): string {
   return json.startsWith('"') ? (JSON.parse(json) as string) : json;
 }
 
+/**
+ * Converts a term (an encoded field value) to a string that is equal for all spellings of a node,
+ * such as `1` and `1.0`.
+ */
 function identityOf(term: Uint8Array): string {
   return Buffer.from(term.buffer, term.byteOffset, term.length).toString('latin1');
 }

@@ -88,6 +88,10 @@ function executeAction(
   return undefined;
 }
 
+/**
+ * Makes a namespace active-active. Returns the reason if that is refused. `emptyAt`, if set, is a
+ * revision at which the namespace was found empty.
+ */
 function add(keyspace: Keyspace, namespace: string, action: AddActiveAction): string | undefined {
   const { leases } = keyspace;
   const active = keyspace.table(ActiveTable);

@@ -68,6 +68,10 @@ class Page {
     this.next = after;
   }
 
+  /**
+   * Reads the writes with stamps above `acknowledged`, which the peer has confirmed, up to `clock`,
+   * the highest stamp so far.
+   */
   readBacklog({ namespace, acknowledged, clock }: ActiveState): void {
     const { active, store } = this.#source;
     const after = Math.max(this.next.stamp, acknowledged);
@@ -81,8 +85,8 @@ class Page {
   }
 
   /**
-   * Reads the initial copy. Skips keys written since the namespace was added: they are in the
-   * backlog, or came from the peer.
+   * Reads the initial copy. Skips keys written after the revision `since`, at which the namespace
+   * was added: they are in the backlog, or came from the peer.
    */
   readCopy({ namespace, isSeed, since }: ActiveState, from: Uint8Array, slice: Slice): void {
     const { store, state } = this.#source;

@@ -12,8 +12,8 @@
  *   2. Entries up to `acknowledged` count as gone, whether they are freed yet or not.
  *   3. `backlog` counts the stored entries. Above `backlogMax` the namespace stops, and all entries
  *      are freed.
- *   4. No stamp above `offered` has left this store. A peer with such a stamp proves that this
- *      store has lost writes.
+ *   4. No stamp above `offered` (the clock at the last send) has left this store. A peer with such
+ *      a stamp proves that this store has lost writes.
  */
 import {
   ACTIVE_LEVEL,
@@ -101,7 +101,10 @@ export class ActiveTable {
     this.set({ ...(this.find(namespace) as ActiveState), ...changes });
   }
 
-  /** Stops the namespace and discards its backlog. */
+  /**
+   * Stops the namespace, and discards its backlog by acknowledging everything up to `clock`, the
+   * highest stamp. `step` rises with every command for the namespace.
+   */
   stop({ namespace, clock, step }: ActiveState, phase: ActiveState['phase']): void {
     this.update(namespace, { phase, acknowledged: clock, step: step + 1 });
   }

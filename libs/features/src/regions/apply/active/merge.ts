@@ -49,6 +49,7 @@ export function merge(
   if (first?.kind === 'chunk') return addChunk(keyspace, namespace, first.bytes, slot);
 
   const room = new ChangeRoom(keyspace, STEP_WORK);
+  // `room` accepts the writes that fit the work budget of one step, and returns the rest.
   const [firstOmitted] = room.take(part.items as readonly MirroredChange[]);
   const writes = room.changes.map((change, n) => {
     const stamp = part.stamps[n] as number;

@@ -22,7 +22,7 @@ import {
 import { ByteReader, ByteWriter } from '@kvstore/std';
 
 export interface Part extends Pick<ActiveState, 'epoch' | 'peerEpoch' | 'isSeed'> {
-  /** The sender had received the writes up to this stamp when it read the part. */
+  /** The sender had received its peer's writes up to this stamp when it read the part. */
   readonly acknowledged: number;
   readonly next: ActivePosition;
   readonly stamps: readonly number[];

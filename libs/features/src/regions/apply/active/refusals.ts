@@ -12,7 +12,10 @@ import {
 } from '@kvstore/state-machine';
 import type { ActiveTable } from './active-table.ts';
 
-/** `command` must already be validated. */
+/**
+ * Returns a rejection if the command uses such a feature in an active-active namespace. `command`
+ * must already be validated.
+ */
 export function refusedAsActive(
   keyspace: Keyspace,
   active: ActiveTable,

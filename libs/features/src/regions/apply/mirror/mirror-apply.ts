@@ -220,6 +220,7 @@ class Step {
     const { copy, stagedParts } = mirror.state;
     const room = new ChangeRoom(keyspace, copy ? STEP_WORK : keyspace.work.limit.bytes);
     for (let part = 0; part < stagedParts; part++) {
+      // `take` adds the changes that fit the work limit to `room.changes`, and returns the others.
       const rest = room.take(mirror.staged(part));
       mirror.replaceStaged(part, rest);
       if (rest.length > 0) return applyChanges(keyspace, room.changes) ?? UNFINISHED;

@@ -65,6 +65,10 @@ function executeAction(keyspace: Keyspace, action: MirrorAction): string | undef
   }
 }
 
+/**
+ * Makes the store a mirror. Its next revisions and lease ids are above `base`, so they cannot
+ * collide with those of the source.
+ */
 function follow(keyspace: Keyspace, action: FollowAction): string | undefined {
   const { keys, revision: currentRevision, retention, leases } = keyspace;
   const mirror = keyspace.table(MirrorTable);
@@ -80,11 +84,17 @@ function follow(keyspace: Keyspace, action: FollowAction): string | undefined {
   if (keyspace.featureLevel >= TIMED_IDS_LEVEL) keyspace.skipIdsTo(base);
   mirror.startNewLineage();
   const range = { namespace, prefix: action.prefix.slice() };
+  // Begin a full copy. A key that the copy does not rewrite after revision `notAfter` no longer
+  // exists at the source.
   const copy = { notAfter: base, place: '' };
   changeRole(keyspace, { role, source, sourceLineage, ...range, copy });
   return undefined;
 }
 
+/**
+ * Makes a primary continue with revisions and ids above `base`. The store keeps its keys, and drops
+ * its history.
+ */
 function advance(keyspace: Keyspace, base: Revision): string | undefined {
   if (keyspace.table(MirrorTable).state.role !== 'primary') return 'this store is no primary';
   if (base <= keyspace.revision) return undefined;

@@ -39,6 +39,8 @@ export async function addActive(
       `Nothing was changed: the namespace ${namespace} has keys in both regions. Export and delete the keys in one region, add the namespace in both regions, then import the keys.`,
     );
   }
+  // `winsTies` decides conflicts between writes with equal timestamps. Comparing the cluster ids
+  // sets it in exactly one of the two regions.
   const settings = { peer: cluster, winsTies: ownCluster > cluster, backlogMax: BACKLOG_MAX };
   // A random id, by which the peer notices if the namespace is removed and added again.
   const epoch = randomInt(1, 2 ** 48);

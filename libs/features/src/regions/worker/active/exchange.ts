@@ -38,6 +38,10 @@ interface ObservedState {
   readonly stepMs: number;
 }
 
+/**
+ * The time without a step after which another gateway takes over. Also the timeout of a request to
+ * the peer.
+ */
 const SILENT_MS = 5_000;
 const RETRY_MS = 500;
 /**
@@ -93,7 +97,7 @@ export class Exchange {
     return this.#observed.map(({ state }) => state.peer);
   }
 
-  /** The age of the namespace that lags most, or 0 without active-active namespaces. */
+  /** The replication lag of the namespace that lags most, or 0 without active-active namespaces. */
   get ageMs(): number {
     const { logTimeMs } = this.#parts.client;
     const ages = this.#observed.map(
@@ -102,7 +106,10 @@ export class Exchange {
     return Math.max(0, ...ages);
   }
 
-  /** Reads the states, and starts the pulls that are due. */
+  /**
+   * Reads the state of each namespace, and starts the pulls that are due. A state's `holder` is the
+   * gateway that made the last step.
+   */
   async poll(mayPull: boolean): Promise<void> {
     const { client, gateway, log } = this.#parts;
     if (!this.#isSupported) return;

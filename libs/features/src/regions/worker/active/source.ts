@@ -146,9 +146,11 @@ function parsePosition(text: string): ActivePosition {
  */
 async function hasKeysForNewPeer(client: MirrorClient, namespace: string, requester: string) {
   const [state] = (await ask(client, { kind: 'active', namespace, after: undefined })).states;
+  // `peerEpoch` is 0 until something has been received from the peer.
   if (state && (state.phase !== 'running' || state.peerEpoch !== 0 || state.peer !== requester)) {
     refuse(`The namespace is still active-active here, from an earlier pairing. ${REJOIN_REMEDY}`);
   }
+  // `isSeed` means that the namespace had keys when it was made active-active.
   if (state !== undefined && (state.isSeed || state.backlog > 0)) return true;
   return (await emptyAt(client, namespace)) === undefined;
 }
@@ -168,6 +170,8 @@ function expectRunning(
       `The namespace is shared with the cluster ${state.peer}, not with ${requester}. ${REJOIN_REMEDY}`,
     );
   }
+  // A position above every stamp that this store may have sent proves that it has lost writes.
+  // Without `offered`, the bound is `clock`, the highest stamp so far.
   if (after.stamp > (state.offered ?? state.clock)) {
     refuse(`The namespace is not sent: ${ROLLED_BACK}. ${REJOIN_REMEDY}`);
   }

@@ -6,7 +6,10 @@
 import type { Answers, Region } from './facts.ts';
 import { isBound, grantsLease } from './protocol.ts';
 
-/** Returns undefined if the peer is the other region of this pair and has the expected role. */
+/**
+ * Returns the problem as text in which "it" is the peer. Returns undefined if the peer is the other
+ * region of this pair and has the expected role.
+ */
 export function peerProblem(
   region: Region,
   peer: NonNullable<Answers['peer']>,
@@ -22,7 +25,10 @@ export function peerProblem(
   return isPrimaryWithoutStandby ? 'it does not follow this region' : undefined;
 }
 
-/** Returns undefined if the witness is able to decide a failover. */
+/**
+ * Returns the problem as text in which "it" is the witness. Returns undefined if the witness is
+ * able to decide a failover.
+ */
 export function witnessProblem(
   { state }: Region,
   lock: NonNullable<Answers['lock']>,

@@ -136,6 +136,10 @@ export class Failover {
     });
   }
 
+  /**
+   * Carries out one step that the protocol has yielded, and returns the result to resume it with.
+   * `request.with` holds the arguments of the step.
+   */
   async #execute(request: Request): Promise<unknown> {
     const { home, witness } = this.#parts;
     switch (request.kind) {

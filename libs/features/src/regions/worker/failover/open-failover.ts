@@ -26,8 +26,9 @@ export function openFailover(
   const { client } = parts;
   const { failoverWitness: urls = [], failoverLock: key } = config;
   const times = { promiseMs: config.failoverPromise, waitMs: config.failoverWait };
-  // A tenth of the lease. For a short lease this is raised towards one second, enough for a
-  // connection to another continent, but to at most a third of the lease.
+  // The request timeout is a tenth of the failover lease (`promiseMs`). For a short lease it is
+  // raised towards one second, which is enough for a connection to another continent. It never
+  // exceeds a third of the lease.
   const timeoutMs = Math.floor(
     Math.max(times.promiseMs / 10, Math.min(times.promiseMs / 3, 1_000)),
   );
@@ -44,6 +45,7 @@ export function openFailover(
     times,
     timeoutMs,
     peer: link.peer,
+    // `home` reads and updates the role and the failover state of the local region.
     home: new Home(client, () => clusterOf(client), key, timeoutMs),
     witness: new Witness(witness, key, timeoutMs),
   });

@@ -67,7 +67,11 @@ export class Protocol {
   readonly #clock: Clock;
   readonly #randomId: () => string;
   #lease: (Moment & { readonly lastsMs: number }) | undefined;
-  /** The following times use the monotonic clock, and are reset by a restart. */
+  /**
+   * `#wait` is the start of a takeover's wait. `#silentSinceMs` is the primary's last sign of life,
+   * and `#beatSeenMs` is when the lock was last seen to change. All three use the monotonic clock,
+   * and are reset by a restart.
+   */
   #wait: { readonly generation: number; readonly sinceMs: number } | undefined;
   #silentSinceMs: number;
   #beatSeenMs: number;
@@ -182,7 +186,10 @@ export class Protocol {
     if (version !== undefined) this.#waitedMs(region);
   }
 
-  /** The first call for a generation starts the wait. */
+  /**
+   * Returns how many milliseconds the takeover has waited. The first call for a generation starts
+   * the wait.
+   */
   #waitedMs({ generation }: Region): number {
     const nowMs = this.#clock.monotonicMs();
     if (this.#wait?.generation !== generation) this.#wait = { generation, sinceMs: nowMs };

@@ -1,4 +1,7 @@
-/** Converts a `Report` to and from the reply of `FailoverStatus`, which operators read too. */
+/**
+ * Converts a `Report`, a region's failover state, to and from the reply of `FailoverStatus`, which
+ * operators read too.
+ */
 import type { ReplyOf } from '@kvstore/api';
 import type { Phase, Report, Role } from './facts.ts';
 
@@ -15,6 +18,8 @@ export function encodeReport({
   state,
   isServing,
 }: Report): FailoverReply {
+  // `pair` is the random id of this pair of regions. `binding` names the lock that they have agreed
+  // to use, and its `serial` counts such agreements.
   const { phase, pair, times, binding } = state;
   return {
     enabled: true,

@@ -35,8 +35,8 @@ export class Witness {
     const lock = parseLock(result.entry.value ?? '');
     if (lock === undefined)
       throw new Error(`the key ${key} is not a lock: delete it, or change failover.lock`);
-    // The id includes the revision, because an old value that a restore brings back must count as a
-    // different lock.
+    // Append `@revision` to the id, in memory only. The revision is needed because an old value
+    // that a restore brings back must count as a different lock.
     return { ...lock, id: `${lock.id}@${result.entry.create_revision}` };
   }
 

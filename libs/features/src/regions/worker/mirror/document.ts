@@ -15,6 +15,7 @@ export function mirrorDocument(
   logTimeMs: number,
   shared?: number,
 ): Status {
+  // `turn` counts the store's role changes.
   const { role, lineage, turn, changedAt, source, sourceLineage, cursor } = state;
   return {
     role,

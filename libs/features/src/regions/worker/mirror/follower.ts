@@ -45,8 +45,8 @@ interface CopyReport {
 
 const POLL_MS = 500;
 /**
- * The claim's holder writes every two seconds. A claim that may still be valid is contested only
- * after this long without a write.
+ * The claim's holder writes every two seconds. Another gateway tries to take over an unexpired
+ * claim only after this long without a write.
  */
 const CLAIM_IDLE_MS = 3_000;
 /** An eventual read does not wake an idle leader. */
@@ -207,7 +207,10 @@ export class Follower {
       : undefined;
   }
 
-  /** The alarm text if both regions are primaries, or if one was set up again. */
+  /**
+   * The alarm text if both regions are primaries, or if one was set up again and does not follow
+   * the other.
+   */
   get alarm(): string | undefined {
     return this.#state && this.monitor.alarm(this.#state);
   }

@@ -232,8 +232,9 @@ export class PeerMonitor {
     const { cluster = '', lineage = 0, turn = 0 } = other;
     const isPrimary = state.role === 'primary';
     this.#confirmed = undefined;
-    // A former standby got its keys from the other region until its promotion, so that region has
-    // those revisions.
+    // Find the last revision of this store that the other region has. If `copiedBy` does not know
+    // it, and this store was that region's standby, use the revision of this store's promotion:
+    // everything before came from that region.
     const inherited =
       state.source === cluster && state.sourceLineage === lineage ? state.changedRevision : 0;
     const copied = (await copiedBy(client, other)) ?? inherited;

@@ -55,6 +55,10 @@ export interface TurnParts {
 }
 
 type Page = Partial<MirrorReadResponse> & { readonly askedAt: number };
+/**
+ * `drained` is 0 until the source is demoted and all its writes are copied. Then `drained` is the
+ * source's `turn` at that demotion.
+ */
 type Progress = Extract<MirrorItem, { kind: 'progress' }>;
 
 const STEPS_IN_FLIGHT = 4;
@@ -114,6 +118,10 @@ export class Turn {
     this.#stop.abort();
   }
 
+  /**
+   * Fetches and applies pages. The position `START` asks for a new full copy. A position that ends
+   * with `END` means that a full copy has read all keys.
+   */
   async #copy(): Promise<void> {
     const { signal } = this.#stop;
     let position = storedPosition(this.#state);

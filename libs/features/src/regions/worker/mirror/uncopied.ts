@@ -23,6 +23,8 @@ export async function copiedBy(client: MirrorClient, other: Status): Promise<num
   const { result, revision } = orThrow(
     await client.query({ kind: 'mirror' }, LINEARIZABLE, TIMEOUT_MS),
   );
+  // `known_peer` is what the other region last learned about this store. Its cursor counts only if
+  // it was promoted as a standby of this store's current lineage (`isSuccessor`).
   const { cursor = 0, known_peer: known } = other;
   if (!isSuccessor(other, { cluster: clusterOf(client), lineage: result.lineage }))
     return undefined;

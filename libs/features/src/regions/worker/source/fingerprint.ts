@@ -68,6 +68,8 @@ async function firstChange(
   from: number,
   to: number,
 ): Promise<StoredRecord | undefined> {
+  // A position in the history of changes. `taken` is the number of earlier changes in the same
+  // revision.
   let at = { revision: from as Revision, taken: 0 };
   while (at.revision <= to) {
     const { changes, next } = await ask(client, { ...FIRST_CHANGE, at });

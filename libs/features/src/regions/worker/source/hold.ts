@@ -34,6 +34,7 @@ const SETTINGS: Sink['settings'] = {
 export interface Standby {
   readonly cluster: string;
   readonly owner: Sink['owner'];
+  /** The state of the standby as of its last request, such as its feature level. */
   readonly contact: Contact;
 }
 

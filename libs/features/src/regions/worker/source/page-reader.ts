@@ -1,7 +1,8 @@
 /**
  * Builds one page for a mirror: the keys of a full copy, or the changes after it. In a `Position`,
- * `taken` counts the changes already read of the next revision, and `place` is where a full copy
- * continues. A page may end within a revision or a large value.
+ * `taken` counts the changes already read of the next revision, and `chunk` is the next chunk of a
+ * large value. `place` is where a full copy continues: it is `END` once all keys are read, and
+ * empty if no copy is in progress. A page may end within a revision or a large value.
  *
  * Invariant: successive pages have every change of the range once, in order. If a change is missing
  * from history, the read fails with REVISION_COMPACTED. Keys attached to leases are omitted, or

@@ -117,6 +117,8 @@ export async function readPage(
     more,
     fingerprint,
     parts: reader.parts.finish().map(base64),
+    // A non-zero `drained` tells the standby that it has every write up to the demotion in this
+    // turn.
     drained: isDemoted && hasSettings && !isBuilding ? state.turn : 0,
   };
 }

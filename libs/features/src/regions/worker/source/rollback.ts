@@ -3,7 +3,8 @@
  * and event ids, so the receivers of its sinks may ignore its changes.
  *
  * Invariants
- *   1. The proof is recorded only after every sink is paused, so the standby's next request completes a failed attempt.
+ *   1. The proof is recorded only after every sink is paused, so after a failed attempt the
+ *      standby's next request pauses the rest.
  *   2. Once the proof is recorded, sinks are not paused again, so a sink that was resynced keeps
  *      running while the standby still fails.
  */
@@ -22,7 +23,10 @@ import { generationOf } from '../mirror/roles.ts';
 import { type MirrorClient, ORIGIN, TIMEOUT_MS } from '../mirror/store.ts';
 import { findHold, type Standby, storeHold } from './hold.ts';
 
-/** Returns a revision up to which the standby has the same history. Throws `FailureException`. */
+/**
+ * Pauses the sinks and records the proof, unless it is already recorded. Returns a revision up to
+ * which the standby has the same history. Throws `FailureException`.
+ */
 export async function recordRollback(
   client: MirrorClient,
   standby: Standby,
@@ -34,9 +38,9 @@ export async function recordRollback(
   if (!isRecorded) {
     await pauseSinks(client);
     const contact = { ...standby.contact, provedRollback: true } as const;
-    // A hold is the sink that retains history for a standby. If this disk predates the standby, it
-    // has none. One is then created in mode `restored`, so that its cursor does not count as
-    // acknowledged.
+    // A hold is the sink that retains history for a standby. If the source was rolled back to a
+    // disk that predates the standby, there is no hold. One is then created in mode `restored`, so
+    // that its cursor does not count as acknowledged.
     const position = hold ?? ({ mode: 'restored', cursor: cursorAfter(present) } as const);
     await storeHold(client, { ...standby, contact }, position);
   }

@@ -48,6 +48,7 @@ async function revisionAt(client: MirrorClient, time: number, last: Revision): P
   let { oldest: low } = await ask(client, { kind: 'retention' });
   let high = last;
   while (low < high) {
+    // `taken` is the number of changes to skip within that revision.
     const at = { revision: revision(low + Math.ceil((high - low) / 2)), taken: 0 };
     const [first] = (await ask(client, { kind: 'changes', ...ALL_KEYS, bytesMax: 0, at })).changes;
     if (first !== undefined && writtenAt(first.record) <= time) low = at.revision;

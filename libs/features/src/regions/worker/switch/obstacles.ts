@@ -34,7 +34,10 @@ export async function ownIndexes(
     .map(({ id }) => `${id.namespace}/${id.name}`);
 }
 
-/** The sinks of the peer, except those that need a resync already. */
+/**
+ * Lists the peer's sinks. Leaves out the ones that already need a resync, and the ones that belong
+ * to standbys (`mirror-<standby>`, see `isHoldName`).
+ */
 export async function sinksAt(peer: Peer): Promise<Sink[]> {
   const { sinks } = orThrow(
     await peer.call<SinkListResponse>('GET', '/admin/sinks', {}, TIMEOUT_MS),

@@ -100,8 +100,8 @@ export function casesOf(constraints: Constraints): readonly Constraints[] {
 }
 
 /**
- * Converts an `anyOf` of literals to an `enum`. Why: two enums are compared in linear time, and two
- * unions in quadratic.
+ * Converts an `anyOf` of literals to an `enum`, because comparing two enums takes linear time, and
+ * comparing two unions quadratic time.
  */
 function foldLiterals(constraint: Constraint, definitions: Definitions): Constraint {
   if (constraint.kind !== 'anyOf') return constraint;

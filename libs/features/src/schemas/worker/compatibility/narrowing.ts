@@ -19,7 +19,7 @@ import {
 
 type Size = number | bigint;
 
-/** The kinds that `narrowing` decides. */
+/** The kinds of constraints that `narrowing` can compare. */
 export const ASSERTIONS = new Set([
   ...LOWER_BOUNDS,
   ...UPPER_BOUNDS,

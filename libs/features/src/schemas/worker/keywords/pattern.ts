@@ -14,6 +14,10 @@ const TOKENS = /\\[pPu]\{[^}]*\}|\\.|\[(?:\\.|[^\\\]])*\]|\{[\d,]+\}|\(\?P<|[{}]
  * adjacent hyphens: they cannot form a range, so Unicode mode needs them escaped.
  */
 const CLASS_TOKENS = /-?\\[dsw]-?|\\./gisu;
+/**
+ * The JavaScript equivalents of foreign syntax. `[^]` matches any character, so the lookarounds
+ * match only at the start or end of the text, whatever the flags.
+ */
 const SPELLINGS = new Map([
   ['\\A', '(?<![^])'],
   ['\\Z', '(?![^])'],

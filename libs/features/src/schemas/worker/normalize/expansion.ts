@@ -1,7 +1,8 @@
 /**
  * Limits the number of subschemas that one value is checked against. A schema may refer to itself
  * for a part of the value, as a tree does. A self-reference for the same value would recurse
- * forever.
+ * forever. `APPLICATORS` lists all keywords that apply subschemas, and `IN_PLACE` those that apply
+ * them to the same value.
  */
 import { shortPointer } from '../json.ts';
 import {

@@ -73,7 +73,10 @@ class Normalizer implements Normalized {
   readonly #dialect: Dialect;
   readonly #references: References;
   readonly #hasUnevaluated: boolean;
-  /** The targets of references, keyed by pointer and dynamic scope. */
+  /**
+   * The targets of references, keyed by pointer and dynamic scope. `at` is a subschema as the user
+   * wrote it, with its location.
+   */
   readonly #targets = new Map<string, { name: string; at: Located; scope: DynamicScope }>();
   #subschemas = 0;
 

@@ -30,6 +30,8 @@ export const jetstream: DestinationType = {
     ...TLS_FIELDS,
   ],
   make(fields, log, siblings) {
+    // `place` is the servers' addresses as shown in messages. `isPlain` is true if traffic leaves
+    // this machine unencrypted.
     const { hasTls, place, isPlain } = serversOf(fields, 'nats', DEFAULT_PORT);
     // A stream deduplicates by message id across all its subjects. Destinations that share a stream
     // would drop each other's events, so their ids include a digest by default.

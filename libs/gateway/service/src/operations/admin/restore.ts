@@ -94,6 +94,7 @@ function refusalOf({ code: reason, message, remedy }: BackupTrouble): Failure {
 }
 
 export function restoreDocument(state: RestoreState): Draft<RestoreMessage> {
+  // The current phase has completed `done` out of `of` units: bytes, log entries or keys.
   const { since, phase, done, of, source, keys, expiredKeys, leasedKeys, newRevision, trouble } =
     state;
   const example = state.changedKey ? `, such as to ${JSON.stringify(state.changedKey.key)}` : '';

@@ -46,6 +46,7 @@ export const workLimitHandlers = {
       principal,
       idempotencyKey: undefined,
       limit: { bytes: chosenBytes, isAutomatic: automatic },
+      // Replace the limit even if an operator has set it.
       ifAutomatic: false,
     } as const;
     const done = await kv.write(command, Math.max(time.ms, 1));

@@ -20,6 +20,7 @@ export const put: Handler<'Put'> = (input, { kv, timeoutMs }) => {
 export const get: Handler<'Get'> = async ({ read, wait }, context) => {
   const found = await context.kv.get(read, context.timeoutMs);
   if (isFailure(found)) return found;
+  // `wait` asks for a long poll, which waits only if the client already has the current version.
   const shouldWait = wait !== undefined && wait.isKnown(found.entry.modRevision);
   // Reserve memory for the entry. If none is free, wait for it and read the entry again.
   if (!shouldWait) return reserveOrReread(found, read, context);
@@ -40,8 +41,10 @@ async function getIfChanged(
 ): Promise<Found | Failure> {
   const { kv, timeoutMs } = context;
   const changed = await kv.hasChanged(read, known.revision, waitMs);
+  // `changed` is false if the wait timed out, or a `Failure` if the wait failed.
   if (changed !== true) return changed || known;
   const time = new TimeLeft(timeoutMs);
+  // `isFollowUp` exempts this read from the rate limits, which the first read has passed.
   const found = await kv.get({ ...read, isFollowUp: true }, timeoutMs);
   return isFailure(found) ? found : reserveOrReread(found, read, context, time);
 }

@@ -43,7 +43,10 @@ export function matchedChange(
   return matches ? putInResult(change, first) : removalFromResult(change);
 }
 
-/** `term` is the first term of the key that matches. */
+/**
+ * Returns the put event for a key in the result. `term` is the key's first matching term, and
+ * becomes the event's sort key, `order`.
+ */
 export function putInResult({ namespace, key, record }: Change, term: Uint8Array): WatchedChange {
   return { namespace, key, record, order: Buffer.from(term).toString('hex') };
 }

@@ -22,9 +22,9 @@ export async function readMatchingChanges(
     const matched = page.changes.map((change) => matchedChange(match, change));
     return { ...answer, result: { next: page.next, changes: matched } };
   }
-  // This storage does not know the index. But creating an index does not advance the revision, so a
-  // storage at the right revision may not know a new index yet. Only a linearizable read proves
-  // that the index is gone.
+  // A missing `page` means that this storage does not know the index. But creating an index does
+  // not advance the revision, so a storage at the right revision may not know a new index yet. Only
+  // a linearizable read proves that the index is gone.
   if (options.consistency.kind === 'linearizable') return removed(build);
   return readMatchingChanges(source, match, changes, LINEARIZABLE, timeoutMs);
 }
