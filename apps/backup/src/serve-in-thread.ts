@@ -21,7 +21,7 @@ import { GROUP, serveBackup } from './start-backup.ts';
 
 /** Resolves when the service is running. Throws `StartError`. */
 export async function serveInThread(): Promise<void> {
-  assert(parentPort !== null, 'this runs in a thread of its own');
+  assert(parentPort !== null, 'the backup service must be started in a worker thread');
   const main = parentPort;
   const post = (message: FromBackupThread | ThreadAnswer): void => main.postMessage(message, []);
   const data = workerData as BackupThreadData;

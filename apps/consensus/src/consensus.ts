@@ -151,7 +151,7 @@ export class Consensus {
    * founders.
    */
   begin(): Sequencer {
-    assert(this.#sequencer === undefined, 'a member begins once');
+    assert(this.#sequencer === undefined, 'the sequencer must be created only once');
     const { log, hardStates, backupHold } = this.#stores;
     this.#sequencer = new Sequencer({
       ...this.#context,
@@ -254,7 +254,7 @@ export function sequencerConfig(
 /** The configuration with which the log of this member begins. */
 export function foundersOf({ node, directory }: NodeContext): readonly NodeId[] {
   const { founders, disk } = directory.identity;
-  assert(founders !== undefined, 'a member begins when its founders are known');
+  assert(founders !== undefined, 'the founders must be known before a member starts');
   return founders[node] === disk ? (Object.keys(founders) as NodeId[]) : [];
 }
 

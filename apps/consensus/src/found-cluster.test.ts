@@ -143,7 +143,7 @@ test('a founder that starts late, after members changed, votes among the founder
 
 test('the founders become the voters, and a member cannot begin before they are known', async () => {
   const { consensus, context } = await open(n1!, [n1!, n2!]);
-  expect(() => consensus.begin()).toThrow('a member begins when its founders are known');
+  expect(() => consensus.begin()).toThrow('the founders must be known before a member starts');
   answer(n2!, { disk: 'disk-2', clusterId: undefined, founders: undefined });
   const { disk } = context.directory.identity;
   expect(await found({ context, consensus })).toBe(clusterIdOf({ [n1!]: disk, [n2!]: 'disk-2' }));

@@ -99,7 +99,10 @@ export async function foundCluster(options: FoundingOptions): Promise<string> {
       }
       await directory.establish();
       options.consensus.founding = undefined;
-      assert(directory.identity.clusterId !== undefined, 'who belongs to a cluster knows its id');
+      assert(
+        directory.identity.clusterId !== undefined,
+        'a member of a cluster must know the cluster id',
+      );
       return directory.identity.clusterId;
     }
     options.consensus.founding = statusOf(decision);

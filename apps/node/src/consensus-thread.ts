@@ -30,7 +30,7 @@ import type { ConsensusThreadData, FromThread, ToThread } from './thread-message
 const GROUP = 'g0';
 const THREAD = 'consensus';
 
-assert(parentPort !== null, 'this module runs in a thread of its own');
+assert(parentPort !== null, 'this module must run in a worker thread');
 const main = parentPort;
 const post = (message: FromThread | ThreadAnswer): void => main.postMessage(message, []);
 

@@ -25,7 +25,7 @@ export function createInviter(
     }
     highest = Math.max(1, highest, ...known.names.map(numberOf)) + 1;
     const node = `node-${highest}`;
-    assert(isNodeId(node), 'a name of a node');
+    assert(isNodeId(node), 'a generated node name must be a valid node id');
     const { peers } = known;
     return { node, inviter, peers, secret: secret instanceof Uint8Array ? secret : first(secret) };
   };
@@ -38,6 +38,6 @@ function numberOf(name: string): number {
 
 function first(secrets: readonly Uint8Array[]): Uint8Array {
   const [secret] = secrets;
-  assert(secret !== undefined, 'a cluster has a secret');
+  assert(secret !== undefined, 'a cluster must have at least one secret');
   return secret;
 }

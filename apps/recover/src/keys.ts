@@ -19,7 +19,7 @@ export async function keyringFor(argv: readonly string[]): Promise<Keyring | und
     Object.entries(process.env).filter(([name]) => VARIABLES.test(name)),
   );
   const outcome = await loadConfig(FEATURE_OPTIONS, { ...processSources(), argv, env });
-  assert(outcome.kind === 'config', 'only flags with a value are passed on');
+  assert(outcome.kind === 'config', 'the arguments must contain only flags with a value');
   const log: EventLog = {
     event: (_level, message) => void process.stderr.write(`kvstore: ${message}\n`),
   };

@@ -28,7 +28,7 @@ export async function runMember(start: ServiceStart): Promise<StandaloneStart> {
       return alone;
     }
     data = await nodeDataIn(dataDir);
-    assert(data !== undefined, 'a node that has joined knows its peers');
+    assert(data !== undefined, 'a node that has joined must know its peers');
   }
   // Drop these flags, which may be left over from earlier starts: the values that the cluster has
   // assigned take precedence.

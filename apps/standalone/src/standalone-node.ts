@@ -279,7 +279,10 @@ async function startServices(
   replica.start();
   shutdown.add('storage', () => stopReplica(replica, log));
   const { clusterId } = directory.identity;
-  assert(clusterId !== undefined, 'one node founds its cluster when it opens');
+  assert(
+    clusterId !== undefined,
+    'a standalone node must have founded its cluster before it starts',
+  );
   await sequencer.start(clusterId);
   shutdown.add('consensus', () => sequencer.stop());
   shutdown.add('client', async () => client.stop());

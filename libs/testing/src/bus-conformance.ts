@@ -192,8 +192,8 @@ export function busConformance(
 
     test('a payload beyond the largest frame is a bug of its sender', async () => {
       const large = Buffer.alloc(Limits.frameBytesMax + 1);
-      expect(() => a.publish('x', large)).toThrow('a payload fits one frame');
-      await expect(a.request('x', large, 1_000)).rejects.toThrow('a payload fits one frame');
+      expect(() => a.publish('x', large)).toThrow('a payload must fit in one frame');
+      await expect(a.request('x', large, 1_000)).rejects.toThrow('a payload must fit in one frame');
       let thrown: unknown;
       b.subscribe('x', ({ respond }) => {
         try {
@@ -205,7 +205,7 @@ export function busConformance(
       });
       await pair.settle();
       expect(textOf(await a.request('x', X, TIMEOUT_MS))).toBe('x');
-      expect(String(thrown)).toContain('a payload fits one frame');
+      expect(String(thrown)).toContain('a payload must fit in one frame');
     });
 
     test('each request gets its own answer', async () => {

@@ -90,13 +90,16 @@ export class MemoryLogStore implements LogStore {
   append(entries: readonly Entry[], acknowledged: LogIndex): Promise<void> {
     if (this.#closed) return Promise.reject(new LogError('LOG_CLOSED', 'the log is closed'));
     const first = entries[0];
-    assert(first !== undefined, 'an append without entries');
+    assert(first !== undefined, 'an append must have at least one entry');
     const { index: base } = this.#start;
-    assert(first.index > base, 'an append at or below the base');
-    assert(first.index <= base + this.#entries.length + 1, 'an append behind a gap');
+    assert(first.index > base, 'an append must begin above the base');
+    assert(
+      first.index <= base + this.#entries.length + 1,
+      'an append must not leave a gap in the log',
+    );
     this.#entries.length = first.index - base - 1;
     for (const entry of entries) {
-      assert(entry.index === base + this.#entries.length + 1, 'entries are contiguous');
+      assert(entry.index === base + this.#entries.length + 1, 'entries must be contiguous');
       this.#entries.push(entry);
       this.#usedBytes += entryBytes(entry);
     }
@@ -133,7 +136,7 @@ export class MemoryLogStore implements LogStore {
 
   install(base: LogBase): Promise<void> {
     if (this.#closed) return Promise.reject(new LogError('LOG_CLOSED', 'the log is closed'));
-    assert(this.#unfinished === 0, 'a base is put in place while an append is under way');
+    assert(this.#unfinished === 0, 'a base must not be installed while an append is in progress');
     return this.#rebase(async () => {
       this.#base = base;
       this.#durableBase = base;

@@ -51,7 +51,7 @@ export class MemoryOrderedStore implements OrderedStore {
     const inside = this.#pairs.slice(this.#seek(from), Math.max(end, 0));
     for (const pair of reverse ? inside.reverse() : inside) {
       yield pair;
-      assert(this.#writes === writes, 'a scan goes on across a write');
+      assert(this.#writes === writes, 'a scan must not continue after a write');
     }
   }
 

@@ -125,7 +125,7 @@ export class MemoryReplicaStore implements ReplicaStore {
   }
 
   endEntry(position: LogPosition, _logBytes: number): void {
-    assert(position.index === this.#applied.index + 1, 'entries end in the order of the log');
+    assert(position.index === this.#applied.index + 1, 'entries must end in log order');
     this.#applied = position;
   }
 

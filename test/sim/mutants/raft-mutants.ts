@@ -45,7 +45,11 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
         'const hasNoVoteOrLeader = hardState.vote === undefined && leader === undefined;',
         'const hasNoVoteOrLeader = (hardState.vote === undefined || hardState.vote === this.#state.config.id) && leader === undefined;',
       ),
-      inRaft('hard-state-cell', "assert(vote === undefined, 'a second vote in one term');", ''),
+      inRaft(
+        'hard-state-cell',
+        "assert(vote === undefined, 'only one vote may be cast in a term');",
+        '',
+      ),
     ],
   },
   {

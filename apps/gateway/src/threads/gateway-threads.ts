@@ -51,7 +51,7 @@ export class GatewayThreads implements ServingThreads {
   constructor(start: ServiceStart<FeatureConfig>, main: MainGateway) {
     const { config, memory, thread, threadLinks = [] } = start;
     const { identity, health, metrics } = main;
-    assert(thread?.index === 0, 'the main thread starts the others');
+    assert(thread?.index === 0, 'gateway threads must be started by the main thread');
     this.#start = start;
     this.#thread = thread;
     this.#board = new ClusterBoard(thread);

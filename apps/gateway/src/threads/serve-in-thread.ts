@@ -39,7 +39,7 @@ const MAIN_THREAD_INDEX = 0;
 const THREAD_BUSY_READS_MIN = 4;
 
 await runMain(async () => {
-  assert(parentPort !== null, 'this module runs in a thread of its own');
+  assert(parentPort !== null, 'this module must run in a worker thread');
   const data = workerData as GatewayThreadData;
   const start = statelessThreadStart(data);
   const { log, shutdown } = start;

@@ -24,7 +24,10 @@ await runMain(async () => {
       ...processSources(),
       argv: options.nodeFlags,
     });
-    assert(outcome.kind === 'config', 'only flags with a value are passed on');
+    assert(
+      outcome.kind === 'config',
+      'the node flags must yield a configuration, not help or a version',
+    );
     await run(outcome.config, options.point, options.nodeFlags);
   } catch (error) {
     if (error instanceof UsageError) {

@@ -24,7 +24,10 @@ export class Handoff implements AsyncIterable<Uint8Array> {
    * afterwards.
    */
   async write(bytes: Uint8Array): Promise<void> {
-    assert(this.#parts.length < PARTS_MAX && !this.#isEnded, 'a write beside another one');
+    assert(
+      this.#parts.length < PARTS_MAX && !this.#isEnded,
+      'a write must not overlap another write, or follow the end of the stream',
+    );
     if (this.#isReaderGone) return;
     this.#parts.push(bytes);
     this.#wakeReader();

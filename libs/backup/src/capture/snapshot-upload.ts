@@ -130,7 +130,7 @@ class IncomingFiles implements IncomingSnapshot {
 
   async write(file: number, offset: number, bytes: Uint8Array): Promise<void> {
     if (offset === 0) this.#upload = this.#send(this.#segment(file));
-    assert(this.#upload !== undefined, 'a file is written from its beginning');
+    assert(this.#upload !== undefined, 'a file must be written from its beginning');
     this.#sentBytes += bytes.length;
     await this.#upload.parts.write(bytes);
   }
@@ -162,7 +162,7 @@ class IncomingFiles implements IncomingSnapshot {
 
   #segment(file: number): SnapshotSegment {
     const segment = this.#segments[file];
-    assert(segment !== undefined, 'no such file of the snapshot');
+    assert(segment !== undefined, 'the file must belong to the snapshot');
     return segment;
   }
 

@@ -22,7 +22,7 @@ export class BackupKey {
 
   /** `secret` must be 32 random bytes, not a password. */
   constructor(secret: Uint8Array) {
-    assert(secret.length === BACKUP_KEY_BYTES, 'a backup key has 32 bytes');
+    assert(secret.length === BACKUP_KEY_BYTES, 'a backup key must have 32 bytes');
     this.#secret = Uint8Array.from(secret);
     this.id = Buffer.from(this.#derive(NO_SALT, 'id', ID_BYTES)).toString('hex');
   }

@@ -48,7 +48,7 @@ export class BackupRecords {
 
   /** Marks the backup as in progress. Must be called before any of its files is uploaded or looked up. */
   async begin(id: string, files: readonly string[], nowMs: number): Promise<void> {
-    assert(isBackupId(id), 'not the id of a backup');
+    assert(isBackupId(id), 'the backup id must be valid');
     await this.#folder.writeJson(unfinishedName(id), { sinceMs: nowMs, files }, this.#folder.key);
   }
 

@@ -42,7 +42,7 @@ export class ClusterFolder {
     keys: readonly BackupKey[],
     guard?: WriteGuard,
   ) {
-    assert(isClusterId(clusterId), 'not the id of a cluster');
+    assert(isClusterId(clusterId), 'the folder name must be a cluster id or a history id');
     this.#guard = guard;
     this.target = target;
     this.clusterId = clusterId;

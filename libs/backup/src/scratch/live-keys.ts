@@ -65,7 +65,7 @@ export class LiveKeys implements AsyncIterable<LiveKey> {
 
   constructor(scratch: ScratchStore, revision: Revision, choice: KeySelection = {}) {
     const isValid = choice.prefix === undefined || choice.namespace !== undefined;
-    assert(isValid, 'a prefix needs a namespace');
+    assert(isValid, 'a selection with a prefix must have a namespace');
     this.#scratch = scratch;
     this.#revision = revision;
     this.#choice = choice;
@@ -86,7 +86,7 @@ export class LiveKeys implements AsyncIterable<LiveKey> {
     do {
       const page = this.#scratch.ask({ ...this.#query(namespace), resumeAt });
       for (const { key, record } of page.entries) {
-        assert(record !== undefined, 'a key without its value');
+        assert(record !== undefined, 'a listed key must have its record');
         if (record.lease === undefined) yield this.#liveKey(namespace, key, record);
         else this.leftOut.keys += 1;
       }
@@ -139,7 +139,7 @@ async function* chunksOf(
 ): AsyncGenerator<Uint8Array, void> {
   for (let n = 0; n < count; n++) {
     const { chunk } = scratch.ask({ kind: 'chunk', upload, n });
-    assert(chunk !== undefined, 'a value without one of its chunks');
+    assert(chunk !== undefined, 'a chunk of a value is missing');
     yield chunk;
     await setImmediate();
   }

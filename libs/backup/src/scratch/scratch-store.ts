@@ -280,7 +280,10 @@ export class ScratchStore {
   }
 
   get #installed(): Content {
-    assert(this.#content !== undefined, 'a scratch store without a snapshot');
+    assert(
+      this.#content !== undefined,
+      'a snapshot must be installed before the scratch store is used',
+    );
     return this.#content;
   }
 

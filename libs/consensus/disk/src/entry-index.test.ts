@@ -65,7 +65,7 @@ test('an entry at or below the last index truncates the log there and records a 
     bytesMax: Infinity,
   });
   expect(index.locate(logIndex(6)).place).toEqual({ index: 5, segment: second, offset: 4296 });
-  expect(() => index.locate(logIndex(7))).toThrow('no such entry');
+  expect(() => index.locate(logIndex(7))).toThrow('the entry to locate must be in the log');
 });
 
 test('a gap and a term that goes back are bugs', () => {
@@ -81,10 +81,10 @@ test('after a cut nothing at or below the base is found, and all above it is', (
   index.cut(previous, second);
   expect(index.cuts).toBe(1);
   expect(index.base).toEqual(previous);
-  expect(() => index.locate(logIndex(8))).toThrow('no such entry');
+  expect(() => index.locate(logIndex(8))).toThrow('the entry to locate must be in the log');
   expect(index.locate(logIndex(10)).place).toEqual({ index: 9, segment: second, offset: 4096 });
   expect(index.spans).toEqual([{ term: 1, firstIndex: 9 }]);
-  expect(() => index.cut(previous, second)).toThrow('nothing');
+  expect(() => index.cut(previous, second)).toThrow('above the old base');
 });
 
 test('a log is cut only before a segment that overwrites no earlier entries', () => {

@@ -81,8 +81,8 @@ export class EntryIndex {
 
   /** Records the location at which an entry was written. */
   add(entry: Entry, segment: LogSegment, offset: number, bytes: number): void {
-    assert(entry.index > this.#base.index, 'an entry at or below the base');
-    assert(entry.index <= this.#last.index + 1, 'a gap in the log');
+    assert(entry.index > this.#base.index, 'an added entry must be above the base');
+    assert(entry.index <= this.#last.index + 1, 'an added entry must not leave a gap in the log');
     segment.lowestIndex = Math.min(segment.lowestIndex, entry.index);
     const cuts = entry.index <= this.#last.index;
     if (cuts) this.#truncateFrom(entry.index);
@@ -101,7 +101,10 @@ export class EntryIndex {
 
   /** The run that has the entry at `index`. */
   locate(index: LogIndex): Run {
-    assert(index > this.#base.index && index <= this.#last.index, 'no such entry');
+    assert(
+      index > this.#base.index && index <= this.#last.index,
+      'the entry to locate must be in the log',
+    );
     let low = 0;
     let high = this.#places.length;
     while (high - low > 1) {
@@ -123,7 +126,10 @@ export class EntryIndex {
    * right after it.
    */
   cut(base: LogPosition, first: LogSegment): void {
-    assert(base.index > this.#base.index && base.index <= this.#last.index, 'a cut of nothing');
+    assert(
+      base.index > this.#base.index && base.index <= this.#last.index,
+      'the new base must be above the old base, and within the log',
+    );
     this.#cuts += 1;
     if (base.index < this.#last.index) this.#spans.cut(base);
     else this.#spans.reset(base);

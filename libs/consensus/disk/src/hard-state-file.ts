@@ -122,7 +122,7 @@ export class HardStateFile implements HardStateStore {
    * current term and `above`, and stores it as `repairTerm`.
    */
   async beginRepair(above = this.#state.term): Promise<void> {
-    assert(this.#state === this.#recovered.state, 'a repair begins before anything is saved');
+    assert(this.#state === this.#recovered.state, 'a repair must begin before any state is saved');
     const repairTerm = term(Math.max(this.#state.term, above) + 1);
     this.#recovered = {
       ...this.#recovered,
@@ -141,7 +141,10 @@ export class HardStateFile implements HardStateStore {
    * `index` in the current term, and enters the next term.
    */
   async recordTornTail(index: LogIndex): Promise<void> {
-    assert(this.#state === this.#recovered.state, 'a tail is cut before anything is saved');
+    assert(
+      this.#state === this.#recovered.state,
+      'a torn tail must be recorded before any state is saved',
+    );
     const tornTail = { index, term: this.#state.term };
     const state = { term: term(tornTail.term + 1), vote: undefined };
     this.#recovered = { ...this.#recovered, state, tornTail };

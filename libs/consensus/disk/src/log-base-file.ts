@@ -68,8 +68,11 @@ export class LogBaseFile {
   /** Resolves when both copies are durable. Must not be called concurrently. */
   async save(base: LogBase, firstSequence: number, key: DataKey | undefined): Promise<void> {
     const isLater = base.position.index > basePosition(this.#stored).index;
-    assert(isLater || base === this.#stored.base, 'the base goes back');
-    assert(firstSequence >= this.#stored.firstSequence, 'the first segment goes back');
+    assert(isLater || base === this.#stored.base, 'the base must not move backwards');
+    assert(
+      firstSequence >= this.#stored.firstSequence,
+      'the first sequence number must not decrease',
+    );
     const seal = key && LogCipher.create(key, base.position.chain).seal;
     const stored = { base, firstSequence, seal };
     this.#generation += 1;

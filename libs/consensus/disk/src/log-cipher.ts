@@ -75,7 +75,7 @@ export class LogCipher {
   static open(keys: OpenedKeys, seal: Seal, path: string): LogCipher {
     const id = keyIdText(seal.key.id);
     const key = keys.get(id);
-    assert(key !== undefined, 'all keys are opened before the log is');
+    assert(key !== undefined, 'all data keys must be unwrapped before the log is opened');
     const cipher = new FileCipher(key.secret, seal.salt, PURPOSE);
     const plain = cipher.open(SEAL_NONCE, seal.encryptedChain);
     if (plain === undefined) {

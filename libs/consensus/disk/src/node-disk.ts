@@ -339,8 +339,11 @@ function callOnce(what: string, start: (done: Callback<void>) => void): Promise<
 }
 
 function checkedParts(path: string): string[] {
-  assert(!path.startsWith('/') && !path.includes('\0'), 'a disk path is relative to its root');
+  assert(
+    !path.startsWith('/') && !path.includes('\0'),
+    'a disk path must be relative to its root, and must not contain NUL',
+  );
   const parts = path.split('/').filter((part) => part !== '' && part !== '.');
-  assert(!parts.includes('..'), 'a disk path stays below its root');
+  assert(!parts.includes('..'), 'a disk path must stay below its root');
   return parts;
 }

@@ -27,7 +27,10 @@ const SEGMENT_BYTES = 16 << 20;
  */
 export async function openSegmentedLog(options: SegmentedLogOptions): Promise<SegmentedLog> {
   const { disk, directory, segmentBytes = SEGMENT_BYTES } = options;
-  assert(segmentBytes % 4096 === 0 && segmentBytes > SEGMENT_HEADER_BYTES, 'segmentBytes');
+  assert(
+    segmentBytes % 4096 === 0 && segmentBytes > SEGMENT_HEADER_BYTES,
+    'segmentBytes must be a multiple of 4096, and larger than the segment header',
+  );
   await disk.makeDirectory(directory);
   const names = await disk.list(directory);
   const keys = await openLogKeys(options, names);

@@ -104,7 +104,7 @@ export class SegmentFiles {
       this.#bytes -= newest.bytes;
     }
     const follows = this.newest === undefined || this.newest.firstSequence < segment.firstSequence;
-    assert(follows, 'two segments of one name');
+    assert(follows, 'a new segment must start at a higher sequence number than the newest one');
     this.#segments = [...this.#segments, segment];
     this.#bytes += segment.bytes;
   }
@@ -130,8 +130,11 @@ export class SegmentFiles {
     // Take the last match: after a conflicting suffix was replaced, two segments can begin after
     // the same index.
     const first = this.#segments.findLast(isFirst);
-    assert(first !== undefined, 'a cut within a segment');
-    assert(first.previous.chain === base.position.chain, 'a cut at another chain');
+    assert(first !== undefined, 'a cut must be at a segment boundary');
+    assert(
+      first.previous.chain === base.position.chain,
+      'the chain of the new base must match the chain before the first kept segment',
+    );
     await this.#save(base, first.firstSequence);
     onDurable(first);
     await this.#dropBefore(first.firstSequence);
@@ -153,7 +156,7 @@ export class SegmentFiles {
     await this.#save(base, firstSequence);
     onDurable(firstSequence);
     await this.#dropBefore(firstSequence);
-    assert(this.#segments.length === 0, 'a segment is left before an installed base');
+    assert(this.#segments.length === 0, 'no segment may remain after a base is installed');
   }
 
   close(): Promise<void> {

@@ -245,7 +245,7 @@ export class SegmentedLog implements LogStore {
   }
 
   async read(from: LogIndex, maxBytes: number): Promise<readonly Entry[]> {
-    assert(from >= 1, 'the log begins at index 1');
+    assert(from >= 1, 'a read must begin at index 1 or above');
     for (;;) {
       this.#assertUsable();
       if (from <= this.#index.base.index) return [];
@@ -300,7 +300,7 @@ export class SegmentedLog implements LogStore {
   }
 
   install(base: LogBase): Promise<void> {
-    assert(this.#queue.isEmpty, 'a base is put in place while an append is under way');
+    assert(this.#queue.isEmpty, 'a base must not be installed while an append is in progress');
     return this.#rebase(async () => {
       await this.#writeLoop;
       const { position } = base;
@@ -342,16 +342,19 @@ export class SegmentedLog implements LogStore {
 
   #assertContinues(entries: readonly Entry[]): void {
     const first = entries[0];
-    assert(first !== undefined, 'an append without entries');
-    assert(first.index > this.#index.base.index, 'an append at or below the base');
-    assert(first.index <= this.#lastIndex + 1, 'an append behind a gap');
+    assert(first !== undefined, 'an append must have at least one entry');
+    assert(first.index > this.#index.base.index, 'an append must begin above the base');
+    assert(first.index <= this.#lastIndex + 1, 'an append must not leave a gap in the log');
     this.#terms.truncate(logIndex(first.index - 1));
     let next: number = first.index;
     for (const entry of entries) {
-      assert(entry.index === next, 'entries are contiguous');
+      assert(entry.index === next, 'entries must be contiguous');
       const bytes = this.#queue.bytesOf(entry);
-      assert(bytes <= RECORD_BYTES_MAX, 'an entry is at most 1 MiB');
-      assert(bytes <= this.#options.segmentBytes - SEGMENT_HEADER_BYTES, 'larger than a segment');
+      assert(bytes <= RECORD_BYTES_MAX, 'an entry must not exceed 1 MiB');
+      assert(
+        bytes <= this.#options.segmentBytes - SEGMENT_HEADER_BYTES,
+        'an entry must fit into one segment',
+      );
       this.#terms.extend(entry.index, entry.term);
       next += 1;
     }
@@ -427,8 +430,9 @@ export class SegmentedLog implements LogStore {
 
   async #writeGroup(): Promise<void> {
     const active = this.#fillGroup() ? this.#active : await this.#beginSegment();
-    assert(active !== undefined, 'there is a segment to write to');
-    if (this.#group.length === 0) assert(this.#fillGroup(), 'an entry fits into a fresh segment');
+    assert(active !== undefined, 'there must be a segment to write to');
+    if (this.#group.length === 0)
+      assert(this.#fillGroup(), 'an entry must fit into a fresh segment');
     const group = this.#group;
     await this.#retry.run(() => this.#writeDurably(active, group.bytes));
     if (this.#failure !== undefined) throw this.#failure;

@@ -195,7 +195,7 @@ export function encodeSlot(
   writer.raw(encodeUtf8(identity.magic)).bytes8(encodeUtf8(identity.label));
   writer.u64(generation).bytes16(payload);
   if (extension.length > 0) writer.bytes16(extension);
-  assert(writer.length <= slotBytes - 4, 'the payload fits its slot');
+  assert(writer.length <= slotBytes - 4, 'the payload must fit its slot');
   writer.raw(new Uint8Array(slotBytes - 4 - writer.length));
   return writer.u32(crc32c(writer.view())).finish();
 }

@@ -74,7 +74,7 @@ export class SpareSegment {
   async take(): Promise<SpareFile> {
     await this.prepare();
     const spare = this.#ready;
-    assert(spare !== undefined, 'a prepared spare is ready');
+    assert(spare !== undefined, 'a spare segment must be ready after prepare()');
     this.#ready = undefined;
     return spare;
   }

@@ -198,7 +198,7 @@ export function encodeStarts(stored: StoredStarts): Uint8Array {
   add(mark);
   writer.u8(after === undefined ? 0 : 1);
   if (after !== undefined) add(after);
-  assert(others.size <= NODES_MAX, 'starts of more nodes than there are members');
+  assert(others.size <= NODES_MAX, 'the number of recorded nodes must not exceed the member limit');
   writer.u8(others.size);
   for (const [node, each] of others) {
     writer.bytes8(encodeUtf8(node));

@@ -38,7 +38,10 @@ export class Follower {
   }
 
   heard(leader: NodeId): void {
-    assert(this.#leader === undefined || this.#leader === leader, 'two leaders in one term');
+    assert(
+      this.#leader === undefined || this.#leader === leader,
+      'a term must have at most one leader',
+    );
     this.#leader = leader;
     this.#state.timer.heardLeader();
   }
@@ -71,7 +74,10 @@ export class Follower {
       log.install(base);
     } else if (index > log.commitIndex) {
       const known = log.chainAt(index);
-      assert(known === undefined || known === chain, 'a committed entry with another chain');
+      assert(
+        known === undefined || known === chain,
+        'a committed entry must have the same chain as on the leader',
+      );
       log.commitTo(index);
     }
     this.#accept(from, index);

@@ -39,14 +39,14 @@ export class HardStateCell {
 
   /** Enters a later term, with no vote cast in it. */
   enterTerm(term: Term): void {
-    assert(term > this.#current.term, 'the term does not grow');
+    assert(term > this.#current.term, 'a new term must be higher than the current one');
     this.#current = { term, vote: undefined };
   }
 
   castVote(candidate: NodeId): void {
     const vote = this.#current.vote;
     if (vote === candidate) return;
-    assert(vote === undefined, 'a second vote in one term');
+    assert(vote === undefined, 'only one vote may be cast in a term');
     this.#current = { term: this.#current.term, vote: candidate };
   }
 
@@ -66,7 +66,10 @@ export class HardStateCell {
    * superseded meanwhile.
    */
   persisted(state: HardState): void {
-    assert(!isNewer(state, this.#taken), 'a hard state is durable that was never handed out');
+    assert(
+      !isNewer(state, this.#taken),
+      'a hard state must be handed out before it is reported as durable',
+    );
     if (isNewer(state, this.#durable)) this.#durable = state;
   }
 }

@@ -271,7 +271,7 @@ export class Leader {
 
   check(): void {
     const { last } = this.#state.log;
-    assert(last.term === this.#term, 'a leader’s log does not end in its own term');
+    assert(last.term === this.#term, 'the log of a leader must end in its own term');
     for (const progress of this.#tracker.followers) progress.check(last.index);
   }
 

@@ -80,16 +80,25 @@ export interface RestoredState {
 }
 
 export function assertConfig(config: RaftConfig): void {
-  assert(isCount(config.heartbeatTicks) && config.heartbeatTicks >= 1, 'heartbeatTicks below 1');
+  assert(
+    isCount(config.heartbeatTicks) && config.heartbeatTicks >= 1,
+    'heartbeatTicks must be a count of at least 1',
+  );
   assert(isCount(config.electionTicks), 'electionTicks must be a count');
-  assert(config.electionTicks > config.heartbeatTicks, 'electionTicks not above heartbeatTicks');
+  assert(
+    config.electionTicks > config.heartbeatTicks,
+    'electionTicks must be above heartbeatTicks',
+  );
   assert(config.tickMs > 0, 'tickMs must be above 0');
   assert(isCount(config.yieldTicks), 'yieldTicks must be a count');
   assert(isCount(config.inflightAppendsMax), 'inflightAppendsMax must be a count');
-  assert(config.inflightAppendsMax >= 1, 'inflightAppendsMax below 1');
+  assert(config.inflightAppendsMax >= 1, 'inflightAppendsMax must be at least 1');
   assert(isCount(config.appendBytesMax), 'appendBytesMax must be a count');
   assert(isCount(config.inflightBytesMax), 'inflightBytesMax must be a count');
-  assert(config.inflightBytesMax >= config.appendBytesMax, 'inflightBytesMax below appendBytesMax');
+  assert(
+    config.inflightBytesMax >= config.appendBytesMax,
+    'inflightBytesMax must be at least appendBytesMax',
+  );
   assert(isCount(config.uncommittedBytesMax), 'uncommittedBytesMax must be a count');
   assert(isCount(config.tailBytesMax), 'tailBytesMax must be a count');
 }
@@ -97,12 +106,18 @@ export function assertConfig(config: RaftConfig): void {
 export function assertRestored(restored: RestoredState): void {
   const { hardState, repairTerm, base, last, spans, configurations } = restored;
   assert(hardState.term >= last.term, 'the log is ahead of the term on disk');
-  assert(hardState.term >= repairTerm, 'a repair of a term that was never entered');
-  assert(hardState.term > (restored.tornTail?.term ?? -1), 'the term of a torn tail was not left');
+  assert(hardState.term >= repairTerm, 'the repair term must not exceed the term on disk');
+  assert(
+    hardState.term > (restored.tornTail?.term ?? -1),
+    'the term on disk must be above the term of a torn tail',
+  );
   assert(isValidConfiguration(base.configuration), 'the configuration at the base is not valid');
   for (const { index, configuration } of configurations) {
     assert(isValidConfiguration(configuration), 'a configuration in the log is not valid');
-    assert(index > base.position.index && index <= last.index, 'a configuration outside the log');
+    assert(
+      index > base.position.index && index <= last.index,
+      'a configuration entry must lie within the log',
+    );
   }
   const isEmpty = last.index === base.position.index;
   assert(last.index >= base.position.index, 'the log ends below its base');
@@ -110,5 +125,5 @@ export function assertRestored(restored: RestoredState): void {
   const newest = spans[spans.length - 1];
   if (newest === undefined) return;
   assert(newest.term === last.term, 'the newest term span is not the last entry’s');
-  assert(newest.firstIndex <= last.index, 'a term span begins behind the log');
+  assert(newest.firstIndex <= last.index, 'a term span must not begin after the end of the log');
 }

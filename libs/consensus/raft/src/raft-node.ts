@@ -331,7 +331,10 @@ export class RaftNode {
   /** Checks the invariants across the parts before a `Ready` is handed out. O(members). */
   #check(): void {
     const { log, hardState } = this.#state;
-    assert(log.last.term <= hardState.term, 'an entry of a term that was never entered');
+    assert(
+      log.last.term <= hardState.term,
+      'the term of the last entry must not exceed the current term',
+    );
     log.check();
     this.#roles.leading?.check();
   }

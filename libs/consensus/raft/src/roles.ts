@@ -222,7 +222,7 @@ export class Roles {
   // Roles and terms.
 
   #becomeFollower(term: Term, leader: NodeId | undefined): void {
-    assert(term >= this.#term, 'a step back to an older term');
+    assert(term >= this.#term, 'the term must not decrease');
     if (term > this.#term) this.#state.hardState.enterTerm(term);
     this.#setRole(new Follower(this.#state, leader));
     this.#state.timer.reset();
@@ -267,7 +267,7 @@ export class Roles {
   }
 
   #becomeLeader(): void {
-    assert(this.#state.hardState.isVoteDurable, 'a leader whose own vote is not durable');
+    assert(this.#state.hardState.isVoteDurable, "a leader's own vote must be durable");
     this.#setRole(new Leader(this.#state, this.#tickedAtMs));
   }
 
@@ -363,9 +363,9 @@ export class Roles {
 
   #follow({ from, term }: AppendRequest | BaseRequest | HeartbeatRequest): Follower {
     if (term > this.#term) this.#becomeFollower(term, from);
-    assert(this.#role.kind !== 'leader', 'two leaders in one term');
+    assert(this.#role.kind !== 'leader', 'a term must not have two leaders');
     if (this.#role.kind !== 'follower') this.#becomeFollower(term, from);
-    assert(this.#role.kind === 'follower', 'a follower was made');
+    assert(this.#role.kind === 'follower', 'the replica must be a follower by now');
     this.#role.heard(from);
     return this.#role;
   }

@@ -50,7 +50,7 @@ export function sealMessage(
   key?: DataKey,
 ): Uint8Array {
   const last = entries.at(-1);
-  assert(last !== undefined, 'a message without entries');
+  assert(last !== undefined, 'a message must have at least one entry');
   const body = encodeArchived({ commitIndex: last.index, entries });
   return key === undefined
     ? frames.seal(FrameKind.archive, atTerm, body)

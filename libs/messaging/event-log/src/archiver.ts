@@ -132,7 +132,7 @@ export class Archiver {
   }
 
   start(): void {
-    assert(this.#running === undefined, 'an archiver is started once');
+    assert(this.#running === undefined, 'an archiver must not be started twice');
     this.#phase = ArchiverPhase.idle;
     this.#running = this.#run().catch((error: unknown) => {
       if (!this.#stopped) this.#options.onFatal(error);

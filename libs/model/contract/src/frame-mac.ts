@@ -33,7 +33,7 @@ export class FrameMac {
   readonly #outer: Int32Array;
 
   constructor(secret: Uint8Array) {
-    assert(secret.length >= 16, 'cluster secret under 16 bytes');
+    assert(secret.length >= 16, 'the cluster secret must have at least 16 bytes');
     this.#key = createSecretKey(secret);
     const block = new Uint8Array(BLOCK_BYTES);
     block.set(secret.length > BLOCK_BYTES ? createHash('sha256').update(secret).digest() : secret);

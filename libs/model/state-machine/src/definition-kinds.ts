@@ -20,7 +20,7 @@ export class DefinitionKinds {
       opaqueKind(AUDIT_ANCHORS_KIND, { isCopied: false }),
     ];
     const names = new Set(this.all.map(({ name }) => name));
-    assert(names.size === this.all.length, 'two kinds of definitions with one name');
+    assert(names.size === this.all.length, 'definition kinds must have unique names');
   }
 
   of(name: string): DefinitionKind {

@@ -74,7 +74,10 @@ export class EndedChunks {
 
   #removeSome(max: number): number {
     const { first } = this;
-    assert(first !== undefined && first.chunks > 0, 'ended chunks without a chunk');
+    assert(
+      first !== undefined && first.chunks > 0,
+      'the first released entry must exist and have a chunk',
+    );
     const { key, upload, chunks } = first;
     const left = Math.max(0, chunks - max);
     for (let n = chunks - 1; n >= left; n--) this.#store.delete(chunkKey(upload, n));

@@ -50,7 +50,10 @@ export class ExpiryIndex {
   }
 
   remove(dueAt: number, kind: ExpiryKind, id: Uint8Array): void {
-    assert(dueAt >= this.#earliest, 'an expiry entry before the earliest one');
+    assert(
+      dueAt >= this.#earliest,
+      'a removed expiry entry must not be due before the earliest one',
+    );
     const key = expiryKey(dueAt, kind, id, this.#table);
     this.#store.delete(key);
     if (dueAt === this.#earliest && equalBytes(key, this.#first)) this.#isFirstExact = false;

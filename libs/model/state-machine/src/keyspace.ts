@@ -227,7 +227,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
   recordOf(at: LoadedKey): ValueRecord | undefined {
     const bytes = this.#storedOf(at);
     const record = bytes && decodeRecord(bytes);
-    assert(record?.kind !== 'tombstone', 'a live key without a value');
+    assert(record?.kind !== 'tombstone', 'a live key must have a value');
     return record;
   }
 
@@ -235,7 +235,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
   #storedOf({ namespace, key, live }: LoadedKey): Uint8Array | undefined {
     if (live === undefined) return undefined;
     const bytes = this.#newest(namespace, key);
-    assert(bytes !== undefined, 'a live key without a value');
+    assert(bytes !== undefined, 'a live key must have a value');
     return bytes;
   }
 
@@ -461,7 +461,10 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
       encodeTombstone(revision, cause, this.#state.logTime),
     );
     this.#count(at, versionKey, -1, -(at.key.length + live.valueLength));
-    assert(this.#state.keys >= 0 && this.#state.bytes >= 0, 'live keys and bytes below zero');
+    assert(
+      this.#state.keys >= 0 && this.#state.bytes >= 0,
+      'the counts of live keys and bytes must not be negative',
+    );
     this.#moveExpiry(identity, live.expiresAt, undefined);
     this.leases.move(identity, live.lease, undefined);
     if (live.chunks !== undefined) this.uploads.replaced(live.chunks, revision);

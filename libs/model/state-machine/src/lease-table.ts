@@ -305,7 +305,7 @@ export class LeaseTable {
   remove(lease: Lease): readonly Uint8Array[] {
     const { id, indexedAt, keys } = lease;
     const members = [...this.membersOf(lease)];
-    assert(members.length === keys, 'a lease has other keys than it counts');
+    assert(members.length === keys, "a lease's key count must match the keys that it lists");
     for (const identity of members) this.#store.delete(leaseMemberKey(id, identity));
     this.#store.delete(leaseKey(id));
     const alias = aliasOf(lease);
@@ -335,9 +335,12 @@ export class LeaseTable {
 
   #changeKeys(id: number, by: number, workBy: number): void {
     const lease = this.find(id);
-    assert(lease !== undefined, 'a key of a lease that does not exist');
+    assert(lease !== undefined, 'the lease of a key must exist');
     const keys = lease.keys + by;
-    assert(keys >= 0 && keys <= keysMaxOf(lease), 'a lease with more keys than it may have');
+    assert(
+      keys >= 0 && keys <= keysMaxOf(lease),
+      "a lease's key count must be between 0 and its maximum",
+    );
     this.#write({ ...lease, keys, work: (lease.work ?? 0) + workBy });
   }
 

@@ -26,7 +26,7 @@ export function openFeatures(
   const hooks = <Name extends keyof ApplyHooks>(name: Name) =>
     features.map((each) => each[name]).filter((hook) => hook !== undefined) as ApplyHooks[Name][];
   // Derived data is what a feature computes from a key's value, such as index rows.
-  assert(hooks('lookUpDerived').length <= 1, 'a key has room for the derived data of one feature');
+  assert(hooks('lookUpDerived').length <= 1, 'at most one feature may provide derived data');
   const commands = new Map(features.flatMap((each) => Object.entries(each.commands ?? {})));
   const queries = new Map(features.flatMap((each) => Object.entries(each.queries ?? {})));
   return {

@@ -164,7 +164,7 @@ export class Retention {
    */
   beginAt(revision: Revision): void {
     const { revision: current, logTime } = this.#state;
-    assert(revision > current, 'a revision that is not ahead');
+    assert(revision > current, 'the new revision must be above the current one');
     this.#state.revision = revision;
     this.#state.watermark = revision;
     this.#oldestAt = logTime;
@@ -207,11 +207,11 @@ export class Retention {
   timeOf(revision: Revision): LogTimeMs {
     const from = changeKey(revision, 0);
     const [change] = this.#store.scan({ from, to: changeKey(revision, 1) });
-    assert(change !== undefined, 'a revision without a change');
+    assert(change !== undefined, 'a revision above the watermark must have a change');
     const versionKey = newestVersionKeyOf(change.value);
     setRevision(versionKey, revision);
     const record = this.#store.newest(versionKey, versionPrefixLength(versionKey));
-    assert(record !== undefined, 'a change without its version');
+    assert(record !== undefined, 'a change must have a stored version');
     return readWrittenAt(record);
   }
 

@@ -164,7 +164,10 @@ export class SessionTable {
    * removes them. Returns the number of removed outcomes, but at least 1.
    */
   expire(indexId: Uint8Array, dueAt: LogTimeMs, workMax: number): number {
-    assert(this.#changed.length === 0, 'sessions expire before any batch of the entry');
+    assert(
+      this.#changed.length === 0,
+      'sessions must expire before any batch of the entry is applied',
+    );
     const id = readU64(indexId, 0);
     const session = this.#find(id);
     const end = session === undefined ? dueAt : this.#expiryOf(session);

@@ -290,8 +290,8 @@ export class StateMachine {
   /** Applies the entry after the last one. The bytes of its commands must not change afterwards. */
   apply(entry: AppliedEntry, observer?: WorkObserver): AppliedResult {
     const state = this.#state;
-    assert(entry.index === state.appliedIndex + 1, 'entries are applied in order, each once');
-    assert(entry.term >= state.appliedTerm, 'terms never go down along the log');
+    assert(entry.index === state.appliedIndex + 1, 'entries must be applied in order, each once');
+    assert(entry.term >= state.appliedTerm, 'terms must not decrease along the log');
     state.appliedIndex = entry.index;
     state.appliedTerm = entry.term;
     const { logTime: before } = state;

@@ -149,7 +149,7 @@ export class UploadTable {
   /** Adds the next chunk. */
   add(upload: Upload, chunk: Uint8Array): Upload {
     const { id, chunks, bytes, dueAt } = upload;
-    assert(chunks < UPLOAD_CHUNKS_MAX, 'an upload with too many chunks');
+    assert(chunks < UPLOAD_CHUNKS_MAX, 'an upload must not exceed the chunk limit');
     // Copy the chunk, because a view would keep the whole entry in memory.
     this.#store.put(chunkKey(id, chunks), chunk.slice());
     this.#expiry.remove(dueAt, ExpiryKind.upload, u64Bytes(id));
@@ -195,7 +195,7 @@ export class UploadTable {
     let bytes = 0;
     for (let n = 0; n < count && (n === 0 || bytes < length); n++) {
       const chunk = this.chunk(upload, n);
-      assert(chunk !== undefined, 'a value without one of its chunks');
+      assert(chunk !== undefined, 'a chunk of a value is missing');
       parts.push(chunk);
       bytes += chunk.length;
     }
@@ -254,7 +254,10 @@ export class UploadTable {
       bytes: before.bytes + bytes,
       chunks: before.chunks + chunks,
     };
-    assert(Math.min(totals.uploads, totals.bytes, totals.chunks) >= 0, 'uploads below zero');
+    assert(
+      Math.min(totals.uploads, totals.bytes, totals.chunks) >= 0,
+      'the upload totals must not be negative',
+    );
     this.#totals = totals;
     const writer = new ByteWriter(28).u64(this.#lastId).u32(totals.uploads);
     this.#store.put(UPLOAD_TOTALS_KEY, writer.u64(totals.bytes).u64(totals.chunks).finish());

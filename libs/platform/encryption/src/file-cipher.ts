@@ -22,14 +22,14 @@ export class FileCipher {
   readonly #key: KeyObject;
 
   constructor(secret: Uint8Array, salt: Uint8Array, purpose: string) {
-    assert(secret.length === KEY_BYTES, 'a secret has 32 bytes');
+    assert(secret.length === KEY_BYTES, 'a secret must have 32 bytes');
     const derived = hkdfSync('sha256', secret, salt, `kvstore ${purpose}`, KEY_BYTES);
     this.#key = createSecretKey(new Uint8Array(derived));
   }
 
   /** Returns the ciphertext followed by the tag. The caller owns the result. */
   seal(nonce: Uint8Array, plain: Uint8Array, aad?: Uint8Array): Uint8Array {
-    assert(nonce.length === NONCE_BYTES, 'a nonce has 12 bytes');
+    assert(nonce.length === NONCE_BYTES, 'a nonce must have 12 bytes');
     const cipher = createCipheriv(ALGORITHM, this.#key, nonce);
     if (aad !== undefined) cipher.setAAD(aad);
     const sealed = new Uint8Array(plain.length + TAG_BYTES);
@@ -41,7 +41,7 @@ export class FileCipher {
 
   /** Undefined unless `sealed` came from `seal` with the same key, nonce and `aad`. */
   open(nonce: Uint8Array, sealed: Uint8Array, aad?: Uint8Array): Uint8Array | undefined {
-    assert(nonce.length === NONCE_BYTES, 'a nonce has 12 bytes');
+    assert(nonce.length === NONCE_BYTES, 'a nonce must have 12 bytes');
     const length = sealed.length - TAG_BYTES;
     if (length < 0) return undefined;
     const decipher = createDecipheriv(ALGORITHM, this.#key, nonce);

@@ -37,8 +37,8 @@ export function wrappingText({ masterKey, wrapped }: WrappedKey): string {
 }
 
 export function encodeWrappedKey(key: WrappedKey): Uint8Array {
-  assert(key.id.length === KEY_ID_BYTES, 'the id of a data key has 8 bytes');
-  assert(PRINTABLE.test(key.masterKey), 'the name of a master key is printable');
+  assert(key.id.length === KEY_ID_BYTES, 'the id of a data key must have 8 bytes');
+  assert(PRINTABLE.test(key.masterKey), 'the name of a master key must be printable ASCII');
   const bytes = new ByteWriter()
     .u8(VERSION)
     .raw(key.id)

@@ -27,27 +27,27 @@ export function isCount(value: number): boolean {
 }
 
 export function logIndex(value: number): LogIndex {
-  assert(isCount(value), 'log index out of range');
+  assert(isCount(value), 'a log index must be an integer from 0 to 2^53-1');
   return value as LogIndex;
 }
 
 export function term(value: number): Term {
-  assert(isCount(value), 'term out of range');
+  assert(isCount(value), 'a term must be an integer from 0 to 2^53-1');
   return value as Term;
 }
 
 export function revision(value: number): Revision {
-  assert(isCount(value), 'revision out of range');
+  assert(isCount(value), 'a revision must be an integer from 0 to 2^53-1');
   return value as Revision;
 }
 
 export function chain(value: number): Chain {
-  assert(isCount(value), 'chain out of range');
+  assert(isCount(value), 'a chain must be an integer from 0 to 2^53-1');
   return value as Chain;
 }
 
 export function logTimeMs(value: number): LogTimeMs {
-  assert(isCount(value), 'log time out of range');
+  assert(isCount(value), 'a log time must be an integer from 0 to 2^53-1');
   return value as LogTimeMs;
 }
 

@@ -11,7 +11,7 @@ export class Instances {
 
   constructor(instances: readonly object[]) {
     this.#byClass = new Map(instances.map((each) => [each.constructor, each]));
-    assert(this.#byClass.size === instances.length, 'two instances of one class');
+    assert(this.#byClass.size === instances.length, 'each class must have at most one instance');
   }
 
   find<Instance>(type: ClassOf<Instance>): Instance | undefined {

@@ -22,7 +22,7 @@ export class SeededRandom implements Random {
   }
 
   below(bound: number): number {
-    assert(bound >= 1 && bound <= 0x1_0000_0000, 'random bound out of range');
+    assert(bound >= 1 && bound <= 0x1_0000_0000, 'the random bound must be from 1 to 2^32');
     return Math.floor((this.#next() / 0x1_0000_0000) * bound);
   }
 

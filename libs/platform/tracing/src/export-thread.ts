@@ -32,7 +32,7 @@ const maxExportBatchSize =
 const scheduledDelayMillis = getNumberFromEnv('OTEL_BSP_SCHEDULE_DELAY') ?? 1_000;
 const exportTimeoutMillis = getNumberFromEnv('OTEL_BSP_EXPORT_TIMEOUT') ?? 30_000;
 
-assert(parentPort !== null, 'this module runs in a thread of its own');
+assert(parentPort !== null, 'this module must run in a worker thread');
 const main = parentPort;
 const settings = workerData as ExportSettings;
 /**

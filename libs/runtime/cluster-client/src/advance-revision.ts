@@ -19,7 +19,7 @@ export async function advanceRevision(
   if (outcome.kind === 'retained') return outcome;
   assert(
     outcome.kind === 'rejected',
-    'an advance of the revision with the outcome of another kind',
+    'the outcome of `advance-revision` must be `retained` or `rejected`',
   );
   const { code, detail, revision } = outcome;
   const why = `The revision stays ${revision}: ${detail}.`;

@@ -128,7 +128,10 @@ export class Definitions {
     if (isFailure(done)) return done;
     const { outcome } = done;
     if (outcome.kind === 'rejected') return failureOf(outcome);
-    assert(outcome.kind === 'definition-changed', 'a write with the outcome of another kind');
+    assert(
+      outcome.kind === 'definition-changed',
+      'a definition change must have the outcome definition-changed',
+    );
     return outcome;
   }
 }

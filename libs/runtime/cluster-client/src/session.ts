@@ -18,7 +18,7 @@ export class Session {
   #doneBelow = 1;
 
   constructor(id: number) {
-    assert(id > 0, 'session ids are positive');
+    assert(id > 0, 'a session id must be positive');
     this.id = id;
   }
 
@@ -33,7 +33,7 @@ export class Session {
   }
 
   begin(): number {
-    assert(!this.full, 'session window full');
+    assert(!this.full, "a batch must not begin while the session's window is full");
     const batchNo = this.#next++;
     this.#outstanding.add(batchNo);
     return batchNo;

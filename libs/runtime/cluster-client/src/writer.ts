@@ -424,7 +424,10 @@ export class Writer {
     const decided = decodeOutcomes(bytes);
     switch (decided.kind) {
       case 'applied':
-        assert(decided.outcomes.length === batch.waiting.length, 'outcomes of another batch');
+        assert(
+          decided.outcomes.length === batch.waiting.length,
+          'the number of outcomes must equal the number of writes in the batch',
+        );
         this.#requeue(this.#deferrals.take(batch, decided.outcomes));
         this.#finish(batch, (place) => decided.outcomes[place] as Outcome);
         return;

@@ -41,7 +41,7 @@ export class Histogram {
   constructor(bounds: readonly number[]) {
     assert(
       bounds.every((bound, i) => i === 0 || bound > (bounds[i - 1] as number)),
-      'bounds ascend',
+      'histogram bounds must ascend',
     );
     this.bounds = bounds;
     this.#counts = new Float64Array(bounds.length + 1);

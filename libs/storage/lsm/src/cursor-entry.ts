@@ -86,7 +86,10 @@ export class CursorEntry implements PlacedEntry {
   load(): void {
     if (!this.isSeparated) return;
     const reference = this.placed();
-    assert(reference instanceof SeparatedValue && this.referrer !== undefined, 'no reference');
+    assert(
+      reference instanceof SeparatedValue && this.referrer !== undefined,
+      'a separated value must have a reference and a referring segment',
+    );
     this.bytes = this.referrer.valueOf(this.copyKey(), reference);
     this.valueAt = 0;
     this.valueLength = this.bytes.length;

@@ -75,9 +75,15 @@ export function lsmConfig(overrides: Partial<LsmConfig> = {}): LsmConfig {
   assert(integer(config.memtableAgeMs, 1, 24 * 3_600_000), 'memtable age out of range');
   assert(integer(config.numMemtables, 1, 64), 'num_memtables out of range');
   assert(integer(config.blockBytes, 1, 16 * MIB), 'block_size out of range');
-  assert(integer(config.blockCacheBytes, 0, Number.MAX_SAFE_INTEGER), 'block_cache_size');
+  assert(
+    integer(config.blockCacheBytes, 0, Number.MAX_SAFE_INTEGER),
+    'block_cache_size out of range',
+  );
   assert(integer(config.poolBytes, 0, Number.MAX_SAFE_INTEGER), 'pool size out of range');
-  assert(integer(config.indexCacheBytes, 0, Number.MAX_SAFE_INTEGER), 'index_cache_size');
+  assert(
+    integer(config.indexCacheBytes, 0, Number.MAX_SAFE_INTEGER),
+    'index_cache_size out of range',
+  );
   assert(integer(config.levelZeroSegments, 1, 64), 'num_level_zero_tables out of range');
   assert(integer(config.levelSizeMultiplier, 2, 100), 'level_size_multiplier out of range');
   assert(integer(config.compactors, 1, 16), 'num_compactors out of range');

@@ -455,7 +455,7 @@ describe('opening', () => {
     writeEntry(engine, 'a');
     await engine.close();
     engine = await bench.open();
-    expect(() => engine.endEntry(positionAt(1), 0)).toThrow('in the order of the log');
+    expect(() => engine.endEntry(positionAt(1), 0)).toThrow('in log order');
     writeEntry(engine, 'b');
     await engine.close();
     expect(bench.manifest.state.segments.map(({ id }) => id)).toEqual([1, 2]);

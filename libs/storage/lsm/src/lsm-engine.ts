@@ -212,7 +212,7 @@ export class LsmEngine {
    * within these bytes, the filters are used to skip segments.
    */
   first(from: Uint8Array, prefixLength: number): KeyValue | undefined {
-    assert(prefixLength <= from.length, 'prefix longer than its key');
+    assert(prefixLength <= from.length, 'the prefix must not be longer than its key');
     const filterPrefix = this.#filterPrefixLength(from);
     const filtered = filterPrefix > 0 && filterPrefix <= prefixLength;
     const cursor = this.#version.cursor({
@@ -233,7 +233,7 @@ export class LsmEngine {
    * as with the versions of a user key.
    */
   newest(from: Uint8Array, prefixLength: number): Uint8Array | undefined {
-    assert(prefixLength <= from.length, 'prefix longer than its key');
+    assert(prefixLength <= from.length, 'the prefix must not be longer than its key');
     const filterPrefix = this.#filterPrefixLength(from);
     const stored = this.#version.newest(from, prefixLength, filterPrefix);
     assert(stored !== TOMBSTONE, 'a key that is written once was deleted');
@@ -277,9 +277,9 @@ export class LsmEngine {
 
   /** Ends the entry at `position`, which must follow `applied`. Its body has `logBytes` bytes. */
   endEntry(position: LogPosition, logBytes: number): void {
-    assert(this.#closing === undefined, 'entry ended on a closed engine');
-    assert(position.index === this.#applied.index + 1, 'entries end in the order of the log');
-    assert(position.term >= this.#applied.term, 'terms never fall along the log');
+    assert(this.#closing === undefined, 'an entry must not end after the engine is closed');
+    assert(position.index === this.#applied.index + 1, 'entries must end in log order');
+    assert(position.term >= this.#applied.term, 'terms must not decrease along the log');
     this.#applied = position;
     this.#withinEntry = false;
     this.#logBytes += logBytes;
@@ -332,7 +332,7 @@ export class LsmEngine {
    * thrown. The log still has the entries.
    */
   close(): Promise<void> {
-    assert(!this.#withinEntry, 'closed within an entry');
+    assert(!this.#withinEntry, 'the engine must not be closed in the middle of an entry');
     return (this.#closing ??= this.#close());
   }
 
@@ -430,7 +430,7 @@ export class LsmEngine {
   }
 
   #onFlushed(sealed: SealedMemtable, segments: readonly SegmentReader[], edit: ManifestEdit): void {
-    assert(sealed.position.index > this.durable.index, 'durable grows');
+    assert(sealed.position.index > this.durable.index, 'a flush must advance the durable index');
     this.#applyOwnerState(sealed.owner);
     this.#live.flushed(segments, edit);
     this.#version = this.#version.goLive(sealed.memtable, this.#live.levels);

@@ -153,7 +153,10 @@ export class LsmStore {
   }
 
   endEntry(position: LogPosition, logBytes: number): void {
-    assert(this.#replacing === undefined, 'an entry ends while the store is replaced');
+    assert(
+      this.#replacing === undefined,
+      'an entry must not end while the store is being replaced',
+    );
     this.#engine.endEntry(position, logBytes);
   }
 
@@ -226,7 +229,10 @@ export class LsmStore {
 
   /** A snapshot of what is durable now. Another storage reads it until it is released. */
   snapshot(): HeldSnapshot {
-    assert(this.#replacing === undefined, 'a snapshot of a store that is replaced');
+    assert(
+      this.#replacing === undefined,
+      'a snapshot must not be taken while the store is being replaced',
+    );
     const { live, release } = this.#engine.hold();
     const snapshot = new HeldSnapshot(live, this.#openFiles.segments, () => {
       this.#snapshots.delete(snapshot);
@@ -300,7 +306,7 @@ export class LsmStore {
    * new one.
    */
   #replace(step: () => Promise<void>): Promise<void> {
-    assert(this.#replacing === undefined, 'replaced twice at once');
+    assert(this.#replacing === undefined, 'only one replacement of the store may run at a time');
     const replacing = (async () => {
       this.#scrubber.stop();
       for (const snapshot of this.#snapshots) snapshot.release();

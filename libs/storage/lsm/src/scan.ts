@@ -54,7 +54,7 @@ export class PairCursor {
    */
   next(sharing: number): CursorEntry | undefined {
     if (this.#isClosed) return undefined;
-    assert(this.#lease.isCurrent(), 'a scan goes on across a write');
+    assert(this.#lease.isCurrent(), 'a scan must not continue after a write');
     const merged = this.#merged;
     if (this.#hasBegun) merged.next(sharing > merged.entry.keyLength ? 0 : sharing);
     this.#hasBegun = true;
@@ -99,7 +99,7 @@ class SeparatedPair implements KeyValue {
   #value: Uint8Array | undefined;
 
   constructor(key: Uint8Array, reference: SeparatedValue, segment: Referrer | undefined) {
-    assert(segment !== undefined, 'a reference without its segment');
+    assert(segment !== undefined, 'a value reference must have its segment');
     this.key = key;
     this.#reference = reference;
     this.#segment = segment;

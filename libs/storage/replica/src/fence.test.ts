@@ -69,7 +69,9 @@ test('the log is never applied to kept data', () => {
   const fence = new Fence();
   fence.fence(why, true);
   fence.attend();
-  expect(() => fence.startPulling()).toThrow('the log is applied to what is damaged');
+  expect(() => fence.startPulling()).toThrow(
+    'the damaged data must be removed before the log is pulled',
+  );
 });
 
 test('a replica that pulls becomes sound also by a snapshot that arrives first', () => {

@@ -82,7 +82,7 @@ export class Fence {
 
   /** Starts handling the damage, by moving from `found` to `asking`. Returns the reason for the fence. */
   attend(): Error {
-    assert(this.#state.kind === 'found', 'no damage to attend to');
+    assert(this.#state.kind === 'found', 'damage must be found before it is handled');
     this.#state = { ...this.#state, kind: 'asking' };
     return this.#state.why;
   }
@@ -90,7 +90,7 @@ export class Fence {
   /** Called when no snapshot is available. Switches to pulling the log, unless more damage was found. */
   startPulling(): void {
     if (this.#state.kind !== 'asking') return;
-    assert(!this.#state.keeps, 'the log is applied to what is damaged');
+    assert(!this.#state.keeps, 'the damaged data must be removed before the log is pulled');
     this.#state = { kind: 'pulling', why: this.#state.why };
   }
 

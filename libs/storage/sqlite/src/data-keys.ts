@@ -77,7 +77,10 @@ export class DataKeys {
   secretOf(dataKey: Uint8Array | undefined): Uint8Array | undefined {
     if (dataKey === undefined) return undefined;
     const secret = this.#secrets.get(keyIdText(decodeWrappedKey(dataKey).id));
-    assert(secret !== undefined, 'the key of a file is opened before the file');
+    assert(
+      secret !== undefined,
+      'the data key of a file must be unwrapped before the file is opened',
+    );
     return secret;
   }
 

@@ -175,7 +175,7 @@ export class EngineDirectory implements EngineFiles {
   }
 
   get #fenceOrThrow(): Fence {
-    assert(this.#fence !== undefined, 'put aside without a fence');
+    assert(this.#fence !== undefined, 'the storage must be fenced before its data is set aside');
     return this.#fence;
   }
 

@@ -35,7 +35,7 @@ export function formatFor({ format, segments }: ManifestState): TableFormat {
  */
 export async function changeFormat(manager: EntityManager, format: TableFormat): Promise<void> {
   const { queryRunner: runner } = manager;
-  assert(runner !== undefined, 'the format changes within a transaction');
+  assert(runner !== undefined, 'the format must be changed within a transaction');
   const currentFormat = await formatOf(manager);
   for (const { to, timestamp, migration } of STEPS) {
     if (to <= currentFormat || to > format) continue;

@@ -25,7 +25,10 @@ export class OpenSegments {
   readonly #held = new Set<OpenSegment>();
 
   constructor(max: number, bytesMax = Infinity) {
-    assert(Number.isSafeInteger(max) && max > 0, 'at least one segment is open');
+    assert(
+      Number.isSafeInteger(max) && max > 0,
+      'the limit of open segments must be a positive integer',
+    );
     this.#max = max;
     this.#bytesMax = bytesMax;
   }

@@ -62,7 +62,7 @@ export class SegmentBlobWriter implements SegmentSink {
   }
 
   block(number: number, bytes: Uint8Array, checksum: number): void {
-    assert(number === this.#blocks, 'blocks come in order');
+    assert(number === this.#blocks, 'blocks must be added in order');
     this.#blocks += 1;
     this.#add(number, compress(this.#compression, bytes) ?? bytes, bytes.length, checksum);
     this.#duty.step();
@@ -75,7 +75,10 @@ export class SegmentBlobWriter implements SegmentSink {
   /** The whole file. Nothing can be added afterwards. */
   finish(): readonly FilePiece[] {
     const plain = this.#directory.finish();
-    assert(plain.length === directoryBytes(this.#blocks), 'a segment has three parts');
+    assert(
+      plain.length === directoryBytes(this.#blocks),
+      'a segment must have three parts: index, filter and properties',
+    );
     const directory = this.#cipher?.encrypt(DIRECTORY_NUMBER, plain) ?? plain;
     const header = encodeHeader({
       compression: this.#compression,
@@ -166,7 +169,7 @@ function emptyDatabase(): Uint8Array {
   } finally {
     connection.close();
   }
-  assert(empty.length === HEAD_BYTES, 'SQLite made another schema');
+  assert(empty.length === HEAD_BYTES, 'the empty SQLite database must have exactly two pages');
   return empty;
 }
 
@@ -179,7 +182,7 @@ export function recordHeader(payload: number): readonly number[] {
   for (let length = 3; ; length++) {
     const header = [length, 0, ...varint(2 * (payload - length) + 12)];
     if (header.length === length) return header;
-    assert(length < 12, 'no blob fills such a row');
+    assert(length < 12, 'no record header length matches the payload size');
   }
 }
 

@@ -31,7 +31,7 @@ export function buildSegment(
 ): readonly BuiltSegment[] {
   const duty = new DutyCycle(hurry);
   if (options.formatVersion === 1) {
-    assert(secret === undefined, 'format 1 has no encryption');
+    assert(secret === undefined, 'a format 1 segment must not be encrypted');
     const { properties, file } = buildDatabase(memtable, options, duty);
     return [{ properties, ...withSha256(copyToPieces(file, duty), duty) }];
   }

@@ -61,7 +61,7 @@ interface SegmentFailure {
 }
 
 const port = parentPort;
-assert(port !== null, 'the segment worker runs in a worker thread');
+assert(port !== null, 'the segment worker must run in a worker thread');
 
 const ending = new AbortController();
 

@@ -113,7 +113,10 @@ export class Schemas {
     }
     // Why: one component cannot describe both the required fields of a request and those of a
     // response.
-    assert(this.#sides.get(name) === side, `${name} is both sent and answered`);
+    assert(
+      this.#sides.get(name) === side,
+      `${name} must not be used in both a request and a response`,
+    );
     return { $ref: `#/components/schemas/${name}` };
   }
 

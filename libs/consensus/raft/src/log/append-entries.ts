@@ -68,7 +68,7 @@ function reject(log: RaftLog, request: AppendRequest): Rejected {
   assert(previousIndex > log.commitIndex, 'a committed entry differs from the leader’s');
   const hintIndex = log.lastAtMost(previousIndex, previousTerm);
   const hintTerm = log.termAt(hintIndex);
-  assert(hintTerm !== undefined, 'a hint above the last entry');
+  assert(hintTerm !== undefined, 'the hint must not be above the last entry');
   return { kind: 'rejected', rejectedIndex: previousIndex, hintIndex, hintTerm };
 }
 
@@ -83,5 +83,8 @@ function chainsContinue(request: AppendRequest): boolean {
 
 function assertSameChain(log: RaftLog, theirs: LogPosition | Entry): void {
   const ours = log.chainAt(theirs.index);
-  assert(ours === undefined || ours === theirs.chain, 'equal index and term, but another chain');
+  assert(
+    ours === undefined || ours === theirs.chain,
+    'entries with equal index and term must have equal chains',
+  );
 }

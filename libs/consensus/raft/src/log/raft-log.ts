@@ -205,8 +205,8 @@ export class RaftLog {
 
   /** Cuts off everything above `last`, a position of this log. */
   truncate(last: LogPosition): void {
-    assert(last.index < this.#last.index, 'truncation of nothing');
-    assert(last.index >= this.#commitIndex, 'truncation of a committed entry');
+    assert(last.index < this.#last.index, 'a truncation must remove at least one entry');
+    assert(last.index >= this.#commitIndex, 'a truncation must not remove a committed entry');
     while (this.#last.index > Math.max(last.index, this.#before.index)) this.#dropLast();
     if (last.index < this.#before.index) this.#before = last;
     this.#last = last;
@@ -224,11 +224,17 @@ export class RaftLog {
    */
   cut(position: LogPosition, note: Uint8Array): LogBase {
     const { index } = position;
-    assert(index > this.#base.position.index, 'a cut below the base');
-    assert(index <= this.#durableIndex && index <= this.#commitTaken, 'a cut of what is needed');
-    assert(this.termAt(index) === position.term, 'a cut at a place that is not of this log');
+    assert(index > this.#base.position.index, 'a cut must be above the base');
+    assert(
+      index <= this.#durableIndex && index <= this.#commitTaken,
+      'a cut must drop only entries that are durable and handed out as committed',
+    );
+    assert(this.termAt(index) === position.term, 'the term of a cut must match the log');
     const known = this.chainAt(index);
-    assert(known === undefined || known === position.chain, 'a cut at another chain');
+    assert(
+      known === undefined || known === position.chain,
+      'the chain of a cut must match the log',
+    );
     const { configuration } = this.configurations.at(index);
     this.#base = { position, configuration, note };
     if (index < this.#last.index) this.#spans.cut(position);
@@ -241,7 +247,7 @@ export class RaftLog {
   /** Replaces the whole log by `base`, which a leader has committed. */
   install(base: LogBase): void {
     const { position, configuration } = base;
-    assert(position.index > this.#commitIndex, 'a base below what is committed here');
+    assert(position.index > this.#commitIndex, 'an installed base must be above the commit index');
     this.#tail = [];
     this.#head = 0;
     this.#settledBytes = 0;
@@ -283,7 +289,7 @@ export class RaftLog {
   persisted(index: LogIndex, term: Term): boolean {
     const proven = this.#writes.complete(index, term);
     if (proven === undefined || proven <= this.#durableIndex) return false;
-    assert(proven <= this.#appendTaken, 'durable entries that were never handed out');
+    assert(proven <= this.#appendTaken, 'entries must be handed out before they become durable');
     this.#durableIndex = proven;
     this.#settle();
     return true;
@@ -333,15 +339,30 @@ export class RaftLog {
   /** Checks invariants 1 and 2, in constant time. */
   check(): void {
     assert(this.#base.position.index <= this.#before.index, 'the tail begins below the base');
-    assert(this.#base.position.index <= this.#commitIndex, 'a base that is not committed');
+    assert(this.#base.position.index <= this.#commitIndex, 'the base must be committed');
     assert(this.#before.index <= this.#last.index, 'the tail ends before it begins');
     const held = this.#tail.length - this.#head;
     assert(held === this.#last.index - this.#before.index, 'the tail has a gap');
-    assert(this.#commitIndex <= this.#last.index, 'committed above the last entry');
-    assert(this.#durableIndex <= this.#appendTaken, 'durable above what was handed out');
-    assert(this.#appendTaken <= this.#last.index, 'handed out above the last entry');
-    assert(this.#commitTaken <= this.#commitIndex, 'reported above the commit index');
-    assert(this.#settledBytes >= 0 && this.#unsettledBytes >= 0, 'bytes counted wrong');
+    assert(
+      this.#commitIndex <= this.#last.index,
+      'the commit index must not exceed the last index',
+    );
+    assert(
+      this.#durableIndex <= this.#appendTaken,
+      'the durable index must not exceed what was handed out',
+    );
+    assert(
+      this.#appendTaken <= this.#last.index,
+      'the entries handed out must not exceed the last index',
+    );
+    assert(
+      this.#commitTaken <= this.#commitIndex,
+      'the entries reported as committed must not exceed the commit index',
+    );
+    assert(
+      this.#settledBytes >= 0 && this.#unsettledBytes >= 0,
+      'the byte counts must not be negative',
+    );
   }
 
   #settle(): void {
@@ -358,7 +379,7 @@ export class RaftLog {
 
   #configure(entry: Entry): void {
     const configuration = this.#options.decodeConfiguration(entry.body);
-    assert(configuration !== undefined, 'a configuration that cannot be read');
+    assert(configuration !== undefined, 'an appended configuration must be decodable');
     this.configurations.append(entry.index, configuration);
   }
 

@@ -104,7 +104,7 @@ export class TermSpans {
       assert(span.firstIndex === this.#base.index + 1, 'the first span does not follow the base');
       assert(span.term >= this.#base.term, 'terms in the log go down');
     } else {
-      assert(span.firstIndex > newest.firstIndex, 'term spans out of order');
+      assert(span.firstIndex > newest.firstIndex, 'term spans must be in ascending order of index');
       assert(span.term > newest.term, 'terms in the log go down');
     }
     this.#spans.push(span);

@@ -22,14 +22,14 @@ export class ConfigurationLog {
   }
 
   append(index: LogIndex, configuration: Configuration): void {
-    assert(index > this.latest.index, 'configurations out of order');
+    assert(index > this.latest.index, 'configurations must be appended in index order');
     this.#all.push({ index, configuration });
   }
 
   /** Drops the configurations of entries above `last`. */
   truncate(last: LogIndex): void {
     while (this.#all.length > 1 && this.latest.index > last) this.#all.pop();
-    assert(this.latest.index <= last, 'the configuration at the base is cut off');
+    assert(this.latest.index <= last, 'the configuration at the base must not be truncated');
   }
 
   /** The configuration in effect at `index`, which is not below the log's base. */

@@ -10,7 +10,7 @@ export class MajorityQuorum {
   readonly #scratch: number[] = [];
 
   constructor(voters: readonly NodeId[]) {
-    assert(voters.length > 0, 'a majority of no voters');
+    assert(voters.length > 0, 'a quorum must have at least one voter');
     this.voters = voters;
     this.#members = new Set(voters);
     this.#size = Math.floor(voters.length / 2) + 1;

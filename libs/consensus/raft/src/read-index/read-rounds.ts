@@ -52,7 +52,7 @@ export class ReadRounds {
    * sent now.
    */
   start(heartbeats: number, index: LogIndex): void {
-    assert(this.canStart, 'a read round starts without reads, or during another');
+    assert(this.canStart, 'a read round must have reads, and must not start during another round');
     this.#round = { index, contexts: this.#waiting, heartbeats };
     this.#waiting = [];
   }

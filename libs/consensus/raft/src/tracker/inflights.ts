@@ -62,6 +62,6 @@ export class Inflights {
   }
 
   check(): void {
-    assert(this.#bytes >= 0, 'bytes in flight counted wrong');
+    assert(this.#bytes >= 0, 'the count of bytes in flight must not be negative');
   }
 }

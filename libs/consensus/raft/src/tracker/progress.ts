@@ -87,7 +87,7 @@ export class Progress {
 
   /** Records that an append was sent whose entries follow `previous`. */
   sent(previous: LogPosition, entries: readonly Entry[]): void {
-    assert(previous.index + 1 === this.#nextIndex, 'an append does not begin at next');
+    assert(previous.index + 1 === this.#nextIndex, 'an append must begin at the next index');
     this.#isAppendDue = false;
     this.#previous = previous;
     const last = entries[entries.length - 1];
@@ -171,7 +171,7 @@ export class Progress {
   }
 
   check(last: LogIndex): void {
-    assert(this.#matchIndex < this.#nextIndex, 'match is not below next');
+    assert(this.#matchIndex < this.#nextIndex, 'the match index must be below the next index');
     assert(this.#matchIndex <= last, 'a follower matches more than the leader has');
     assert(this.#nextIndex <= last + 1, 'next is beyond the end of the log');
     this.#inflights.check();

@@ -52,7 +52,10 @@ export class LogWriter {
   /** Resolves when nothing is being written. */
   async idle(): Promise<void> {
     if (this.#pendingWriteCount === 0) return;
-    assert(this.#resolveIdle === undefined, 'one waiter for idle');
+    assert(
+      this.#resolveIdle === undefined,
+      'only one caller may wait for the writer to become idle',
+    );
     await new Promise<void>((resolve) => {
       this.#resolveIdle = resolve;
     });
@@ -79,7 +82,7 @@ export class LogWriter {
 
   #append(entries: readonly Entry[]): void {
     const last = entries[entries.length - 1];
-    assert(last !== undefined, 'nothing to append');
+    assert(last !== undefined, 'an append must have at least one entry');
     const acknowledged = this.#raft.durableIndex;
     this.#lastAppend = this.#log.append(entries, acknowledged).then(() => {
       this.#raft.persisted(last.index, last.term);

@@ -242,7 +242,7 @@ export class RowWalk {
   /** A copy of the key that the current row points to. */
   get key(): Uint8Array {
     const record = decodeRecord(this.#walk.record as Uint8Array);
-    assert(record.kind === 'value', 'a removed row among live ones');
+    assert(record.kind === 'value', 'the walk must not stop at a removed row');
     return keyOfRow(this.rowKey, record.value);
   }
 

@@ -215,14 +215,14 @@ export class IndexTable {
     const hasRow = after !== undefined;
     if (hadRow === hasRow) return;
     index.state.rows += hasRow ? 1 : -1;
-    assert(index.state.rows >= 0, 'rows of an index below zero');
+    assert(index.state.rows >= 0, 'the row count of an index must not be negative');
     this.#dirty.add(index);
   }
 
   countLeftOut(index: Index, change: number): void {
     if (index.state.leftOut === undefined) return;
     index.state.leftOut += change;
-    assert(index.state.leftOut >= 0, 'keys left out of an index below zero');
+    assert(index.state.leftOut >= 0, 'the count of keys left out of an index must not be negative');
     this.#dirty.add(index);
   }
 

@@ -71,7 +71,7 @@ export class IndexedKey {
       return terms && { terms, hasReverse: true };
     }
     const value = decodeRecord(record);
-    assert(value.kind === 'value', 'a live key without a value');
+    assert(value.kind === 'value', 'a live key must have a value');
     const row = rowFor(this.index, value, work);
     return typeof row === 'string' ? undefined : row;
   }

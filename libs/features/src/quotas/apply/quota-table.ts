@@ -106,7 +106,7 @@ export class QuotaTable {
    */
   counted(namespace: string, keys: number, bytes: number, next: Uint8Array | undefined): void {
     const entry = this.#entries.get(namespace);
-    assert(entry !== undefined, 'a count without a quota');
+    assert(entry !== undefined, 'a namespace that is being counted must have a quota');
     this.#add(namespace, entry, keys, bytes);
     entry.cursor = next;
     if (next === undefined) this.#counting.delete(namespace);
@@ -142,7 +142,10 @@ export class QuotaTable {
   #add(namespace: string, entry: Entry, keys: number, bytes: number): void {
     entry.keys += keys;
     entry.bytes += bytes;
-    assert(Math.min(entry.keys, entry.bytes, entry.uploadBytes) >= 0, 'usage below zero');
+    assert(
+      Math.min(entry.keys, entry.bytes, entry.uploadBytes) >= 0,
+      'the usage of a quota must not be negative',
+    );
     this.#dirty.add(namespace);
   }
 }

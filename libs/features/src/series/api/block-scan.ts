@@ -41,7 +41,10 @@ export class BlockScan {
   }
 
   get point(): ReadPoint {
-    assert(this.#at !== undefined, 'a scan has a point after its first query');
+    assert(
+      this.#at !== undefined,
+      'the read point must not be used before the first query of the scan',
+    );
     return this.#at;
   }
 

@@ -199,7 +199,7 @@ function writerOfType(type: FieldSchema['type']): Write {
       return (value) => quoted(value as string);
     case 'double':
       return (value) => {
-        assert(Number.isFinite(value), 'JSON has only finite numbers');
+        assert(Number.isFinite(value), 'a number in JSON must be finite');
         return String(value);
       };
     default:

@@ -92,7 +92,7 @@ export class Decompressor {
   #decompress(call: CompressedCall): void {
     const { compressed = EMPTY, coding = '' } = call;
     const decoder = DECODERS.get(coding);
-    assert(decoder !== undefined, 'a call waits for a coding that is unknown');
+    assert(decoder !== undefined, 'a queued call must have a known coding');
     const bounds = { maxOutputLength: this.#bytesMax, chunkSize: CHUNK_BYTES };
     decoder.later(compressed, bounds, (error, bytes) => {
       if (call.compressed !== undefined) {

@@ -159,7 +159,7 @@ export class RpcServer implements RequestHandler<CallHead<Method>> {
   #register(path: string, method: Method): void {
     // Connections cache the routing result of each header block, so they could miss a method that
     // is added later.
-    assert(!this.#isServing, 'methods are registered before the server listens');
+    assert(!this.#isServing, 'methods must be registered before the server listens');
     assert(!this.#methods.has(path), `${path} is registered twice`);
     this.#methods.set(path, method);
   }

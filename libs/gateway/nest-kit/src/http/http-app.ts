@@ -132,7 +132,7 @@ export class HttpApp {
 
   /** Serves the hot (busiest) routes ahead of Nest and Fastify, on the same port. Call it before `listen`. */
   serveHot(routes: HotRoutes): void {
-    assert(this.#edge === undefined, 'an application has one set of hot routes');
+    assert(this.#edge === undefined, '`serveHot` must be called at most once');
     this.#edge = serveHotRoutes(this.#server, routes, this.#log, this.#limits, this.#crossOrigin);
   }
 

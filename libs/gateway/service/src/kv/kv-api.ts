@@ -130,7 +130,7 @@ export class KvApi {
     if (outcome.kind === 'rejected') return rejection(outcome);
     assert(
       outcome.kind === OUTCOME_KINDS[request.kind],
-      'a write with the outcome of another kind',
+      'the outcome of a write must match the kind of its request',
     );
     return outcome as OutcomeByKind[Request['kind']];
   }

@@ -24,7 +24,7 @@ export async function shareVerifiers(
     run: ((...args: Args) => Result | Promise<Result>) | undefined,
   ) => {
     const channel = thread.channel<Args, Result>(`verify ${name}`, (args) => {
-      assert(run !== undefined, 'only configured verifiers are asked');
+      assert(run !== undefined, 'a verifier must be configured before it is called');
       return run(...args);
     });
     return (...args: Args) => channel.ask(0, args);

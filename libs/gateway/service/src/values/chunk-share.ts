@@ -57,7 +57,7 @@ export class ChunkShare {
   #lastWriteMs = -Infinity;
 
   constructor(max: number) {
-    assert(max >= 1, 'an upload goes on');
+    assert(max >= 1, 'at least one chunk must be allowed in flight');
     this.#max = max;
     this.#width = max;
   }

@@ -82,7 +82,7 @@ export function encodeMessage(
   { subject, payload }: LinkMessage,
   tag?: Uint8Array,
 ): readonly Uint8Array[] {
-  assert(subject.length <= 0xff, 'the subject of a link has at most 255 characters');
+  assert(subject.length <= 0xff, 'a subject on a link must have at most 255 characters');
   const headBytes = LENGTH_BYTES + 1 + subject.length;
   const isJoined = payload.length <= JOINED_BYTES_MAX;
   const head = Buffer.allocUnsafe(headBytes + (isJoined ? payload.length : 0));

@@ -111,7 +111,7 @@ export class LinkedBus implements Bus {
 
   publish(subject: string, sent: Payload): boolean {
     const payload = payloadBytes(sent);
-    assert(payload.length <= Limits.frameBytesMax, 'a payload fits one frame');
+    assert(payload.length <= Limits.frameBytesMax, 'a payload must fit in one frame');
     if (this.#isClosed) return false;
     const peer = this.#options.peerOf(subject);
     if (peer === undefined) return this.#fallback.publish(subject, payload);

@@ -130,7 +130,7 @@ export class MemoryBus implements Bus {
 
 function checkSize(payload: Payload): void {
   if (!ArrayBuffer.isView(payload)) return;
-  assert(payload.length <= Limits.frameBytesMax, 'a payload fits one frame');
+  assert(payload.length <= Limits.frameBytesMax, 'a payload must fit in one frame');
 }
 
 function ignore(): void {}

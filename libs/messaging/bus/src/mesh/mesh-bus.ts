@@ -108,7 +108,7 @@ export class MeshBus implements Bus {
 
   publish(subject: string, sent: Payload): boolean {
     const payload = payloadBytes(sent);
-    assert(payload.length <= Limits.frameBytesMax, 'a payload fits one frame');
+    assert(payload.length <= Limits.frameBytesMax, 'a payload must fit in one frame');
     if (this.#isClosed) return false;
     const name = meshName(MeshKind.publish, 0, subject);
     let isLost = false;
@@ -125,7 +125,7 @@ export class MeshBus implements Bus {
   request(subject: string, sent: Payload, timeoutMs: number): Promise<Uint8Array> {
     const payload = payloadBytes(sent);
     return this.#requests.open(subject, timeoutMs, (id) => {
-      assert(payload.length <= Limits.frameBytesMax, 'a payload fits one frame');
+      assert(payload.length <= Limits.frameBytesMax, 'a payload must fit in one frame');
       if (this.#isClosed) return false;
       const peer = this.#subscriberOf(subject);
       if (peer !== undefined) {
@@ -341,5 +341,5 @@ export class MeshBus implements Bus {
 }
 
 function checkAnswer(answer: Payload): void {
-  assert(payloadBytes(answer).length <= Limits.frameBytesMax, 'a payload fits one frame');
+  assert(payloadBytes(answer).length <= Limits.frameBytesMax, 'a payload must fit in one frame');
 }

@@ -234,7 +234,7 @@ export class NatsBus implements Bus {
 
   #send(subject: string, reply: string, sent: Payload): boolean {
     const payload = payloadBytes(sent);
-    assert(payload.length <= Limits.frameBytesMax, 'a payload fits one frame');
+    assert(payload.length <= Limits.frameBytesMax, 'a payload must fit in one frame');
     const socket = this.#socket;
     if (socket?.writable !== true || this.#isFull(socket, payload.length)) {
       this.#counters.dropped += 1;
@@ -297,7 +297,10 @@ export class NatsBus implements Bus {
       else if (status.type === 'reconnecting') this.#onReconnectAttempt();
       else if (status.type === 'error') this.#onError(status.error);
     }
-    assert(this.#closing !== undefined, 'the NATS library never gives up by itself');
+    assert(
+      this.#closing !== undefined,
+      'the NATS library must keep reconnecting until the bus is closed',
+    );
   }
 
   /** Uses the socket of a new connection from now on. */

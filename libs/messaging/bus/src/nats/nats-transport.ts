@@ -55,7 +55,10 @@ export class SocketTransport implements Transport {
   }
 
   [Symbol.asyncIterator](): AsyncIterableIterator<Uint8Array> {
-    assert(this.#incoming !== undefined, 'the client reads from a connected transport');
+    assert(
+      this.#incoming !== undefined,
+      'the transport must be connected before the client reads from it',
+    );
     return this.#incoming;
   }
 

@@ -101,7 +101,7 @@ export class PortBus implements Bus {
     subject: string,
     payload: Uint8Array,
   ): boolean {
-    assert(payload.length <= Limits.frameBytesMax, 'a payload fits one frame');
+    assert(payload.length <= Limits.frameBytesMax, 'a payload must fit in one frame');
     return !this.#isClosed && this.#channel.send(kind, id, detail, subject, payload);
   }
 
@@ -125,7 +125,8 @@ export class PortBus implements Bus {
     const { subject, handler } = subscribed;
     const respond = (sent: Payload): void => {
       const answer = payloadBytes(sent);
-      if (token === 0) assert(answer.length <= Limits.frameBytesMax, 'a payload fits one frame');
+      if (token === 0)
+        assert(answer.length <= Limits.frameBytesMax, 'a payload must fit in one frame');
       else this.#send(PortOperation.respond, token, 0, '', answer);
     };
     handler({ subject, payload, isRequest: token !== 0, respond });

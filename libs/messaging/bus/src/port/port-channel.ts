@@ -106,7 +106,7 @@ export class PortChannel {
     for (const { kind, id, detail, subject, payload } of this.#queue) {
       writer.u8(kind).u32(id).u32(detail).bytes8(encodeName(subject)).bytes32(payload);
     }
-    assert(writer.length === this.#queueBytes, 'subjects are ASCII');
+    assert(writer.length === this.#queueBytes, 'subjects must be ASCII');
     const buffer = writer.finish().buffer as ArrayBuffer;
     this.#sentBytes = (this.#sentBytes + this.#queueBytes) | 0;
     this.#queue = [];

@@ -119,7 +119,7 @@ function encodeHeader(
   );
   if (allowedBy !== undefined) writer.u64(allowedBy);
   if (trace !== undefined) {
-    assert(trace.length === TRACE_BYTES, 'a trace context has 25 bytes');
+    assert(trace.length === TRACE_BYTES, 'a trace context must have 25 bytes');
     writer.raw(trace);
   }
   if (schemas !== undefined) writer.u64(schemas);

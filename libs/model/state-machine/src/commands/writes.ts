@@ -69,7 +69,7 @@ export function writeTypeOf(kind: WriteCommand['kind']): WriteType<WriteCommand>
 
 const types = Object.values(writes);
 const byNumber = new Map(types.map((type) => [type.number, type]));
-assert(byNumber.size === types.length, 'two kinds of writes with one number');
+assert(byNumber.size === types.length, 'each kind of write must have a unique number');
 
 export function writeTypeByNumber(number: number): WriteType<WriteCommand> | undefined {
   return byNumber.get(number);

@@ -72,7 +72,7 @@ export class SpanReader {
   }
 
   #holdsFor(compare: SpanCompare, record: StoredRecord | undefined): boolean {
-    assert(record?.kind === 'value', 'a live key without a value');
+    assert(record?.kind === 'value', 'a live key must have a value');
     return spanCompareHolds(compare, record, (length) => {
       if (record.chunks === undefined) return record.value;
       // The value is stored in chunks. Read only those that hold its first `length` bytes.

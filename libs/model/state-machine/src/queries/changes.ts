@@ -165,7 +165,7 @@ export function runChanges(
       const versionKey = newestVersionKeyOf(identity);
       setRevision(versionKey, position.revision);
       const record = store.newest(versionKey, versionPrefixLength(versionKey));
-      assert(record !== undefined, 'a change without its version');
+      assert(record !== undefined, 'every change must have a stored version');
       bytes += CHANGE_BYTES + identity.length + record.length;
       if (bytes > Math.min(query.bytesMax, RESULT_BYTES_MAX) && count > 0) {
         next = position;

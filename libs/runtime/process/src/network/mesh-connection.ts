@@ -188,7 +188,10 @@ function configuredEndpoints({
     peers.map((each) => {
       const [name = '', text = ''] = each.split('=');
       const endpoint = parseHostPort(text);
-      assert(endpoint !== undefined, 'the configuration was checked');
+      assert(
+        endpoint !== undefined,
+        'a peer address must be valid once the configuration is checked',
+      );
       return [name, endpoint] as const;
     }),
   );

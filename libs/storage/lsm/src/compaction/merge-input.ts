@@ -81,7 +81,7 @@ export class MergeInput implements PlacedEntry {
     sources: readonly SegmentSource[],
     age: number,
   ) {
-    assert(segments.length === sources.length, 'a segment has one source');
+    assert(segments.length === sources.length, 'each segment must have exactly one source');
     this.#segments = segments;
     this.#sources = sources;
     this.age = age;

@@ -49,7 +49,7 @@ export interface MergedRuns {
 
 /** Throws `SegmentError` if an input is damaged; the output must then be discarded. */
 export function mergeRuns(task: MergeTask, sources: MergeSources, sinks: SegmentSinks): MergedRuns {
-  assert(sources.runs.length === task.runs.length, 'a run has its sources');
+  assert(sources.runs.length === task.runs.length, 'every run must have its sources');
   const runs = task.runs.map(
     (segments, age) => new MergeInput(segments, sources.runs[age] as readonly SegmentSource[], age),
   );

@@ -220,7 +220,9 @@ describe('Memtable', () => {
     for (const at of keys) memtable.put(at, Uint8Array.of(at.length & 0xff));
     for (const at of keys)
       expect(hex(memtable.find(at))).toBe(hex(Uint8Array.of(at.length & 0xff)));
-    expect(() => memtable.put(new Uint8Array(65_536), NOTHING)).toThrow('key too long');
+    expect(() => memtable.put(new Uint8Array(65_536), NOTHING)).toThrow(
+      'a key must not exceed the maximum length',
+    );
   });
 
   test('an overwritten value that was handed out stays as it was', () => {

@@ -133,8 +133,8 @@ export class Memtable implements Layer {
 
   /** Inserts or overwrites an entry. Key and value are copied. */
   put(key: Uint8Array, value: Stored): void {
-    assert(!this.#shared, 'write to a sealed memtable');
-    assert(key.length <= KEY_BYTES_MAX, 'key too long');
+    assert(!this.#shared, 'a sealed memtable must not be written');
+    assert(key.length <= KEY_BYTES_MAX, 'a key must not exceed the maximum length');
     this.#setValue(this.#findOrInsert(key), value);
     if (value !== TOMBSTONE && value.length > this.#valueBytesMax) {
       this.#valueBytesMax = value.length;
@@ -250,7 +250,10 @@ export class Memtable implements Layer {
   #findOrInsert(key: Uint8Array): number {
     this.#startSearch(key);
     const filterPrefix = this.#filterPrefixLength(key);
-    assert(filterPrefix >= 0 && filterPrefix <= key.length, 'filter prefix outside its key');
+    assert(
+      filterPrefix >= 0 && filterPrefix <= key.length,
+      'a filter prefix must lie within its key',
+    );
     if (filterPrefix === 0) return this.#findOrInsertByFinger(key, filterPrefix);
     const hash = this.#hashOf(filterPrefix);
     const first = this.#firstOfPrefix(hash, filterPrefix);
@@ -280,7 +283,10 @@ export class Memtable implements Layer {
   /** Inserts the searched key right before the node `after`. */
   #insertBefore(after: number, key: Uint8Array, filterPrefix: number): number {
     const before = this.#word(after, PREVIOUS);
-    assert(before === HEAD || this.#compare(before) > 0, 'a filter prefix within another one');
+    assert(
+      before === HEAD || this.#compare(before) > 0,
+      'a filter prefix must not lie within another one',
+    );
     const height = this.#randomHeight();
     const node = this.#create(key, filterPrefix, height);
     this.#setWord(node, OLDEST, this.#word(after, OLDEST) || after);

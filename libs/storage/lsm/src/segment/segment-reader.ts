@@ -71,7 +71,10 @@ export class SegmentReader implements Layer {
    * stays as it is.
    */
   relist(metadata: SegmentMetadata): void {
-    assert(metadata.file === this.#metadata.file, 'a segment keeps its file');
+    assert(
+      metadata.file === this.#metadata.file,
+      'a segment must keep its file when its metadata changes',
+    );
     this.#metadata = metadata;
   }
 
@@ -187,7 +190,7 @@ export class SegmentReader implements Layer {
 
   #index(): SegmentIndex {
     const cached = this.#cachedIndex();
-    assert(!(cached instanceof BlockSeparators), 'a value file is only read by key');
+    assert(!(cached instanceof BlockSeparators), 'a value file must only be read by key');
     return cached;
   }
 

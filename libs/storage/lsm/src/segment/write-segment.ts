@@ -18,7 +18,7 @@ export function writeSegment(
   options: SegmentOptions,
   sinks: SegmentSinks,
 ): readonly SegmentProperties[] {
-  assert(memtable.entries > 0, 'a segment has at least one entry');
+  assert(memtable.entries > 0, 'a segment must have at least one entry');
   const writer = new SegmentWriter(options, options.history, sinks.segment);
   const separator = new ValueSeparator(options, sinks);
   const entry = new CursorEntry();

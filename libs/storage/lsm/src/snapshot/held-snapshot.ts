@@ -41,7 +41,10 @@ export class HeldSnapshot {
    */
   async read(file: number, offset: number, length: number): Promise<Uint8Array> {
     const segment = this.#state.segments[file];
-    assert(segment !== undefined && !this.#isReleased, 'no such file of a snapshot that is held');
+    assert(
+      segment !== undefined && !this.#isReleased,
+      'the snapshot must still be held, and must have the requested file',
+    );
     return this.#segments.read(segment, offset, length);
   }
 

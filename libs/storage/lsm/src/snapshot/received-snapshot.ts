@@ -64,7 +64,7 @@ export class ReceivedSnapshot {
 
   #segment(file: number): SnapshotSegment {
     const segment = this.#state.segments[file];
-    assert(segment !== undefined, 'no such file of the snapshot');
+    assert(segment !== undefined, 'the file index must be within the snapshot');
     return segment;
   }
 }

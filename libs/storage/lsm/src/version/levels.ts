@@ -38,7 +38,7 @@ export class Levels {
     for (const segment of segments) {
       const { level: number } = segment.metadata;
       const level = number === VALUE_LEVEL ? valueFiles : levels[number];
-      assert(level !== undefined, 'a segment on a level that does not exist');
+      assert(level !== undefined, 'a segment must be on a level that exists');
       level.push(segment);
     }
     const [zero, ...runs] = levels as [SegmentReader[], ...SegmentReader[][]];

@@ -36,7 +36,7 @@ export function applyEdit(state: ManifestState, edit: ManifestEdit): ManifestSta
     historyFrom: Math.max(state.historyFrom, edit.historyFrom ?? 0),
   };
   const fault = manifestFault(next);
-  assert(fault === undefined, `an edit of the manifest leaves ${fault}`);
+  assert(fault === undefined, `an edit made the manifest invalid: ${fault}`);
   return next;
 }
 

@@ -32,7 +32,10 @@ export class SuperVersion {
 
   /** Drops the oldest sealed memtable, whose content is now in `levels`. */
   goLive(memtable: Memtable, levels: Levels): SuperVersion {
-    assert(this.sealed.at(-1) === memtable, 'memtables go live in the order they were sealed');
+    assert(
+      this.sealed.at(-1) === memtable,
+      'memtables must be flushed in the order in which they were sealed',
+    );
     return new SuperVersion(this.active, this.sealed.slice(0, -1), levels);
   }
 

@@ -17,7 +17,10 @@ export async function change(
   const request = { kind: 'active-active', ...ORIGIN, namespace, action } as const;
   const { outcome } = orThrow(await client.write(request, TIMEOUT_MS));
   if (outcome.kind === 'mirrored') return outcome.turn;
-  assert(outcome.kind === 'rejected', 'a write with the outcome of another kind');
+  assert(
+    outcome.kind === 'rejected',
+    'the outcome of an active-active action must be mirrored or rejected',
+  );
   const detail = `Nothing was changed in the namespace ${namespace}: ${outcome.detail}.`;
   if (outcome.code === RejectCode.activeActive) refuse(detail);
   const code = outcome.code === RejectCode.notPrimary ? 'NOT_PRIMARY' : 'UNAVAILABLE';

@@ -33,7 +33,7 @@ export const lockHandlers = {
       // `isDone` means that the step has changed the lock, here by taking it.
       if (found.isDone) return { name, revision: found.revision };
       const { holder, revision } = found;
-      assert(holder !== undefined, 'a lock that could not be taken has no holder');
+      assert(holder !== undefined, 'a lock that could not be taken must have a holder');
       if (holder.lease === lease) return { name, revision: holder.createRevision };
       // Check the lease before waiting. Otherwise the client would learn that its lease has expired
       // only when the lock becomes free.
