@@ -30,6 +30,9 @@ test('a hundred days are kept, also when the clock is set back', async () => {
   expect(history.days).toHaveLength(100);
   history.note({ atMs: 60 * DAY_MS, diskBytes: 0, peakRate: 0 });
   expect(history.days.map(({ atMs }) => atMs / DAY_MS).slice(-2)).toEqual([149, 150]);
+  history.note({ atMs: DAY_MS, diskBytes: 0, peakRate: 0 });
+  await history.save();
+  expect((await open('many')).days).toEqual(history.days);
 });
 
 const day = '{"at_ms": 5, "disk_bytes": 1, "peak_rate": 1}';

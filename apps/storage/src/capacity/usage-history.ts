@@ -79,7 +79,8 @@ function parseDays(text: string): readonly Day[] {
   const { format, days } = JSON.parse(text) as Readonly<Record<string, unknown>>;
   if (format !== FORMAT || !Array.isArray(days)) throw new Error(`it is not in format ${FORMAT}`);
   let beforeMs = -DAY_MS;
-  return days.slice(-DAYS_MAX).map((day: Readonly<Record<string, unknown>>) => {
+  // Up to `DAYS_MAX` past days, and as many later ones from before the clock was set back.
+  return days.slice(-2 * DAYS_MAX).map((day: Readonly<Record<string, unknown>>) => {
     const atMs = amountOf(day['at_ms']);
     if (atMs <= beforeMs) throw new Error('its days are not in order');
     beforeMs = atMs;
