@@ -94,9 +94,7 @@ test('data that begins with this version has the newest level, and keeps a day o
   await node.stop();
 });
 
-// The next feature level will break this test. Then expect a refusal instead, and update the
-// upgrade guide.
-test('the newest release opens its data again after this version has written to it', async () => {
+test('the newest release refuses its data after an upgrade, and leaves it intact', async () => {
   const store = { release: NEWEST_RELEASE, kind: 'plain' } as const;
   const { timeMs, lease, answers } = recording(store);
   unpackStore(store, directory.path);
@@ -105,7 +103,10 @@ test('the newest release opens its data again after this version has written to 
   await senderTo(upgraded.rest)('PUT', 'keys/new', { body: 'new' });
   await upgraded.stop();
 
-  const { rest } = await NodeProcess.start({ ...options, program: releasedNode(NEWEST_RELEASE) });
+  await expect(
+    NodeProcess.start({ ...options, program: releasedNode(NEWEST_RELEASE) }),
+  ).rejects.toThrow('DATA_DIR_OF_NEWER_VERSION');
+  const { rest } = await NodeProcess.start(options);
   expect(await readEveryRecord(rest, lease)).toMatchObject(answers);
   expect(await (await call(rest, 'keys/new')).text()).toBe('new');
 });
