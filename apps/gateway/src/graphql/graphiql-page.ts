@@ -37,7 +37,7 @@ const STYLE = `
 `;
 
 const SCRIPT = `${EXAMPLES_SCRIPT}
-  // The dialogs of GraphiQL add a style element with it.
+  // The dialogs of GraphiQL add a style element, which needs the page's CSP nonce.
   window.__webpack_nonce__ = document.currentScript.nonce;
   const url = new URL('graphql', document.baseURI).href;
   const login = document.getElementById('login');
@@ -52,8 +52,8 @@ const SCRIPT = `${EXAMPLES_SCRIPT}
     account.hidden = isAsked;
   }
 
-  /** Not by the HTTP status: it is 200 if the request is refused while it runs. */
-  function noticed(result) {
+  /** Checks error codes, because the HTTP status is 200 if a request is refused during execution. */
+  function askForLoginIfRefused(result) {
     const problems = result?.errors?.map((it) => it.extensions) ?? [result];
     if (problems.some((it) => it?.code === 'UNAUTHENTICATED')) askForLogin(true);
     // A guest gets 403 in place of 401.
@@ -62,8 +62,8 @@ const SCRIPT = `${EXAMPLES_SCRIPT}
   }
 
   /** \`error\` is a list of GraphQL errors, an event of the socket, or an Error with its close code and reason. */
-  function explained(error) {
-    if (Array.isArray(error)) return noticed({ errors: error }).errors;
+  function subscriptionError(error) {
+    if (Array.isArray(error)) return askForLoginIfRefused({ errors: error }).errors;
     if (!error.message?.includes('UNAUTHENTICATED')) return { message: LOST, cause: error.message };
     askForLogin(true);
     return { message: 'Log in, and run the subscription again.' };
@@ -76,18 +76,18 @@ const SCRIPT = `${EXAMPLES_SCRIPT}
     });
     return async (...request) => {
       const answer = await fetcher(...request);
-      if (!answer[Symbol.asyncIterator]) return noticed(answer);
-      // A refused socket would be retried for half a minute before it says why.
+      if (!answer[Symbol.asyncIterator]) return askForLoginIfRefused(answer);
+      // Check the login over HTTP first. A refused WebSocket is retried for half a minute before it reports why.
       const probe = await fetcher({ query: '{ __typename }' }).catch(() => undefined);
       if (probe?.code === 'UNAUTHENTICATED') {
         answer.return();
-        return noticed(probe);
+        return askForLoginIfRefused(probe);
       }
-      // Not a generator: Stop would wait for the next event.
+      // A hand-written iterator: with a generator, the Stop button would wait for the next event.
       const events = {
         next: () => answer.next().then(
-          (step) => ({ ...step, value: noticed(step.value) }),
-          (error) => Promise.reject(explained(error)),
+          (step) => ({ ...step, value: askForLoginIfRefused(step.value) }),
+          (error) => Promise.reject(subscriptionError(error)),
         ),
         return: () => answer.return(),
       };
@@ -113,10 +113,10 @@ const SCRIPT = `${EXAMPLES_SCRIPT}
   }
 
   /** Replaces the examples in the editor, unless the user has changed them. */
-  function offerExamples(standing) {
+  function offerExamples(identity) {
     const editor = document.querySelector('.graphiql-query-editor .CodeMirror')?.CodeMirror;
     const isUnchanged = editor?.getValue() === sessionStorage.examples;
-    sessionStorage.examples = examplesFor(standing);
+    sessionStorage.examples = examplesFor(identity);
     if (isUnchanged) editor?.setValue(sessionStorage.examples);
   }
 
@@ -131,10 +131,10 @@ const SCRIPT = `${EXAMPLES_SCRIPT}
 
   async function logIn(user, headers) {
     const answer = await fetch('api/v1/whoami', { headers });
-    const standing = await answer.json();
-    if (!answer.ok) throw new Error(standing.detail);
-    account.firstChild.textContent = 'Logged in as ' + (user || standing.principal);
-    offerExamples(standing);
+    const identity = await answer.json();
+    if (!answer.ok) throw new Error(identity.detail);
+    account.firstChild.textContent = 'Logged in as ' + (user || identity.principal);
+    offerExamples(identity);
     login.reset();
     askForLogin(false);
     document.querySelector('.result-window .CodeMirror')?.CodeMirror.setValue('');
@@ -150,7 +150,7 @@ const SCRIPT = `${EXAMPLES_SCRIPT}
     problem.textContent = '';
     logIn(user, { authorization }).catch((error) => (problem.textContent = error.message));
   });
-  // Credentials, results and subscriptions go with the page. The tabs stay.
+  // Logging out reloads the page, which drops credentials, results and subscriptions. Editor tabs are kept.
   account.lastChild.addEventListener('click', () => location.reload());
   start();
 `;

@@ -9,7 +9,7 @@ export const systemClock: Clock = {
   wallMs: () => Date.now(),
 };
 
-/** A clock that reads the same in all threads. `performance.now()` has a separate origin in each thread. */
+/** A clock that reads the same in all threads, because it is the system's monotonic clock. */
 export const sharedClock: Clock = {
   monotonicMs: () => Number(process.hrtime.bigint()) / 1e6,
   wallMs: () => Date.now(),

@@ -264,7 +264,7 @@ export function cutIndex(
   // `cutPlace` returns the highest possible cut, up to the given index, that leaves the given
   // number of bytes in the log. The first cut spares all readers, and the second is forced by the
   // size limit.
-  const kind = log.cutPlace(lastUnneeded, logReserveBytes);
+  const sparingCut = log.cutPlace(lastUnneeded, logReserveBytes);
   const hard = log.cutPlace(limit, Math.max(logReserveBytes, logLagBytesMax));
-  return hard === undefined || (kind !== undefined && kind > hard) ? kind : hard;
+  return hard === undefined || (sparingCut !== undefined && sparingCut > hard) ? sparingCut : hard;
 }
