@@ -63,7 +63,7 @@ export function observeBackups(
   gauge(
     'gaps',
     'Gaps between the ranges of time that can be restored; absent while the destination cannot be read.',
-    () => gaps(service.state),
+    () => countGaps(service.state),
   );
   counter('made', 'Backups that were made.', () => service.state.made);
   counter(
@@ -81,7 +81,7 @@ export function observeBackups(
     () => restorable(service.state.copy?.health),
   );
   gauge('copy_gaps', 'Like `kvstore_backup_gaps`, for the copy in `backup.copy_to`.', () =>
-    gaps(service.state.copy),
+    countGaps(service.state.copy),
   );
   gauge('copy_failing', '1 while backups or the log cannot be copied to `backup.copy_to`.', () =>
     Number(service.state.copy?.error !== undefined),
@@ -98,7 +98,7 @@ export function observeBackups(
   );
 }
 
-function gaps(state: Pick<BackupState, 'ranges'> | undefined): number | undefined {
+function countGaps(state: Pick<BackupState, 'ranges'> | undefined): number | undefined {
   return state?.ranges?.filter(({ endsAtGap }) => endsAtGap).length;
 }
 

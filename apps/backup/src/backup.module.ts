@@ -7,12 +7,15 @@ import type { OpenedService } from './open-service.ts';
 
 @Module({})
 export class BackupModule {
-  static register(opened: () => OpenedService | Promise<OpenedService>, self: Self): DynamicModule {
+  static register(
+    openService: () => OpenedService | Promise<OpenedService>,
+    self: Self,
+  ): DynamicModule {
     return {
       module: BackupModule,
       controllers: [BackupController],
       providers: [
-        { provide: BACKUPS, useFactory: opened },
+        { provide: BACKUPS, useFactory: openService },
         { provide: BACKUP_SELF, useValue: self },
       ],
       exports: [BACKUPS, BACKUP_SELF],

@@ -18,11 +18,14 @@ export async function runCommandLine(
 ): Promise<void> {
   exitOnOutputError(({ message }) => {
     const error = new CommandError(`cannot write to standard output: ${message}`);
-    report(error, undefined, wantsJson(line));
+    reportError(error, undefined, wantsJson(line));
   });
-  const [options, named] = leadingOptions(line);
+  const [options, commandWords] = leadingOptions(line);
   // Rewrite `kvstore help get` as `kvstore get --help`.
-  const words = named[0] === 'help' && named.length > 1 ? [...named.slice(1), '--help'] : named;
+  const words =
+    commandWords[0] === 'help' && commandWords.length > 1
+      ? [...commandWords.slice(1), '--help']
+      : commandWords;
   const command = clientCommandOf(words);
   try {
     refuseInvalidUtf8(line);
@@ -45,7 +48,7 @@ export async function runCommandLine(
       fail: () => (process.exitCode = ExitCode.usage),
     });
   } catch (error) {
-    report(error, command?.name, wantsJson(line));
+    reportError(error, command?.name, wantsJson(line));
   }
 }
 
@@ -119,7 +122,7 @@ function wantsJson(line: readonly string[]): boolean {
 /** The error that a plain HTTP request gets from a TLS port. */
 const RESET = /from http:.*ECONNRESET/;
 
-function report(error: unknown, command: string | undefined, isJson: boolean): void {
+function reportError(error: unknown, command: string | undefined, isJson: boolean): void {
   const exitCode = exitCodeOf(error);
   process.exitCode = exitCode;
   const isExpected =

@@ -31,7 +31,7 @@ import {
   type Founding,
   type RejoinDecision,
 } from '@kvstore/sequencer';
-import { assert, assertNever, isStarted, type NodeId } from '@kvstore/std';
+import { assert, assertNever, isLaunchedByStart, type NodeId } from '@kvstore/std';
 import type { Consensus } from './consensus.ts';
 import { howToReplace, howToReturn } from './how-to-replace.ts';
 
@@ -80,7 +80,7 @@ export async function foundCluster(options: FoundingOptions): Promise<string> {
   const { identity } = directory;
   const expectsInit = options.waitsForInit && identity.clusterId === undefined;
   let noticeAtMs = clock.monotonicMs() + (expectsInit ? INIT_NOTICE_MS : NOTICE_MS);
-  let logged: string | undefined;
+  let loggedKind: string | undefined;
   if (expectsInit)
     options.log.event('info', `${node} has no data: it waits to found or join a store`);
   let requireAllUntilMs = options.waitsForInit ? Infinity : clock.monotonicMs() + PEERS_WAIT_MS;
@@ -109,8 +109,8 @@ export async function foundCluster(options: FoundingOptions): Promise<string> {
     const isNoticeDue = clock.monotonicMs() >= noticeAtMs;
     if (isNoticeDue) noticeAtMs += NOTICE_MS;
     const isNormalAtStartup = decision.kind === 'wait' || decision.kind === 'needs-init';
-    if (decision.kind !== logged && (isNoticeDue || !isNormalAtStartup)) {
-      logged = decision.kind;
+    if (decision.kind !== loggedKind && (isNoticeDue || !isNormalAtStartup)) {
+      loggedKind = decision.kind;
       logDecision(options.log, node, decision, Object.keys(identity.founders ?? {}));
     }
     await new Promise((resolve) => setTimeout(resolve, POLL_MS));
@@ -133,8 +133,8 @@ async function decide(
     if (decision.kind === 'found') options.consensus.foundedBy = init;
     return decision;
   }
-  const alone = decideRejoin(node, identity, nodes, new Map());
-  if (alone.kind === 'ours') return alone;
+  const localDecision = decideRejoin(node, identity, nodes, new Map());
+  if (localDecision.kind === 'ours') return localDecision;
   return decideRejoin(node, identity, nodes, await askOthers(options, nodes));
 }
 
@@ -204,7 +204,7 @@ function logDecision(
       return;
     case 'not-a-member':
       // A node launched by `kvstore start` requests its own admission.
-      if (isStarted(process.env)) {
+      if (isLaunchedByStart(process.env)) {
         log.event('info', `${node} asks to be added to the cluster`);
         return;
       }

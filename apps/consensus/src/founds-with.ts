@@ -3,7 +3,7 @@
  * after losing its disk, and with which nodes.
  */
 import type { Config } from '@kvstore/config';
-import { isStarted, type NodeId } from '@kvstore/std';
+import { isLaunchedByStart, type NodeId } from '@kvstore/std';
 
 /**
  * Returns the nodes with which `node` would found a new cluster, or undefined if it would not found
@@ -16,6 +16,6 @@ export function foundsWith(
 ): readonly NodeId[] | undefined {
   if (waitForInit === 'true') return undefined;
   // A node launched by `kvstore start` founds a cluster alone, unless it is configured to join one.
-  if (isStarted(process.env)) return join === undefined ? [node] : undefined;
+  if (isLaunchedByStart(process.env)) return join === undefined ? [node] : undefined;
   return initial.includes(node) ? initial : undefined;
 }

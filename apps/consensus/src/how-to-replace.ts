@@ -1,10 +1,10 @@
 /** The remedies for a node that cannot take part under its name. */
-import { isInCompose, isStarted, type NodeId } from '@kvstore/std';
+import { isInCompose, isLaunchedByStart, type NodeId } from '@kvstore/std';
 
 /** The remedy if the node's name belongs to a disk that the node no longer has. */
 export function howToReplace(node: NodeId, env: NodeJS.ProcessEnv = process.env): string {
-  // `isStarted` is true if the node was launched by `kvstore start`.
-  const otherwise = isStarted(env)
+  // `isLaunchedByStart` is true if the node was launched by `kvstore start`.
+  const otherwise = isLaunchedByStart(env)
     ? `start it with another --data-dir, --join and --replace-member ${node}`
     : `start it under a name that was never used: kvstore node with --replace-member ${node} then replaces the old member; for separate services, add the new member and remove the old one`;
   return `give the member its own data directory back, or ${renameInCompose(node, env) ?? otherwise}`;

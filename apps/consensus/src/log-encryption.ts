@@ -169,14 +169,17 @@ export class LogEncryption implements SealedData {
     const staleUpTo = await this.#log.encrypt();
     if (staleUpTo === 'none') return archiveObstacle;
     if (staleUpTo === 'new-segment') return 'its disk has no space for another segment';
-    const reader = sequencer.cutWithoutReserve(staleUpTo);
+    const blockingReader = sequencer.cutWithoutReserve(staleUpTo);
     const { leader } = sequencer.status();
     if (leader === undefined) return 'the cluster has no leader';
     await this.#requestStatus(SenderRole.consensus, leader, { flushTo: staleUpTo });
     if (sequencer.awaitsBackup(staleUpTo)) return archiveObstacle ?? NOT_ARCHIVED;
-    if (reader === undefined) return `the storages have not flushed entry ${staleUpTo}`;
-    const who = reader.node === undefined ? reader.kind : `${reader.kind} of ${reader.node}`;
-    return archiveObstacle ?? `the ${who} still needs entry ${reader.needs}`;
+    if (blockingReader === undefined) return `the storages have not flushed entry ${staleUpTo}`;
+    const who =
+      blockingReader.node === undefined
+        ? blockingReader.kind
+        : `${blockingReader.kind} of ${blockingReader.node}`;
+    return archiveObstacle ?? `the ${who} still needs entry ${blockingReader.needs}`;
   }
 
   async #encrypt(): Promise<void> {

@@ -80,12 +80,19 @@ export class OtherStoreMonitor {
   async #check(other: NodeId): Promise<void> {
     const { context, sequencer, bus, frames, subjects, self, log } = this.#options;
     const { node, directory } = context;
-    const hello = subjects.control(SenderRole.consensus, other, ControlOperation.hello);
-    const member = (await requestHello(bus, frames, hello, self.process, REPLY_TIMEOUT_MS))?.member;
+    const helloSubject = subjects.control(SenderRole.consensus, other, ControlOperation.hello);
+    const member = (await requestHello(bus, frames, helloSubject, self.process, REPLY_TIMEOUT_MS))
+      ?.member;
     if (member === undefined || member.clusterId === directory.identity.clusterId) return;
     if (!knowsAnotherDisk(member, node, directory.identity.disk)) return;
-    const status = subjects.control(SenderRole.storage, node, ControlOperation.status);
-    const storage = await askControl<StorageStatus>(bus, frames, status, {}, REPLY_TIMEOUT_MS);
+    const statusSubject = subjects.control(SenderRole.storage, node, ControlOperation.status);
+    const storage = await askControl<StorageStatus>(
+      bus,
+      frames,
+      statusSubject,
+      {},
+      REPLY_TIMEOUT_MS,
+    );
     // Trust only a healthy local storage. An unhealthy one may still hold the other store's data,
     // so its figures say nothing about this store.
     if (storage?.healthy !== true) return;
@@ -118,6 +125,6 @@ function knowsAnotherDisk(
   node: NodeId,
   disk: string,
 ): boolean {
-  const known = admitted?.[node] ?? founders?.[node];
-  return removed.includes(node) || (known !== undefined && known !== disk);
+  const knownDisk = admitted?.[node] ?? founders?.[node];
+  return removed.includes(node) || (knownDisk !== undefined && knownDisk !== disk);
 }

@@ -161,7 +161,7 @@ export async function serveConsensus(
   heard?.stop();
   const alarm = OtherStoreAlarm.of(metrics, log);
   consensus.alarm = alarm;
-  const { log: files, hardStates, starts } = consensus.stores;
+  const { log: logStore, hardStates, starts } = consensus.stores;
   const startOptions = {
     node: name,
     clusterId,
@@ -173,7 +173,7 @@ export async function serveConsensus(
   };
   await takePart({
     ...startOptions,
-    configuration: lastConfigurationOf(files.recovered, foundersOf(context)),
+    configuration: lastConfigurationOf(logStore.recovered, foundersOf(context)),
     nodes,
     hardStates,
     timers: context.timers,

@@ -19,7 +19,7 @@ export function App() {
   // `standing` holds the user's name and permissions.
   const [session, setSession] = useState<Session | 'asking' | 'locked'>('asking');
   const [hash = '', query = ''] = useHash().split(/\?(.*)/s);
-  const [unreachable, setUnreachable] = useState<unknown>();
+  const [connectionError, setConnectionError] = useState<unknown>();
   const activeSession = typeof session === 'object' ? session : undefined;
   useEffect(() => {
     if (session === 'locked') return undefined;
@@ -33,9 +33,9 @@ export function App() {
             }
           : await openSession();
         if (isCurrent) setSession(next);
-        setUnreachable(undefined);
+        setConnectionError(undefined);
       } catch (error) {
-        if (!KvError.is(error, 'UNAUTHENTICATED')) setUnreachable(error);
+        if (!KvError.is(error, 'UNAUTHENTICATED')) setConnectionError(error);
         else if (isCurrent) setSession('locked');
       }
     };
@@ -94,7 +94,7 @@ export function App() {
             ))}
           </nav>
         )}
-        {session === 'asking' && <Problem of={unreachable} />}
+        {session === 'asking' && <Problem of={connectionError} />}
         {session === 'locked' && <Login onSession={setSession} />}
         {activeSession && view && (
           <ViewFrame

@@ -55,15 +55,16 @@ export class BackupStandby {
     } = this.#options;
     if (clock.monotonicMs() < this.#checkAtMs) return;
     this.#checkAtMs = Infinity;
-    this.#probes ??= await this.#open();
+    this.#probes ??= await this.#openProbes();
     const expectation = await this.#probes?.expectation();
     if (this.#probes && expectation) {
       const { first, copy } = this.#probes;
-      const writes = isSuspect || clock.monotonicMs() >= this.#writeAtMs;
-      if (writes && expectation.inUse) this.#writeAtMs = clock.monotonicMs() + WRITE_INTERVAL_MS;
+      const includesWrite = isSuspect || clock.monotonicMs() >= this.#writeAtMs;
+      if (includesWrite && expectation.inUse)
+        this.#writeAtMs = clock.monotonicMs() + WRITE_INTERVAL_MS;
       const trouble =
-        (await this.#reportIfLate('first', first.check(expectation, writes))) ??
-        (await this.#reportIfLate('second', copy.check(expectation, writes)));
+        (await this.#reportIfLate('first', first.check(expectation, includesWrite))) ??
+        (await this.#reportIfLate('second', copy.check(expectation, includesWrite)));
       onResult(trouble ?? 'none');
     }
     this.#checkAtMs = clock.monotonicMs() + CHECK_INTERVAL_MS;
@@ -75,7 +76,7 @@ export class BackupStandby {
   }
 
   /** Returns undefined if the id of the cluster is not known yet. */
-  async #open(): Promise<Probes | undefined> {
+  async #openProbes(): Promise<Probes | undefined> {
     const {
       start: { config },
       context,

@@ -62,10 +62,10 @@ await runMain(async () => {
   });
   // The lanes that the main thread uses through its ports. `withoutEcho` keeps its own messages
   // from coming back to it.
-  const served = joinLanes(near.withoutEcho());
+  const mainThreadLanes = joinLanes(near.withoutEcho());
   servers.push(
-    new PortServer(ports.data, served.data),
-    new PortServer(ports.control, served.control),
+    new PortServer(ports.data, mainThreadLanes.data),
+    new PortServer(ports.control, mainThreadLanes.control),
   );
   // Imported lazily, so that the NATS client is not loaded without nats-servers.
   const archive =

@@ -73,7 +73,7 @@ export class NodeBackups {
   #duty: BackupDuty | undefined;
   #thread: BackupThread | undefined;
   /** The latest destination status, from the service or from the standby check. */
-  #reported: DutyAnswer['trouble'];
+  #reportedTrouble: DutyAnswer['trouble'];
   /** The number of consecutive reviews in which the service has not answered. */
   #silentReviews = 0;
   readonly #standbyMetrics = new MetricRegistry();
@@ -162,21 +162,22 @@ export class NodeBackups {
 
   get #trouble(): DutyAnswer['trouble'] {
     if (this.#options.context.probe?.fault !== undefined) return FAULTY_DISK;
-    return this.#silentReviews >= SILENT_REVIEWS_MAX ? SILENT_SERVICE : this.#reported;
+    return this.#silentReviews >= SILENT_REVIEWS_MAX ? SILENT_SERVICE : this.#reportedTrouble;
   }
 
   async #askService(): Promise<void> {
     const thread = this.#duty?.isRunning === true ? this.#thread : undefined;
     const answer = await thread?.trouble();
-    this.#reported = answer ?? this.#reported;
+    this.#reportedTrouble = answer ?? this.#reportedTrouble;
     this.#silentReviews = thread && answer === undefined ? this.#silentReviews + 1 : 0;
   }
 
   #onChecked(result: DestinationTrouble | 'none'): void {
     if (this.#duty?.isRunning === true) return;
     const { log } = this.#options.start;
-    const before = typeof this.#reported === 'object' ? this.#reported.code : undefined;
-    this.#reported = result;
+    const before =
+      typeof this.#reportedTrouble === 'object' ? this.#reportedTrouble.code : undefined;
+    this.#reportedTrouble = result;
     if (result === 'none') {
       if (before !== undefined)
         log.event('info', 'this node can use its backup destinations again');
@@ -215,8 +216,10 @@ export class NodeBackups {
     return {
       isRunning: node !== undefined || hello !== undefined,
       node,
-      standby: nodes.filter((_, at) => standsBy(answers[at])),
-      hasCheckedStandby: answers.some((each) => standsBy(each) && each?.trouble !== undefined),
+      standby: nodes.filter((_, at) => isUsableStandby(answers[at])),
+      hasCheckedStandby: answers.some(
+        (each) => isUsableStandby(each) && each?.trouble !== undefined,
+      ),
       troubles: nodes.flatMap((name, at) => {
         const trouble = answers[at]?.trouble;
         return typeof trouble === 'object' ? { ...trouble, node: name } : [];
@@ -229,7 +232,7 @@ export class NodeBackups {
   }
 }
 
-function standsBy(answer: DutyAnswer | undefined): boolean {
+function isUsableStandby(answer: DutyAnswer | undefined): boolean {
   return answer?.isRunning === false && !isBlocking(answer.trouble);
 }
 

@@ -70,7 +70,7 @@ async function formerMembers({
 
 async function remove(lost: NodeId, options: Replacement): Promise<void> {
   const { client, node, membership, log, wait = waitUnref } = options;
-  const refuse = (cause: string): void =>
+  const logNotReplaced = (cause: string): void =>
     log.event('error', `${lost} is not replaced`, {
       cause,
       remedy: `correct replace_member; kvstore member list shows the members, and kvstore member remove removes one`,
@@ -94,10 +94,10 @@ async function remove(lost: NodeId, options: Replacement): Promise<void> {
       }
       return;
     }
-    if (membership !== 'joined') return refuse('this node joined at an earlier start');
+    if (membership !== 'joined') return logNotReplaced('this node joined at an earlier start');
     if (member.healthy || lost === node) {
       if (attempts < HEALTHY_ATTEMPTS_MAX) continue;
-      return refuse('it is still running and responding to the leader');
+      return logNotReplaced('it is still running and responding to the leader');
     }
     const removed = await client.members({ kind: 'remove', node: lost }, REQUEST_TIMEOUT_MS);
     if (!isFailure(removed)) {
@@ -105,7 +105,7 @@ async function remove(lost: NodeId, options: Replacement): Promise<void> {
     }
     cause = removed.detail;
   }
-  refuse(cause);
+  logNotReplaced(cause);
 }
 
 function waitUnref(ms: number): Promise<void> {

@@ -5,7 +5,7 @@
 import { flushCompileCache } from 'node:module';
 import { FEATURE_OPTIONS } from '@kvstore/features/options';
 import { runService, startBanner } from '@kvstore/process';
-import { isStarted } from '@kvstore/std';
+import { isLaunchedByStart } from '@kvstore/std';
 import { startNode } from './start-node.ts';
 
 /** `program` is the entry point of the consensus thread. */
@@ -14,7 +14,7 @@ export function serve(program: URL): Promise<void> {
   return runService(FEATURE_OPTIONS, 'node', parts, async (start) => {
     const addresses = await startNode(start, program);
     // Print the banner only if a user launched this process with `start`.
-    if (isStarted(process.env)) process.stdout.write(startBanner(addresses, start.config));
+    if (isLaunchedByStart(process.env)) process.stdout.write(startBanner(addresses, start.config));
     flushCompileCache();
   });
 }

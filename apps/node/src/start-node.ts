@@ -26,7 +26,7 @@ import {
 } from '@kvstore/process';
 import type { Replica } from '@kvstore/replica';
 import type { BackupDuties } from '@kvstore/service';
-import { isStarted } from '@kvstore/std';
+import { isLaunchedByStart } from '@kvstore/std';
 import {
   observeStorage,
   REPLICA,
@@ -102,8 +102,8 @@ export async function startNode(
         backups: (): Promise<BackupDuties> => backups.duties(),
       }),
       // An invitation assigns a name to a joining node. Only nodes launched by `kvstore start`
-      // (`isStarted`) invite, because `kvstore cluster` names its nodes itself.
-      ...(isStarted(process.env) && {
+      // (`isLaunchedByStart`) invite, because `kvstore cluster` names its nodes itself.
+      ...(isLaunchedByStart(process.env) && {
         invite: createInviter(node, secret, () => consensus.nodes()),
       }),
     },
@@ -168,7 +168,7 @@ export async function startNode(
   if (lost === 'auto' && !hasPeers) {
     log.event('warn', 'replace_member auto removes no member without peers: name the lost member');
   }
-  if (isStarted(process.env) || lost !== undefined) {
+  if (isLaunchedByStart(process.env) || lost !== undefined) {
     // `calledHere` lists the other node names that members have tried to reach at this node's
     // address.
     const calledHere = async () => (await consensus.nodes())?.calledHere ?? [];

@@ -20,7 +20,7 @@ export class Operator {
   readonly #api: KubernetesApi;
   readonly #store: Store;
   readonly #log: EventLog;
-  #logged = '';
+  #lastLoggedMessage = '';
 
   constructor(name: string, api: KubernetesApi, store: Store, log: EventLog) {
     this.#name = name;
@@ -32,7 +32,7 @@ export class Operator {
   /** Runs forever. The process can safely be killed at any point. */
   async run(): Promise<never> {
     for (;;) {
-      const step = await this.#round().catch((error: unknown) =>
+      const step = await this.#runRound().catch((error: unknown) =>
         error instanceof ConflictError
           ? undefined
           : this.#report(waiting('RequestFailed', messageOf(error))),
@@ -41,7 +41,7 @@ export class Operator {
     }
   }
 
-  async #round(): Promise<Step | undefined> {
+  async #runRound(): Promise<Step | undefined> {
     const cluster = await this.#api.get<KvStoreCluster>('kvstoreclusters', this.#name);
     if (cluster === undefined) {
       throw new Error(
@@ -68,8 +68,8 @@ export class Operator {
   /** Logs the step, unless that would repeat the previous line. */
   #report(step: Step): Step {
     const message = describe(step);
-    if (message === this.#logged) return step;
-    this.#logged = message;
+    if (message === this.#lastLoggedMessage) return step;
+    this.#lastLoggedMessage = message;
     if (step.kind === 'wait')
       this.#log.event(step.reason === 'Progressing' ? 'info' : 'warn', message, {
         code: step.reason,

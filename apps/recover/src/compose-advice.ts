@@ -23,7 +23,7 @@ export function composeCommand(node: string, flags: readonly string[]): string {
   );
 }
 
-export function needsMember(command: string): StartError {
+export function memberFlagRequiredError(command: string): StartError {
   return new StartError(
     'CONFIGURATION',
     'the services of Docker Compose cannot start on data that is recovered without --member. Nothing was changed',

@@ -57,16 +57,17 @@ export async function finish(dataDir: string, move: Move = renameSync): Promise<
   mkdirSync(aside, { recursive: true, mode: 0o700 });
   keepFormerSecret(dataDir, note.cluster_id);
   await sync(dataDir);
-  for (const name of oldStoreFiles(dataDir)) tryMove(move, join(dataDir, name), join(aside, name));
+  for (const name of oldStoreFiles(dataDir))
+    moveOrThrow(move, join(dataDir, name), join(aside, name));
   copyOwnership(ready, aside, false);
   await sync(aside);
   await sync(dataDir);
-  tryMove(move, ready, join(dataDir, note.folder));
+  moveOrThrow(move, ready, join(dataDir, note.folder));
   await sync(dataDir);
   return note;
 }
 
-function tryMove(move: Move, from: string, to: string): void {
+function moveOrThrow(move: Move, from: string, to: string): void {
   try {
     move(from, to);
   } catch (error) {

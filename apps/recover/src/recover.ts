@@ -12,7 +12,7 @@ import { StartError, systemTimers } from '@kvstore/lifecycle';
 import { lastConfigurationOf, type LogStore } from '@kvstore/sequencer';
 import { acquireDirectoryLock } from '@kvstore/sqlite';
 import { StateMachine } from '@kvstore/state-machine';
-import { composeCommand, isComposeMember, needsMember } from './compose-advice.ts';
+import { composeCommand, isComposeMember, memberFlagRequiredError } from './compose-advice.ts';
 import { withCopiedStore } from './copied-store.ts';
 import { explainError } from './failure.ts';
 import { foundCluster, splitIdentity } from './new-cluster.ts';
@@ -40,7 +40,7 @@ export async function recover(options: RecoverOptions, move?: Move): Promise<str
     }
     const survivor = await findSurvivor(dataDir, from);
     if (isConfirmed && !isMember && options.isInCompose === true && isComposeMember(survivor)) {
-      throw needsMember(composeCommand(survivor.node, flagsOf(options)));
+      throw memberFlagRequiredError(composeCommand(survivor.node, flagsOf(options)));
     }
     const root = join(dataDir, UNFINISHED);
     rmSync(root, { recursive: true, force: true });

@@ -79,10 +79,10 @@ function startLines(dataDir: string, { cluster, node, folder }: RecoveryNote): r
     ...(cluster === 'dev' ? [] : ['--cluster', cluster]),
     ...(node === 'node-1' ? [] : ['--node-id', node]),
   ];
-  const at = `--data-dir ${shellWord(dataDir)}`;
+  const dataDirFlag = `--data-dir ${shellWord(dataDir)}`;
   return [
-    `  start it        ${['kvstore start', at, ...names].join(' ')}`,
-    `  or add members  ${programLine(process.env, 'cluster', 'adopt', at)}`,
+    `  start it        ${['kvstore start', dataDirFlag, ...names].join(' ')}`,
+    `  or add members  ${programLine(process.env, 'cluster', 'adopt', dataDirFlag)}`,
     '  before that     unless it has wait_for_init, remove `join` (--join, KVSTORE_JOIN) from its command, unit and kvstore.yaml: it names the lost cluster',
   ];
 }

@@ -32,17 +32,17 @@ export async function applyRemainingLog(
   machine: StateMachine,
 ): Promise<Applied> {
   const { base, last } = log.recovered;
-  const begin = store.applied.index;
+  const startIndex = store.applied.index;
   const compactedIndex = base?.position.index ?? 0;
-  if (begin < compactedIndex) {
+  if (startIndex < compactedIndex) {
     throw new LogError(
       'LOG_CORRUPT',
-      `storage ends at entry ${begin}, and the log begins after entry ${compactedIndex}: the entries in between are missing`,
+      `storage ends at entry ${startIndex}, and the log begins after entry ${compactedIndex}: the entries in between are missing`,
     );
   }
-  const logPosition = await log.position(begin);
-  if (logPosition !== undefined && begin > 0 && logPosition.chain !== store.applied.chain) {
-    throw new LogError('LOG_CORRUPT', `log and storage differ at entry ${begin}`);
+  const logPosition = await log.position(startIndex);
+  if (logPosition !== undefined && startIndex > 0 && logPosition.chain !== store.applied.chain) {
+    throw new LogError('LOG_CORRUPT', `log and storage differ at entry ${startIndex}`);
   }
   let epoch = base === undefined ? 0 : decodeBaseNote(base.note).epoch;
   const applier = new Applier(store, machine);
@@ -54,7 +54,7 @@ export async function applyRemainingLog(
       epoch = Math.max(epoch, decodeEntryHeader(entry.body).epoch);
     }
   }
-  return { entries: Math.max(0, last.index - begin), epoch };
+  return { entries: Math.max(0, last.index - startIndex), epoch };
 }
 
 /**

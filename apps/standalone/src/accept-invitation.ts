@@ -59,15 +59,15 @@ export async function acceptInvitation(
   log.event('info', `asking ${addresses.join(', ')} to let this node in`);
   const beganMs = performance.now();
   let answeredMs: number | undefined;
-  const logged = new Set<string>();
+  const warnedAddresses = new Set<string>();
   for (;;) {
     for (const address of addresses) {
       const pending = await tryToJoin(start, address, () => ownEndpoint(config));
       if (pending === undefined) return;
       const nowMs = performance.now();
       if (!pending.isSilent) answeredMs ??= nowMs;
-      if (pending.isSilent && nowMs - beganMs > WARN_AFTER_MS && !logged.has(address)) {
-        logged.add(address);
+      if (pending.isSilent && nowMs - beganMs > WARN_AFTER_MS && !warnedAddresses.has(address)) {
+        warnedAddresses.add(address);
         log.event('warn', `no answer from ${address} yet: ${pending.problem}`, {
           remedy: 'start that node, with --host and an address that this machine reaches',
         });
@@ -75,7 +75,11 @@ export async function acceptInvitation(
       const untilMs =
         answeredMs === undefined ? beganMs + FIRST_ANSWER_MS : answeredMs + INVITATION_MS;
       if (nowMs > untilMs) {
-        throw refused(address, pending.problem, pending.isSilent ? JOIN_REMEDY : RETRY_REMEDY);
+        throw joinRefusedError(
+          address,
+          pending.problem,
+          pending.isSilent ? JOIN_REMEDY : RETRY_REMEDY,
+        );
       }
     }
     await pause(PAUSE_MS);
@@ -103,12 +107,13 @@ export async function tryToJoin(
   const invitation = JSON.parse(body) as Invitation;
   const { node, cluster, inviter, peers, sealed_secret: sealed } = invitation;
   const secret = receiver.open(sealed);
-  if (secret === undefined || !isNodeId(node)) throw refused(address, 'its response is malformed');
+  if (secret === undefined || !isNodeId(node))
+    throw joinRefusedError(address, 'its response is malformed');
   const endpoints = new Map(
     peers.map((each) => {
       const [name = '', text = ''] = each.split('=');
       const endpoint = parseHostPort(text);
-      if (endpoint === undefined) throw refused(address, 'its response is malformed');
+      if (endpoint === undefined) throw joinRefusedError(address, 'its response is malformed');
       // The inviting node may list itself with a wildcard host. Use the host at which it was just
       // reached instead.
       const via = name === inviter ? withoutBrackets(new URL(address).hostname) : endpoint.host;
@@ -150,11 +155,11 @@ function refuseOtherData(dataDir: string): void {
  * their own machines.
  */
 function refuseLoopback({ linkHost, host }: Config, address: string): void {
-  const own = linkHost ?? host;
-  if (!isLoopback(own) || isLoopback(withoutBrackets(new URL(address).hostname))) return;
+  const ownHost = linkHost ?? host;
+  if (!isLoopback(ownHost) || isLoopback(withoutBrackets(new URL(address).hostname))) return;
   throw new StartError(
     'CONFIGURATION',
-    `this node listens on ${own} only, where nodes on other machines cannot reach it`,
+    `this node listens on ${ownHost} only, where nodes on other machines cannot reach it`,
     'Specify an address of this machine with --host, or with --link-host if clients should not reach it there.',
   );
 }
@@ -189,9 +194,13 @@ function processesIn(body: string): readonly { node: string; master_key?: string
 }
 
 export function refusedWith(status: number, address: string, problem: string): StartError {
-  return refused(address, problem, status === UNAUTHENTICATED ? TOKEN_REMEDY : JOIN_REMEDY);
+  return joinRefusedError(
+    address,
+    problem,
+    status === UNAUTHENTICATED ? TOKEN_REMEDY : JOIN_REMEDY,
+  );
 }
 
-function refused(address: string, cause: string, remedy = JOIN_REMEDY): StartError {
+function joinRefusedError(address: string, cause: string, remedy = JOIN_REMEDY): StartError {
   return new StartError('CONFIGURATION', `${address} does not let this node in: ${cause}`, remedy);
 }

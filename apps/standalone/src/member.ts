@@ -22,10 +22,10 @@ export async function runMember(start: ServiceStart): Promise<StandaloneStart> {
   if (process.env[GROW_VARIABLE] !== undefined) await tryToGrow(config, log);
   let data = await nodeDataIn(dataDir);
   if (data === undefined) {
-    const alone = await findStore(start);
-    if (alone !== undefined) {
+    const standaloneStart = await findStore(start);
+    if (standaloneStart !== undefined) {
       warnOfPeers(start);
-      return alone;
+      return standaloneStart;
     }
     data = await nodeDataIn(dataDir);
     assert(data !== undefined, 'a node that has joined must know its peers');

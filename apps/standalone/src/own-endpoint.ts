@@ -13,10 +13,10 @@ const FIRST_PORT = 4_300;
 const TRIES_MAX = 100;
 
 export async function ownEndpoint({ linkHost, host, linkPort }: Config): Promise<LinkEndpoint> {
-  const own = linkHost ?? host;
-  if (linkPort !== undefined && linkPort !== 0) return { host: own, port: linkPort };
+  const ownHost = linkHost ?? host;
+  if (linkPort !== undefined && linkPort !== 0) return { host: ownHost, port: linkPort };
   for (let port = FIRST_PORT; port < FIRST_PORT + TRIES_MAX; port++) {
-    if (await isFree(own, port)) return { host: own, port };
+    if (await isFree(ownHost, port)) return { host: ownHost, port };
   }
   throw new StartError('PORT_IN_USE', 'there is no free port for direct links', 'Set link_port.');
 }

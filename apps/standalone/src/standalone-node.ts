@@ -71,7 +71,7 @@ const RETRY_AFTER_MS = 2_000;
  */
 export async function startStandalone(
   start: ServiceStart<FeatureConfig>,
-  alone: StandaloneStart,
+  standalone: StandaloneStart,
 ): Promise<Addresses> {
   const { config, memory, log, shutdown } = start;
   if (start.set?.has('gatewayName') && config.gatewayName !== GATEWAY) {
@@ -82,7 +82,7 @@ export async function startStandalone(
   }
   // This node may be a cluster member that has lost its disk. The guard keeps an empty store from
   // serving if a cluster dials this address.
-  const guard = alone.calls && new NewStoreGuard(start, alone.calls);
+  const guard = standalone.calls && new NewStoreGuard(start, standalone.calls);
   const context = await openNode(start);
   const metrics = new MetricRegistry();
   observeProcess(metrics, log, { node: context.node });
@@ -93,7 +93,7 @@ export async function startStandalone(
     identity: {
       nats: () => null,
       ...(backups && { backups: () => backupDutiesOf(context.node, backups) }),
-      ...(canRestart && { invite: inviter(config, shutdown, () => ports) }),
+      ...(canRestart && { invite: createJoinHandler(config, shutdown, () => ports) }),
     },
     metrics,
     imports: [
@@ -133,7 +133,7 @@ export async function startStandalone(
     await regionOf(gateway.service).mirror?.follower.prepareEdge();
   }
   // Answer the `kvstore init` that created this store, if any. That also frees the HTTP port.
-  await alone.onFounded?.();
+  await standalone.onFounded?.();
   await gateway.listen();
   shutdown.add('gateway', () => gateway.close().finally(() => consensus.close()));
   const source = {
@@ -200,7 +200,11 @@ function useOf(sequencer: Sequencer, replica: Replica): StoreUse {
  * Returns the handler for join requests. The first request restarts this node as the first member
  * of a cluster, and the joining node must retry.
  */
-function inviter(config: Config, shutdown: Shutdown, portsInUse: () => Ports | undefined) {
+function createJoinHandler(
+  config: Config,
+  shutdown: Shutdown,
+  portsInUse: () => Ports | undefined,
+) {
   let isRestartScheduled = false;
   return async (): Promise<Failure> => {
     const obstacle = growthBlocker(config);

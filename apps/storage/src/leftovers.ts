@@ -16,13 +16,13 @@ export function leftoversOf({
   group,
 }: Pick<NodeContext, 'dataPath' | 'group'>): string[] {
   return [
-    ...beginningWith(join(dataPath, 'storage'), `${group}.aside-`),
-    ...beginningWith(dirname(dataPath), BEFORE_RECOVERY),
-    ...beginningWith(join(dirname(dataPath), REMOVED), ''),
+    ...pathsWithPrefix(join(dataPath, 'storage'), `${group}.aside-`),
+    ...pathsWithPrefix(dirname(dataPath), BEFORE_RECOVERY),
+    ...pathsWithPrefix(join(dirname(dataPath), REMOVED), ''),
   ];
 }
 
-function beginningWith(folder: string, prefix: string): string[] {
+function pathsWithPrefix(folder: string, prefix: string): string[] {
   if (!existsSync(folder)) return [];
   const names = readdirSync(folder).filter((name) => name.startsWith(prefix));
   return names.map((name) => join(folder, name));

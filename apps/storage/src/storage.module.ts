@@ -168,12 +168,12 @@ async function openReplica(
         aheadBytesMax: memory.aheadBytes,
         onNotice: (notice) => {
           handleNotice(context, log, notice);
-          refuseRelease(context, replica);
+          lockOutFirstRelease(context, replica);
         },
         ...(archive && { archive }),
       });
     replica = await openOrSetAside(open, store, nodes.length > 1);
-    refuseRelease(context, replica);
+    lockOutFirstRelease(context, replica);
     const manifest = join(dataPath, 'storage', group, 'manifest.db');
     context.directoryCheck?.require(manifest, () => replica?.isReadable === true);
     return { replica, sealed: new SealedStore(store, keyring, () => leftoversOf(context)) };
@@ -239,7 +239,7 @@ async function openOrSetAside(
  * newer data as damaged. Once the level is higher, this marks the directory so that the first
  * release refuses it cleanly.
  */
-function refuseRelease({ directory }: NodeContext, replica: Replica | undefined): void {
+function lockOutFirstRelease({ directory }: NodeContext, replica: Replica | undefined): void {
   if (replica === undefined || replica.status().featureLevel === RELEASED_LEVEL) return;
   // Ignore a failure: the data is just as safe without this, and the next start retries.
   directory.refuseRelease().catch(() => undefined);

@@ -58,8 +58,8 @@ export async function runCommand(argv: readonly string[], env: Environment): Pro
   try {
     process.exit(await run(argv, env));
   } catch (error) {
-    const known = error instanceof CommandError;
-    const text = known ? `kvstore: ${error.message}` : `kvstore: a bug: ${stackOf(error)}`;
+    const isCommandError = error instanceof CommandError;
+    const text = isCommandError ? `kvstore: ${error.message}` : `kvstore: a bug: ${stackOf(error)}`;
     process.stderr.write(`${text}\n`);
     process.exit(1);
   }
@@ -74,7 +74,7 @@ async function run(argv: readonly string[], env: Environment): Promise<number> {
     case 'run':
       return runInForeground(command, env);
     case 'status':
-      process.stdout.write(statusTable(await ask(command.dataDir, { kind: 'status' })));
+      process.stdout.write(statusTable(await requestState(command.dataDir, { kind: 'status' })));
       return 0;
     case 'wait':
       return wait(command);
@@ -103,7 +103,7 @@ async function run(argv: readonly string[], env: Environment): Promise<number> {
     case 'start':
     case 'stop': {
       const { kind, name, dataDir } = command;
-      const { processes } = await ask(dataDir, { kind, name });
+      const { processes } = await requestState(dataDir, { kind, name });
       const pid = processes.find((each) => each.name === name)?.pid;
       process.stdout.write(kind === 'stop' ? `${name} has ended\n` : `${name} runs, pid ${pid}\n`);
       return 0;
@@ -146,7 +146,7 @@ async function upgrade({ dataDir, timeoutMs }: UpgradeCommand): Promise<void> {
     import('./commands/upgrade-command.ts'),
     import('./commands/wait.ts'),
   ]);
-  const state = await ask(dataDir, { kind: 'status' });
+  const state = await requestState(dataDir, { kind: 'status' });
   await requireStatusAccess(state);
   const { processes, gateways } = state;
   const services = processes.filter(({ app }) => app !== App.nats);
@@ -177,9 +177,9 @@ async function upgrade({ dataDir, timeoutMs }: UpgradeCommand): Promise<void> {
       return outcome.kind === 'late' ? outcome.missing : [];
     },
     async renew(names) {
-      if (!isLegacySupervisor) return void (await ask(dataDir, { kind: 'renew', names }));
-      for (const name of names) await ask(dataDir, { kind: 'stop', name });
-      for (const name of names.toReversed()) await ask(dataDir, { kind: 'start', name });
+      if (!isLegacySupervisor) return void (await requestState(dataDir, { kind: 'renew', names }));
+      for (const name of names) await requestState(dataDir, { kind: 'stop', name });
+      for (const name of names.toReversed()) await requestState(dataDir, { kind: 'start', name });
     },
     status: () => retry(() => admin.status()),
     canStop: (node) => retry(() => admin.canStop(node)),
@@ -201,15 +201,16 @@ async function changeMembers(command: MemberCommand): Promise<void> {
   const commands: MemberCommands = {
     admin: await admin(dataDir),
     addNode: async (name, replaces) => {
-      const { node } = await control(dataDir, { kind: 'add-node', name, replaces });
+      const { node } = await sendControlRequest(dataDir, { kind: 'add-node', name, replaces });
       assert(node !== undefined, 'a node was added, and has no name');
       return node;
     },
     nodeAdded: async (name) => {
-      await control(dataDir, { kind: 'node-added', name });
+      await sendControlRequest(dataDir, { kind: 'node-added', name });
     },
-    removeNode: async (name) => (await control(dataDir, { kind: 'remove-node', name })).data,
-    gateways: async () => (await ask(dataDir, { kind: 'status' })).gateways,
+    removeNode: async (name) =>
+      (await sendControlRequest(dataDir, { kind: 'remove-node', name })).data,
+    gateways: async () => (await requestState(dataDir, { kind: 'status' })).gateways,
     untilReady: async (node) => {
       const { waitUntilReady } = await import('./commands/wait.ts');
       const request = { names: [node], timeoutMs: RESTART_MS };
@@ -240,16 +241,17 @@ async function changeGateways(command: GatewayCommand): Promise<void> {
   const { dataDir } = command;
   const commands: GatewayCommands = {
     addGateway: async (name) => {
-      const { gateway, state } = await control(dataDir, { kind: 'add-gateway', name });
+      const { gateway, state } = await sendControlRequest(dataDir, { kind: 'add-gateway', name });
       assert(gateway !== undefined, 'a gateway was added, and has no name');
       return { name: gateway, state };
     },
     gatewayAdded: async (name) => {
-      await control(dataDir, { kind: 'gateway-added', name });
+      await sendControlRequest(dataDir, { kind: 'gateway-added', name });
     },
-    gateways: async () => (await ask(dataDir, { kind: 'status' })).gateways.map(({ name }) => name),
+    gateways: async () =>
+      (await requestState(dataDir, { kind: 'status' })).gateways.map(({ name }) => name),
     removeGateway: async (name) => {
-      await control(dataDir, { kind: 'remove-gateway', name });
+      await sendControlRequest(dataDir, { kind: 'remove-gateway', name });
     },
     progress: (line) => process.stdout.write(`${line}\n`),
   };
@@ -258,15 +260,15 @@ async function changeGateways(command: GatewayCommand): Promise<void> {
 }
 
 async function admin(dataDir: string): Promise<AdminClient> {
-  return new AdminClient((await ask(dataDir, { kind: 'status' })).gateways);
+  return new AdminClient((await requestState(dataDir, { kind: 'status' })).gateways);
 }
 
 /** Sends the request, and returns the resulting cluster state. */
-async function ask(dataDir: string, request: ControlRequest): Promise<ClusterState> {
-  return (await control(dataDir, request)).state;
+async function requestState(dataDir: string, request: ControlRequest): Promise<ClusterState> {
+  return (await sendControlRequest(dataDir, request)).state;
 }
 
-async function control(dataDir: string, request: ControlRequest): Promise<Done> {
+async function sendControlRequest(dataDir: string, request: ControlRequest): Promise<Done> {
   const reply = await askSupervisor(join(dataDir, 'cluster'), request);
   if (reply === undefined) {
     throw new CommandError(

@@ -50,17 +50,17 @@ export class Batches<Item extends BatchItem> {
   /** Limits how many large items are sent concurrently. */
   readonly #slots: Slots;
   /** Collects the items of one event loop turn. */
-  readonly #turns: Turns<Waiting<Item>>;
+  readonly #turnQueue: Turns<Waiting<Item>>;
 
   constructor(transport: Transport, kind: BatchKind<Item>, slots: Slots) {
     this.#transport = transport;
     this.#kind = kind;
     this.#slots = slots;
-    this.#turns = new Turns(kind.itemsMax, (items) => this.#send(items));
+    this.#turnQueue = new Turns(kind.itemsMax, (items) => this.#send(items));
   }
 
   run(item: Item): Promise<unknown> {
-    return new Promise((resolve, reject) => this.#turns.add({ item, resolve, reject }));
+    return new Promise((resolve, reject) => this.#turnQueue.add({ item, resolve, reject }));
   }
 
   #send(all: readonly Waiting<Item>[]): void {

@@ -38,7 +38,7 @@ function isPlainData(value: unknown, depth: number): boolean {
 
 function refuseLoss(this: Record<string, unknown>, member: string, value: unknown): unknown {
   const isInvalidDate = value === null && typeOf(this[member]) === 'Date';
-  if (!isInvalidDate && !isLost(value, this)) return value;
+  if (!isInvalidDate && !isLostInJson(value, this)) return value;
   const what = isInvalidDate ? 'an invalid Date' : shown(value);
   const where = member === '' ? '' : ` (member ${shown(member)})`;
   throw invalid(
@@ -46,12 +46,12 @@ function refuseLoss(this: Record<string, unknown>, member: string, value: unknow
   );
 }
 
-function isLost(value: unknown, holder: object): boolean {
+function isLostInJson(value: unknown, holder: object): boolean {
   if (typeof value === 'number') return !Number.isFinite(value);
   if (typeof value === 'bigint' || typeof value === 'symbol') return true;
   // On a class instance, a function is a method and may be dropped. Anywhere else it counts as lost
   // data.
-  if (typeof value === 'function') return Array.isArray(holder) || isPlain(holder);
+  if (typeof value === 'function') return Array.isArray(holder) || isPlainObject(holder);
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return false;
   const type = typeOf(value);
   if (type === 'Object' || type === 'String' || type === 'Boolean') return false;
@@ -63,7 +63,7 @@ function isLost(value: unknown, holder: object): boolean {
   return Object.keys(value).length === 0;
 }
 
-function isPlain(value: object): boolean {
+function isPlainObject(value: object): boolean {
   const prototype: unknown = Object.getPrototypeOf(value);
   return prototype === null || Object.getPrototypeOf(prototype) === null;
 }

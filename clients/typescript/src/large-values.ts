@@ -44,7 +44,7 @@ export class LargeValues {
     if (entry.hasValue) return entry;
     const json = entry.toJSON();
     const call = callOptionsOf(options);
-    const parts = () => this.#parts(json, call, options.revision);
+    const parts = () => this.#readParts(json, call, options.revision);
     if (options.omitLarge === true) return new Entry(json, { parts });
     return this.#slots.run(async () => {
       const all: Uint8Array[] = [];
@@ -53,7 +53,7 @@ export class LargeValues {
     });
   }
 
-  async *#parts(
+  async *#readParts(
     json: JsonEntry,
     options: CallOptions,
     readAt?: number,
@@ -63,7 +63,8 @@ export class LargeValues {
     let tries = 0;
     while (receivedBytes < bytes) {
       const { reader } =
-        (await this.#findAt(json, readAt, options)) ?? (await this.#find(json, options));
+        (await this.#openAtReadRevision(json, readAt, options)) ??
+        (await this.#openExactVersion(json, options));
       let at = 0;
       let cause: unknown;
       try {
@@ -99,10 +100,10 @@ export class LargeValues {
 
   /**
    * Opens the entry's value at `at`, the revision that the caller has read at. Returns undefined if
-   * there is no `at`, or the version is not found there. This is tried before `#find`, which starts
+   * there is no `at`, or the version is not found there. This is tried before `#openExactVersion`, which starts
    * at the current revision: a fenced region serves only past revisions.
    */
-  async #findAt(
+  async #openAtReadRevision(
     json: JsonEntry,
     at: number | undefined,
     options: CallOptions,
@@ -122,7 +123,7 @@ export class LargeValues {
    * Opens exactly the entry's version, even if the key was written since. Tries the current
    * revision, then the revision that wrote the version, then the oldest retained revision.
    */
-  async #find(json: JsonEntry, options: CallOptions): Promise<Version> {
+  async #openExactVersion(json: JsonEntry, options: CallOptions): Promise<Version> {
     const { key, mod_revision: revision = 0 } = json;
     // Try the current revision first, because a key's newest version may be older than the retained
     // history.
@@ -155,7 +156,7 @@ export class LargeValues {
     const place = { namespace, key, ...(at !== undefined && { revision: at }) };
     // Use GraphQL, because `fetch` would decompress the value, and a URL path cannot name every
     // key.
-    if (coding !== '' || isDotSegment(key)) return this.#query(place, options);
+    if (coding !== '' || isDotSegment(key)) return this.#openWithGraphql(place, options);
     // `min_revision` makes this URL differ from the one that returned the entry as JSON. Both
     // responses have the same ETag, so a browser might otherwise answer with the cached JSON.
     const request = callOf('Get', { ...place, min_revision: mod_revision });
@@ -167,7 +168,7 @@ export class LargeValues {
     });
   }
 
-  #query(variables: object, options: CallOptions): Promise<Version> {
+  #openWithGraphql(variables: object, options: CallOptions): Promise<Version> {
     const call = {
       method: 'POST',
       path: '/graphql',

@@ -59,9 +59,9 @@ export class Lock implements AsyncDisposable {
     this.revision = revision;
     this.lease = lease;
     this.signal = this.#controller.signal;
-    const leaseEnded = (): void => this.#controller.abort(lease.signal.reason);
-    if (lease.signal.aborted) leaseEnded();
-    else lease.signal.addEventListener('abort', leaseEnded, { once: true });
+    const onLeaseEnded = (): void => this.#controller.abort(lease.signal.reason);
+    if (lease.signal.aborted) onLeaseEnded();
+    else lease.signal.addEventListener('abort', onLeaseEnded, { once: true });
     this.#monitor(kv).catch(rethrow);
   }
 

@@ -84,7 +84,8 @@ export class Patch {
       for (;;) {
         const stored = asJson(entry.text());
         // If the stored value is not JSON, skip the check: the store will refuse the patch anyway.
-        if (stored !== undefined) await position.hold(check(merged(stored, asJson(this.#json))));
+        if (stored !== undefined)
+          await position.hold(check(applyMergePatch(stored, asJson(this.#json))));
         const { revision } = entry;
         const guarded = { ...options, ifRevision: options.ifRevision ?? revision };
         try {
@@ -137,12 +138,12 @@ function conditionsFail({ ifRevision, ifVersion, ifExists }: PatchOptions, entry
   );
 }
 
-function merged(target: unknown, patch: unknown): unknown {
+function applyMergePatch(target: unknown, patch: unknown): unknown {
   if (!isRecord(patch)) return patch;
   const members = new Map(Object.entries(isRecord(target) ? target : {}));
   for (const [name, value] of Object.entries(patch)) {
     if (value === null) members.delete(name);
-    else members.set(name, merged(members.get(name), value));
+    else members.set(name, applyMergePatch(members.get(name), value));
   }
   return Object.fromEntries(members);
 }

@@ -29,7 +29,7 @@ interface Marked {
 }
 
 /** The mark is a function, so that logging the value does not print the stripped members. */
-function marked(stripped: Stripped): unknown {
+function withOriginMark(stripped: Stripped): unknown {
   return Object.assign(stripped.shown as object, { [ORIGIN]: () => stripped });
 }
 
@@ -52,7 +52,7 @@ export function findStripped(stored: unknown, output: unknown): Stripped | undef
     const inner = findStripped(value, output[name]);
     if (inner === undefined) continue;
     nested.set(name, inner);
-    shown[name] = marked(inner);
+    shown[name] = withOriginMark(inner);
   }
   return members.length + nested.size === 0 ? undefined : { shown, members, nested };
 }
@@ -64,13 +64,15 @@ function findInArray(stored: readonly unknown[], output: readonly unknown[]): St
     // Find the stored item that this output item came from. The index alone is not enough, because
     // the schema may have sorted, filtered or changed the items.
     const atPosition = stored.length === output.length ? stored[i] : undefined;
-    const isInPlace = atPosition !== undefined && agrees(atPosition, item);
-    const source = isInPlace ? atPosition : take(unmatched, (each) => agrees(each, item));
+    const isInPlace = atPosition !== undefined && hasMatchingPrimitives(atPosition, item);
+    const source = isInPlace
+      ? atPosition
+      : takeFirstMatch(unmatched, (each) => hasMatchingPrimitives(each, item));
     unmatched.delete(source);
     const inner = findStripped(source ?? atPosition, item);
     if (inner === undefined) return item;
     nested.set(String(i), inner);
-    return marked(inner);
+    return withOriginMark(inner);
   });
   return nested.size === 0 ? undefined : { shown, members: [], nested };
 }
@@ -79,14 +81,17 @@ function findInArray(stored: readonly unknown[], output: readonly unknown[]): St
  * Whether the output and the stored value have equal strings, numbers and booleans in all members
  * that they share.
  */
-function agrees(stored: unknown, output: unknown): boolean {
+function hasMatchingPrimitives(stored: unknown, output: unknown): boolean {
   if (typeof output !== 'object') return stored === undefined || stored === output;
   if (!isRecord(stored) || !isRecord(output)) return true;
-  return Object.keys(output).every((name) => agrees(stored[name], output[name]));
+  return Object.keys(output).every((name) => hasMatchingPrimitives(stored[name], output[name]));
 }
 
 /** Removes the first item that matches, and returns it. */
-function take<Item>(items: Set<Item>, matches: (item: Item) => boolean): Item | undefined {
+function takeFirstMatch<Item>(
+  items: Set<Item>,
+  matches: (item: Item) => boolean,
+): Item | undefined {
   for (const item of items) {
     if (!matches(item)) continue;
     items.delete(item);
@@ -127,6 +132,7 @@ function restoreItems(
   const origins = items.map(originOf);
   const unmatched = new Set(Array.isArray(stripped?.shown) ? stripped.nested.values() : []);
   for (const origin of origins) if (origin !== undefined) unmatched.delete(origin);
-  const matchByContent = (item: unknown) => take(unmatched, ({ shown }) => isSame(shown, item));
+  const matchByContent = (item: unknown) =>
+    takeFirstMatch(unmatched, ({ shown }) => isSame(shown, item));
   return items.map((item, i) => restore(item, origins[i] ?? matchByContent(item), names));
 }

@@ -84,7 +84,7 @@ export class ValueSchema {
     const stripped = findStripped(input, output);
     if (stripped === undefined) return change(output);
     const next = await change(stripped.shown);
-    return next === undefined ? undefined : this.#restored(entry.key, next, stripped);
+    return next === undefined ? undefined : this.#restoreUnknownMembers(entry.key, next, stripped);
   }
 
   /**
@@ -93,7 +93,7 @@ export class ValueSchema {
    * members are restored. They are recognized by trial: adding them leaves the schema's output
    * unchanged.
    */
-  async #restored(key: string, next: unknown, stripped: Stripped): Promise<unknown> {
+  async #restoreUnknownMembers(key: string, next: unknown, stripped: Stripped): Promise<unknown> {
     const withMembers = (names: Iterable<string>) => restore(next, stripped, new Set(names));
     const bare = withMembers([]);
     const intended = outputOf(key, await this.#validate(bare));

@@ -1,7 +1,10 @@
 /** Injectors that do what operators do to the members of a running cluster, by the steps of the command line. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { eventually } from '@kvstore/testing';
-import { AdminClient, Refused } from '../../../apps/supervisor/src/commands/admin-client.ts';
+import {
+  AdminClient,
+  RefusedRequestError,
+} from '../../../apps/supervisor/src/commands/admin-client.ts';
 import {
   addMember,
   type MemberCommands,
@@ -37,7 +40,7 @@ export async function removeNode(target: Target): Promise<void> {
       await removeMember(memberCommands(target.cluster), node);
       return true;
     } catch (error) {
-      if (error instanceof Refused && error.code === 'CONDITION_FAILED') return false;
+      if (error instanceof RefusedRequestError && error.code === 'CONDITION_FAILED') return false;
       throw error;
     }
   });

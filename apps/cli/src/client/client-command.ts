@@ -14,8 +14,8 @@ import { securityOf, webSocketWith } from './security.ts';
 import { refuseUnusedCredentials, SESSION_OPTIONS, Session } from './session.ts';
 
 /** The API operations: all unary calls, and the watch stream. */
-export const DECLARED = [...operationNames, 'Watch'] as const;
-export type Declared = (typeof DECLARED)[number];
+export const API_OPERATIONS = [...operationNames, 'Watch'] as const;
+export type ApiOperation = (typeof API_OPERATIONS)[number];
 
 export interface ClientCommand {
   /** One word, or two: `member list`. */
@@ -23,7 +23,7 @@ export interface ClientCommand {
   /** The arguments after the command name: `KEY [BY]`, `KEY…`, `NAME -- COMMAND`. */
   readonly usage: string;
   /** The API operations that the command calls. The first operation's comment is the default help text. */
-  readonly operations: readonly Declared[];
+  readonly operations: readonly ApiOperation[];
   readonly summary?: string;
   readonly details?: string;
   readonly options?: Options;
@@ -55,7 +55,7 @@ function hasNamespace({ operations }: ClientCommand): boolean {
   return operations.length === 0 || operations.some(takesNamespace);
 }
 
-export function takesNamespace(operation: Declared): boolean {
+export function takesNamespace(operation: ApiOperation): boolean {
   if (operation === 'Watch') return true;
   const fields = operationOf(operation)?.request.fields ?? [];
   return fields.some(({ name }) => name === 'namespace' || name === 'only_namespace');

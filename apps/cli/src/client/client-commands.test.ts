@@ -1,12 +1,12 @@
 import { readArguments } from '@kvstore/config';
 import { commands } from '../commands.ts';
-import { DECLARED, helpOf } from './client-command.ts';
+import { API_OPERATIONS, helpOf } from './client-command.ts';
 import { allClientCommands, clientCommandOf } from './client-commands.ts';
 import type { Session } from './session.ts';
 
 test('every declared operation has one command', () => {
   const covered = allClientCommands().flatMap(({ operations }) => operations);
-  expect([...covered].sort()).toEqual([...DECLARED].sort());
+  expect([...covered].sort()).toEqual([...API_OPERATIONS].sort());
 });
 
 test('no two commands have the same name', () => {

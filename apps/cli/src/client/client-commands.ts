@@ -1,5 +1,5 @@
 /** All commands that talk to a store, and how a command line selects one. */
-import { type ClientCommand, DECLARED } from './client-command.ts';
+import { type ClientCommand, API_OPERATIONS } from './client-command.ts';
 import { advise } from './commands/advise.ts';
 import { analyticsCommands } from './commands/analytics.ts';
 import { activeCommands } from './commands/active.ts';
@@ -58,7 +58,7 @@ let generatedCommands: readonly ClientCommand[] | undefined;
 
 export function allClientCommands(): readonly ClientCommand[] {
   const covered = new Set(dedicatedCommands.flatMap(({ operations }) => operations));
-  generatedCommands ??= DECLARED.filter((name) => !covered.has(name)).map((name) =>
+  generatedCommands ??= API_OPERATIONS.filter((name) => !covered.has(name)).map((name) =>
     declaredCommand(name as Parameters<typeof declaredCommand>[0]),
   );
   return [...dedicatedCommands, ...generatedCommands];

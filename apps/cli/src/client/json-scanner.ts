@@ -57,17 +57,17 @@ export class JsonScanner {
     if (depth === DEPTH_MAX) {
       throw new JsonError(start, `the JSON is nested more than ${DEPTH_MAX} levels deep`);
     }
-    if (first === '{') this.#object(depth);
+    if (first === '{') this.#scanObject(depth);
     else if (first === '[') for (const _ of this.#elements(']')) this.value(depth + 1);
-    else if (first === '"') this.#string();
-    else this.#scalar();
+    else if (first === '"') this.#scanString();
+    else this.#scanScalar();
     return this.#text.slice(start, this.at);
   }
 
   /** Yields the name and the value's source text for each member of the next object. */
   *members(): Generator<readonly [name: string, source: string]> {
     this.peek();
-    for (const _ of this.#elements('}')) yield [this.#name(), this.value()];
+    for (const _ of this.#elements('}')) yield [this.#readMemberName(), this.value()];
   }
 
   /** Yields the index and the source text of each item of the next array. */
@@ -77,13 +77,13 @@ export class JsonScanner {
     for (const _ of this.#elements(']')) yield [String(position++), this.value()];
   }
 
-  #object(depth: number): void {
+  #scanObject(depth: number): void {
     const names = new Set<string>();
     const isExact = this.#isExact;
     for (const _ of this.#elements('}')) {
       this.peek();
       const start = this.at;
-      const name = this.#name();
+      const name = this.#readMemberName();
       if (names.has(name)) throw new JsonError(start, `${quoted(name)} is given twice`);
       if (this.#refusesLoss) names.add(name);
       this.#isExact = isExact || name === 'json';
@@ -107,27 +107,27 @@ export class JsonScanner {
     return true;
   }
 
-  #name(): string {
+  #readMemberName(): string {
     if (this.peek() !== '"') throw new JsonError(this.at);
     const name = JSON.parse(this.value()) as string;
     if (!this.#accept(':')) throw new JsonError(this.at);
     return name;
   }
 
-  #string(): void {
+  #scanString(): void {
     const text = this.#text;
     let at = this.at + 1;
     for (let code = text.charCodeAt(at); code !== QUOTE; code = text.charCodeAt(at)) {
-      if (code === BACKSLASH) at = endOf(ESCAPE, text, at);
+      if (code === BACKSLASH) at = endOfMatch(ESCAPE, text, at);
       else if (code >= SPACE) at++;
       else throw new JsonError(at);
     }
     this.at = at + 1;
   }
 
-  #scalar(): void {
+  #scanScalar(): void {
     const start = this.at;
-    this.at = endOf(SCALAR, this.#text, start);
+    this.at = endOfMatch(SCALAR, this.#text, start);
     if (!this.#refusesLoss || this.#isExact) return;
     const source = this.#text.slice(start, this.at);
     if (this.#keepsIntegers && /^-?\d+$/.test(source)) return;
@@ -135,7 +135,7 @@ export class JsonScanner {
   }
 }
 
-function endOf(pattern: RegExp, text: string, at: number): number {
+function endOfMatch(pattern: RegExp, text: string, at: number): number {
   pattern.lastIndex = at;
   if (pattern.test(text)) return pattern.lastIndex;
   throw new JsonError(at);

@@ -83,10 +83,13 @@ export class Output {
   }
 
   /** Prints JSON lines, whatever the output format. */
-  async jsonLines<Item>(items: AsyncIterable<Item>, of: (item: Item) => unknown): Promise<void> {
+  async jsonLines<Item>(
+    items: AsyncIterable<Item>,
+    toJson: (item: Item) => unknown,
+  ): Promise<void> {
     let text = '';
     for await (const item of items) {
-      text += `${JSON.stringify(of(item))}\n`;
+      text += `${JSON.stringify(toJson(item))}\n`;
       // Flush by size, not by line count, because one line can have 16 MiB.
       if (text.length < BUFFER_CHARS) continue;
       await this.write(text);
@@ -103,12 +106,12 @@ export class Output {
     const { isTTY } = process.stdout;
     let hasWarned = false;
     for await (const part of batchesOf(keys)) {
-      const split = isTTY || hasWarned ? undefined : part.find((key) => key.includes(end));
-      if (split !== undefined) {
+      const ambiguousKey = isTTY || hasWarned ? undefined : part.find((key) => key.includes(end));
+      if (ambiguousKey !== undefined) {
         hasWarned = true;
         const [what, remedy] = end === '\n' ? ['line break', '-0 or -o json'] : ['NUL', '-o json'];
         notice(
-          `the key ${JSON.stringify(split)} contains a ${what} and reads as several keys: use ${remedy} in scripts`,
+          `the key ${JSON.stringify(ambiguousKey)} contains a ${what} and reads as several keys: use ${remedy} in scripts`,
         );
       }
       await this.write((isTTY ? part.map(escapeControls) : part).join(end) + end);

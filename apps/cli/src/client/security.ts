@@ -26,13 +26,13 @@ export const SECURITY_OPTIONS: Options = {
 };
 
 export function securityOf(given: Pick<Arguments, 'text'>): Promise<Security> {
-  const named = (name: string, variable: string) => {
+  const fileOption = (name: string, variable: string) => {
     const path = given.text(name) ?? (process.env[variable] || undefined);
     return path === undefined ? undefined : { option: `--${name}`, path };
   };
-  const ca = named('ca-file', 'KVSTORE_CA_FILE');
-  const cert = named('cert-file', 'KVSTORE_CERT_FILE');
-  const key = named('key-file', 'KVSTORE_KEY_FILE');
+  const ca = fileOption('ca-file', 'KVSTORE_CA_FILE');
+  const cert = fileOption('cert-file', 'KVSTORE_CERT_FILE');
+  const key = fileOption('key-file', 'KVSTORE_KEY_FILE');
   return readSecurity(ca, cert, key);
 }
 

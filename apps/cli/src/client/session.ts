@@ -65,8 +65,8 @@ export class Session {
     promise.catch(() => undefined);
     this.noServer = promise;
     // With an explicit timeout, do not fail fast, because the store may still be starting.
-    const plain = httpFetch(security);
-    const fetch = timeout === undefined ? failFast(plain, endpoints.length, reject) : plain;
+    const baseFetch = httpFetch(security);
+    const fetch = timeout === undefined ? failFast(baseFetch, endpoints.length, reject) : baseFetch;
     this.output = new Output(given.text('output'));
     this.namespace = given.text('namespace') ?? (process.env['KVSTORE_NAMESPACE'] || 'default');
     const token = tokenSource(given);
@@ -155,13 +155,15 @@ function failFast(fetch: Fetch, endpoints: number, giveUp: (reason: CommandError
         codes.test(error.code ?? ''),
       );
       if (isPermanent) failed.set(new URL(url).origin, error);
-      if (!hasAnswered && failed.size >= endpoints) giveUp(noServerAt([...failed]));
+      if (!hasAnswered && failed.size >= endpoints) giveUp(noServerError([...failed]));
       throw thrown;
     }
   };
 }
 
-function noServerAt(failed: readonly (readonly [string, NodeJS.ErrnoException])[]): CommandError {
+function noServerError(
+  failed: readonly (readonly [string, NodeJS.ErrnoException])[],
+): CommandError {
   const refused = failed.find(([, { code = '' }]) => !NO_SERVER.test(code));
   if (refused !== undefined) {
     const [where, { code = '', message }] = refused;

@@ -20,27 +20,28 @@ const VARIABLES = ['KVSTORE_TOKEN_FILE', 'KVSTORE_AUTH_TOKEN_FILE'];
  */
 export function tokenSource(given: Pick<Arguments, 'text'>): (() => Promise<string>) | undefined {
   const path = given.text('token-file');
-  const user = given.text('user') ?? (path === undefined ? variable('KVSTORE_USER') : undefined);
+  const user =
+    given.text('user') ?? (path === undefined ? readVariable('KVSTORE_USER') : undefined);
   if (user !== undefined) {
-    const file = given.text('password-file') ?? variable('KVSTORE_PASSWORD_FILE');
-    return async () => basic(user, await readPassword(file));
+    const file = given.text('password-file') ?? readVariable('KVSTORE_PASSWORD_FILE');
+    return async () => basicCredentials(user, await readPassword(file));
   }
-  const tokenPath = path ?? VARIABLES.map(variable).find(Boolean);
+  const tokenPath = path ?? VARIABLES.map(readVariable).find(Boolean);
   return tokenPath === undefined ? undefined : () => readToken(tokenPath);
 }
 
-function variable(name: string): string | undefined {
+function readVariable(name: string): string | undefined {
   return process.env[name] || undefined;
 }
 
 /** Builds Basic credentials, which the client accepts in place of a token. */
-function basic(user: string, password: string): string {
+function basicCredentials(user: string, password: string): string {
   return `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`;
 }
 
 async function readPassword(path: string | undefined): Promise<string> {
   if (path !== undefined) return readText(path, 'the password', decodeLine);
-  const password = variable('KVSTORE_PASSWORD');
+  const password = readVariable('KVSTORE_PASSWORD');
   if (password !== undefined) return password;
   const remedy = 'name a file with --password-file, or set KVSTORE_PASSWORD';
   throw new CommandError(`the password of the user is missing: ${remedy}`, ExitCode.usage);

@@ -96,26 +96,29 @@ const OPTIONS: Options = {
 export function configure(words: readonly string[]): string {
   if (asksForHelp(words, OPTIONS)) return HELP;
   const given = readArguments(words, OPTIONS);
-  const to = given.text('to') ?? 'machines';
-  const previous = readMachines(to);
-  if (previous !== undefined && 'secure' in previous) return configureSecure(given, to, previous);
-  if (!given.has('secure')) return configureOnNats(given, to, previous);
-  if (previous === undefined) return configureSecure(given, to);
-  throw new UsageError(`${to} has the files of a cluster on NATS: choose another folder with --to`);
+  const outputDir = given.text('to') ?? 'machines';
+  const previous = readMachines(outputDir);
+  if (previous !== undefined && 'secure' in previous)
+    return configureSecure(given, outputDir, previous);
+  if (!given.has('secure')) return configureOnNats(given, outputDir, previous);
+  if (previous === undefined) return configureSecure(given, outputDir);
+  throw new UsageError(
+    `${outputDir} has the files of a cluster on NATS: choose another folder with --to`,
+  );
 }
 
-function configureSecure(given: Arguments, to: string, previous?: SecurePlan): string {
+function configureSecure(given: Arguments, outputDir: string, previous?: SecurePlan): string {
   const unused = given.options.find((name) => name in NATS_OPTIONS);
   if (unused !== undefined) {
     throw new UsageError(
       `--${unused} is for a cluster on NATS, not for --secure: remove the option`,
     );
   }
-  const plan = planOf(given, clusterOf(given, to, previous?.cluster), previous);
-  return writeFolders(to, plan, previous === undefined);
+  const plan = planOf(given, clusterOf(given, outputDir, previous?.cluster), previous);
+  return writeFolders(outputDir, plan, previous === undefined);
 }
 
-function configureOnNats(given: Arguments, to: string, previous?: Machines): string {
+function configureOnNats(given: Arguments, outputDir: string, previous?: Machines): string {
   const unused = STORAGE_OPTIONS.find((name) => given.has(name));
   if (unused !== undefined) throw new UsageError(`--${unused} needs --secure`);
   if (previous === undefined && given.words.length === 0) {
@@ -131,7 +134,7 @@ function configureOnNats(given: Arguments, to: string, previous?: Machines): str
     withoutMachines(
       {
         ...(previous ?? empty),
-        cluster: clusterOf(given, to, previous?.cluster),
+        cluster: clusterOf(given, outputDir, previous?.cluster),
         natsPort: portOf(given.text('nats-port'), natsPort),
         routePort: portOf(given.text('route-port'), routePort),
         ...(newLayout !== undefined && { layout: layoutOf(newLayout) }),
@@ -145,16 +148,16 @@ function configureOnNats(given: Arguments, to: string, previous?: Machines): str
   );
   const { layout = 'services' } = machines;
   return (
-    writeMachineFolders(to, machines) +
+    writeMachineFolders(outputDir, machines) +
     layoutNote(previous && (previous.layout ?? 'services'), layout)
   );
 }
 
-function clusterOf(given: Arguments, to: string, cluster: string | undefined): string {
+function clusterOf(given: Arguments, outputDir: string, cluster: string | undefined): string {
   const named = given.text('cluster') ?? cluster ?? 'kvstore';
   if (cluster !== undefined && named !== cluster) {
     throw new UsageError(
-      `${to} has the files of the cluster ${cluster}: choose another folder with --to`,
+      `${outputDir} has the files of the cluster ${cluster}: choose another folder with --to`,
     );
   }
   if (!isSubjectToken(named)) {
@@ -178,8 +181,8 @@ function portOf(value: string | undefined, fallback: number): number {
   throw new UsageError(`"${value}" is not a port`);
 }
 
-function readMachines(to: string): Machines | SecurePlan | undefined {
-  const path = join(to, 'cluster.json');
+function readMachines(outputDir: string): Machines | SecurePlan | undefined {
+  const path = join(outputDir, 'cluster.json');
   const text = contentOf(path);
   if (text === undefined) return undefined;
   try {
@@ -189,8 +192,8 @@ function readMachines(to: string): Machines | SecurePlan | undefined {
   }
 }
 
-function writeMachineFolders(to: string, machines: Machines): string {
-  const secrets = join(to, 'secrets');
+function writeMachineFolders(outputDir: string, machines: Machines): string {
+  const secrets = join(outputDir, 'secrets');
   const clusterSecret = secret(join(secrets, 'cluster-secret'));
   // A second secret that processes also accept, while the cluster secret is being rotated. The file
   // is empty otherwise.
@@ -207,9 +210,9 @@ function writeMachineFolders(to: string, machines: Machines): string {
     replace(join(secrets, 'tls/client.key'), key);
   }
   for (const machine of all) {
-    const own = filesOf(machine, machines, { password });
+    const machineFiles = filesOf(machine, machines, { password });
     const files = [
-      ...own,
+      ...machineFiles,
       ['cluster-secret', clusterSecret] as const,
       ['cluster-secret-also', secondSecret ?? ''] as const,
       ...(token === undefined ? [] : [['auth-token', token] as const]),
@@ -217,14 +220,15 @@ function writeMachineFolders(to: string, machines: Machines): string {
         ? []
         : issueCertificates(machine.node ?? machine.gateway, machine.address, authority)),
     ];
-    for (const [name, content] of files) replace(join(to, machine.address, name), content);
-    for (const name of filesOfOtherLayout(own)) remove(join(to, machine.address, name));
+    for (const [name, content] of files) replace(join(outputDir, machine.address, name), content);
+    for (const name of filesOfOtherLayout(machineFiles))
+      remove(join(outputDir, machine.address, name));
   }
-  replace(join(to, 'cluster.json'), `${JSON.stringify(machines, undefined, 2)}\n`);
+  replace(join(outputDir, 'cluster.json'), `${JSON.stringify(machines, undefined, 2)}\n`);
   return all
     .map(({ address, node, gateway, backup }) => {
       const names = [node, gateway, backup].filter((name) => name !== undefined);
-      return `${join(to, address)}  ${names.join(', ')}\n`;
+      return `${join(outputDir, address)}  ${names.join(', ')}\n`;
     })
     .join('');
 }

@@ -41,7 +41,7 @@ export interface Machine {
 }
 
 /** The name by which gateways address the backup service. */
-const BACKUP = 'backup-1';
+const BACKUP_NAME = 'backup-1';
 const PROCESS_NAME = /^(node|gateway)-[a-z0-9][a-z0-9-]{0,23}$/;
 const INITIAL_SIZES: readonly number[] = [1, 3, 5, 7];
 
@@ -109,7 +109,7 @@ export function machinesOf({ nodes, gateways, backup }: Machines): readonly Mach
   ];
   return machines.map((machine) => ({
     ...machine,
-    backup: backup === (machine.node ?? machine.gateway) ? BACKUP : undefined,
+    backup: backup === (machine.node ?? machine.gateway) ? BACKUP_NAME : undefined,
   }));
 }
 

@@ -91,15 +91,15 @@ function questionOf(request: Request): string {
 }
 
 export function RestoreProgress({ of }: { of: NonNullable<Backups['restore']> }) {
-  // The current phase has completed `done` out of `all` units: bytes, log entries or keys.
-  const { since, phase, done, of: all, keys = 0, source, warnings = [] } = of;
+  // The current phase has completed `done` out of `total` units: bytes, log entries or keys.
+  const { since, phase, done, of: total, keys = 0, source, warnings = [] } = of;
   return (
     <div role="status">
       <p>
         Restore started at {time(since)}: {phase}.{' '}
         {phase === 'done' && `Restored ${plural(keys, 'key')} as of ${time(source?.time)}.`}
         {phase !== 'done' && phase !== 'failed' && (
-          <progress aria-label="Restore" {...(all && { max: all, value: done })} />
+          <progress aria-label="Restore" {...(total && { max: total, value: done })} />
         )}
       </p>
       {warnings.map((warning) => (

@@ -49,22 +49,24 @@ function IndexListing({ session, search }: { session: Session; search: Search })
   const action = useAction(list.again);
   const [isAdding, setAdding] = useState(false);
   const indexes = list.value?.indexes;
-  const open = indexes?.find((it) => it.namespace === search.namespace && it.name === search.name);
+  const selected = indexes?.find(
+    (it) => it.namespace === search.namespace && it.name === search.name,
+  );
   const mayChange = may(standing, 'cluster:write');
-  const mayFind = may(standing, 'kvstore:list');
+  const maySearch = may(standing, 'kvstore:list');
   const remove = async (namespace: string, name: string): Promise<string> => {
     await kv.call('IndexRemove', { namespace, name });
     return `The index ${name} was removed.`;
   };
-  if (open !== undefined) {
+  if (selected !== undefined) {
     return (
       <>
         <a href="#indexes">All indexes</a>
         <IndexSearch
-          key={JSON.stringify([search, open.state])}
+          key={JSON.stringify([search, selected.state])}
           session={session}
           search={search}
-          fields={open.fields}
+          fields={selected.fields}
         />
       </>
     );
@@ -77,7 +79,7 @@ function IndexListing({ session, search }: { session: Session; search: Search })
           There is no index {search.name} in {search.namespace}.
         </p>
       )}
-      {mayChange && mayFind && (
+      {mayChange && maySearch && (
         <button class="primary" onClick={() => setAdding(true)}>
           New index
         </button>
@@ -96,7 +98,7 @@ function IndexListing({ session, search }: { session: Session; search: Search })
           [
             'Name',
             ({ namespace = '', name = '' }) =>
-              mayFind ? <a href={viewLink('#indexes', { namespace, name })}>{name}</a> : name,
+              maySearch ? <a href={viewLink('#indexes', { namespace, name })}>{name}</a> : name,
           ],
           ['Keys', ({ namespace, prefix = '' }) => `${namespace}/${prefix}*`],
           ['Fields', ({ fields = [] }) => fields.join(', ')],

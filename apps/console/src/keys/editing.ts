@@ -64,8 +64,8 @@ export function useEditing({ session, place, onChanged }: KeyProps, first: Seen)
   };
   const fields = { ...unchanged, ...draft?.changes };
 
-  const edit = (more: Changes): void => {
-    const changed = Object.entries({ ...drafts.at(place)?.changes, ...more }).filter(
+  const edit = (newChanges: Changes): void => {
+    const changed = Object.entries({ ...drafts.at(place)?.changes, ...newChanges }).filter(
       ([name, value]) => JSON.stringify(value) !== JSON.stringify(unchanged[name as keyof Changes]),
     );
     const changes = Object.fromEntries(changed);

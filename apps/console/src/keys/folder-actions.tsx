@@ -26,7 +26,8 @@ export function FolderActions({ session, address, onChanged }: FolderProps) {
   // New keys go into the enclosing folder. A user may be allowed to write only a narrower prefix,
   // such as `app/user-`, which is then used instead.
   const folder = may(session.standing, 'kvstore:write', parent) ? parent : prefix;
-  const change = (work: () => Promise<string>): void => action.run(() => work().finally(onChanged));
+  const runAndRefresh = (work: () => Promise<string>): void =>
+    action.run(() => work().finally(onChanged));
   const upload = async (files: readonly File[]): Promise<string> => {
     for (const [done, file] of files.entries()) {
       await kv.putStream(folder + file.name, file, { ifRevision: 0 }).catch((error: Error) => {
@@ -57,7 +58,7 @@ export function FolderActions({ session, address, onChanged }: FolderProps) {
           {title}
         </button>
         {mayWrite && (
-          <FileButton label="Upload" multiple onFiles={(it) => change(() => upload(it))} />
+          <FileButton label="Upload" multiple onFiles={(it) => runAndRefresh(() => upload(it))} />
         )}
         {mayWrite && prefix !== '' && prefix === parent && (
           <button
@@ -89,7 +90,7 @@ export function FolderActions({ session, address, onChanged }: FolderProps) {
         <Question
           text={`Delete everything in ${prefix}? It has ${plural(deleteCount, 'key')}.`}
           answer="delete"
-          onConfirm={() => change(remove)}
+          onConfirm={() => runAndRefresh(remove)}
           onClose={() => setDeleteCount(undefined)}
         />
       )}

@@ -56,7 +56,7 @@ export function KeyList({ session, address, parts, changes }: KeyListProps) {
     select([]);
     listing.again();
   };
-  const name = (icon: keyof typeof ICONS, fullName: string, to: Partial<Address>) => (
+  const nameCell = (icon: keyof typeof ICONS, fullName: string, to: Partial<Address>) => (
     <td class="name">
       <a
         class="key"
@@ -100,7 +100,7 @@ export function KeyList({ session, address, parts, changes }: KeyListProps) {
               {folders.map((folder) => (
                 <tr key={`folder ${folder}`}>
                   <td />
-                  {name('folder', folder, { prefix: folder, key: undefined })}
+                  {nameCell('folder', folder, { prefix: folder, key: undefined })}
                   <td class="number">{counts.get(folder) ?? '…'}</td>
                   <td>folder</td>
                   <td />
@@ -116,7 +116,7 @@ export function KeyList({ session, address, parts, changes }: KeyListProps) {
                       onClick={({ shiftKey }) => toggle(entry, shiftKey)}
                     />
                   </td>
-                  {name('file', entry.key, { key: entry.key })}
+                  {nameCell('file', entry.key, { key: entry.key })}
                   {hasDetails ? <Details of={entry} /> : <td colSpan={3} />}
                 </tr>
               ))}

@@ -29,8 +29,8 @@ export function KeysView({ session, query }: { session: Session; query: string }
   );
   const address = { ...requested, prefix: openKeyPrefix ?? requested.prefix };
   const { namespace, prefix, separator, key } = address;
-  const [changes, setChanges] = useState(0);
-  const onChanged = (): void => setChanges((it) => it + 1);
+  const [changeCount, setChangeCount] = useState(0);
+  const onChanged = (): void => setChangeCount((it) => it + 1);
   const namespaces = useLoaded(() => kv.call('Namespaces', {}), [kv]);
   const folder = linkTo({ namespace, prefix, separator });
   const list = (fields: Readonly<Record<string, string>>): void => {
@@ -64,7 +64,7 @@ export function KeysView({ session, query }: { session: Session; query: string }
             session={session}
             address={address}
             parts={listablePrefixesIn(prefix)}
-            changes={changes}
+            changes={changeCount}
           />
         )}
       </section>

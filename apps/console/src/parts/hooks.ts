@@ -62,8 +62,8 @@ export interface Action {
   readonly run: (work: () => Promise<string | void>) => void;
 }
 
-/** `after` is called when an action has finished, whether it succeeded or failed. */
-export function useAction(after?: () => void): Action {
+/** `onFinished` is called when an action has finished, whether it succeeded or failed. */
+export function useAction(onFinished?: () => void): Action {
   const [state, setState] = useState<{ notice?: string | undefined; error?: unknown }>({});
   const isRunning = useRef(false);
   const run = async (work: () => Promise<string | void>): Promise<void> => {
@@ -76,7 +76,7 @@ export function useAction(after?: () => void): Action {
       setState({ error });
     }
     isRunning.current = false;
-    after?.();
+    onFinished?.();
   };
   const { notice, error } = state;
   return {

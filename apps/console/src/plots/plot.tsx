@@ -31,8 +31,8 @@ const AXIS = { stroke: '#7d8590', grid: { stroke: '#7d859030' }, ticks: { show: 
 
 const clockOf = (second: number): string => new Date(second * 1_000).toLocaleTimeString('en-GB');
 const dateOf = (second: number): string => time(new Date(second * 1_000)) ?? '';
-const precise = (value: number): string => String(Number(value.toPrecision(10)));
-const short = (value: number): string =>
+const formatPrecise = (value: number): string => String(Number(value.toPrecision(10)));
+const formatCompact = (value: number): string =>
   value.toLocaleString('en', { notation: 'compact', maximumSignificantDigits: 6 });
 
 const USER_AXES: UPlot.Axis[] = [
@@ -41,7 +41,7 @@ const USER_AXES: UPlot.Axis[] = [
     space: 90,
     values: (_, ticks) => ticks.map((it) => dateOf(it).split(' ').reverse().join('\n')),
   },
-  { ...AXIS, size: 64, values: (_, ticks) => ticks.map(short) },
+  { ...AXIS, size: 64, values: (_, ticks) => ticks.map(formatCompact) },
 ];
 
 export function Plot({ title, lines, data, isOfUser = false, span, onZoom }: PlotProps) {
@@ -64,13 +64,13 @@ export function Plot({ title, lines, data, isOfUser = false, span, onZoom }: Plo
     const options: UPlot.Options = {
       ...size(),
       series: [
-        { label: 'at', value: legend(isOfUser ? dateOf : clockOf) },
+        { label: 'at', value: legendFormatter(isOfUser ? dateOf : clockOf) },
         ...lines.map(({ label, colour }): UPlot.Series => ({
           label,
           stroke: colour,
           width: 2,
           points: { show: true, size: 3, fill: colour },
-          value: legend(isOfUser ? precise : rounded),
+          value: legendFormatter(isOfUser ? formatPrecise : rounded),
         })),
       ],
       scales: {
@@ -111,7 +111,7 @@ function newestIndex([times, first]: UPlot.AlignedData): number {
   return at < 0 ? times.length - 1 : at;
 }
 
-function legend(format: (value: number) => string): UPlot.Series.Value {
+function legendFormatter(format: (value: number) => string): UPlot.Series.Value {
   return ({ data }, hovered: number | null, line, at) => {
     const value = typeof at === 'number' ? hovered : data[line]?.[newestIndex(data)];
     return typeof value === 'number' ? format(value) : '–';

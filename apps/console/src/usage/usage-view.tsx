@@ -162,9 +162,9 @@ function othersOf(usage: Usage): Usage['groups'] {
 function HotKeys({ kv }: { kv: KvClient }) {
   const hot = useLoaded(() => kv.call('HotKeys', {}, { timeout: '3s' }), [kv], HOT_KEYS_POLL_MS);
   const { keys, gateway, seconds } = hot.value ?? {};
-  const most = (keys?.[0]?.reads ?? 0) + (keys?.[0]?.writes ?? 0);
+  const maxAccesses = (keys?.[0]?.reads ?? 0) + (keys?.[0]?.writes ?? 0);
   const bar = (level: string, amount = 0) => (
-    <i class={level} style={{ width: `${(100 * amount) / most}%` }} />
+    <i class={level} style={{ width: `${(100 * amount) / maxAccesses}%` }} />
   );
   return (
     <>

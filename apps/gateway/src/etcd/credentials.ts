@@ -13,7 +13,7 @@ import {
   type RequestOf,
 } from '@kvstore/features/etcd/api';
 import type { Credentials } from '@kvstore/service';
-import { credentialsFrom } from '../tls/client-certificate.ts';
+import { messageCredentials } from '../tls/client-certificate.ts';
 import type { Exchange } from './exchange.ts';
 
 const JWT_PARTS = 3;
@@ -31,7 +31,7 @@ export function credentialsOf(
   if (name === 'Authenticate') return loginOf(exchange);
   const { credentials } = exchange;
   const token = exchange.field('token') ?? (credentials?.includes(' ') ? undefined : credentials);
-  return token ? credentialsFrom(exchange, tokens.authorizationOf(token)) : credentials;
+  return token ? messageCredentials(exchange, tokens.authorizationOf(token)) : credentials;
 }
 
 export function refusalOf(name: MethodName, { credentials }: Exchange, why: Failure): Failure {
@@ -48,7 +48,7 @@ export function refusalOf(name: MethodName, { credentials }: Exchange, why: Fail
 function loginOf(exchange: Exchange): Credentials {
   try {
     const login = exchange.request(layoutOf(methods.Authenticate.request));
-    return credentialsFrom(exchange, basicAuthorization(login as RequestOf<'Authenticate'>));
+    return messageCredentials(exchange, basicAuthorization(login as RequestOf<'Authenticate'>));
   } catch (error) {
     // Treat a malformed login as having no credentials. The call pipeline then rejects the request
     // and records the failure.

@@ -11,7 +11,7 @@ import { answerProblem } from '../http/keys/key-replies.ts';
 import type { GraphqlController } from './graphql.controller.ts';
 
 export function withGraphqlRoute(
-  others: HotRoutes,
+  otherRoutes: HotRoutes,
   { calls, audit }: Service,
   controller: GraphqlController,
 ): HotRoutes {
@@ -30,20 +30,20 @@ export function withGraphqlRoute(
       const edge = await controller.edge();
       await edge.answer(exchange, exchange.readValue());
     } catch (error) {
-      const why = calls.failureOf(error, exchange.requestId);
-      if (!exchange.hasBegun) answerProblem(exchange, why);
+      const failure = calls.failureOf(error, exchange.requestId);
+      if (!exchange.hasBegun) answerProblem(exchange, failure);
     }
   }
 
   return {
-    ...others,
+    ...otherRoutes,
     methods: {
-      ...others.methods,
+      ...otherRoutes.methods,
       GET: { body: false, prefix: '/' },
       POST: { body: true, prefix: '/' },
     },
     serves: (target, head) => {
-      if (!isGraphql(target)) return others.serves(target, head);
+      if (!isGraphql(target)) return otherRoutes.serves(target, head);
       const accept = head.field('accept');
       return !wantsPage(accept) && !wantsEvents(accept);
     },
@@ -51,7 +51,7 @@ export function withGraphqlRoute(
       !(isGraphql(target) && acceptsEvents(head.field('accept')) && maySubscribe(target, body)),
     handler: (request) => {
       if (isGraphql(request.target)) calls.serve(answer, new HotExchange(request, '/graphql'));
-      else others.handler(request);
+      else otherRoutes.handler(request);
     },
   };
 }

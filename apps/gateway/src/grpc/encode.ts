@@ -15,13 +15,13 @@ interface Times {
 }
 
 /** One writer can be shared, because each message is written synchronously. */
-const shared = new ProtoWriter();
+const sharedWriter = new ProtoWriter();
 
 /** Encodes a `PutResponse`. */
-export function encodePut({ namespace, key }: KeyName, done: PutOutcome): Buffer {
-  const writer = shared.clear().text(1, namespace).bytes(2, key);
-  writer.uint(3, done.version).uint(4, done.revision).uint(5, done.createRevision);
-  return writeTimes(writer, 6, done).finish();
+export function encodePut({ namespace, key }: KeyName, outcome: PutOutcome): Buffer {
+  const writer = sharedWriter.clear().text(1, namespace).bytes(2, key);
+  writer.uint(3, outcome.version).uint(4, outcome.revision).uint(5, outcome.createRevision);
+  return writeTimes(writer, 6, outcome).finish();
 }
 
 /** Encodes a `GetResponse`. */
@@ -35,7 +35,7 @@ export function encodeFoundHead(name: KeyName, found: Found, valueBytes: number)
 }
 
 function writeFound({ namespace, key }: KeyName, { entry, revision }: Found): ProtoWriter {
-  const writer = shared.clear().text(1, namespace).bytes(2, key);
+  const writer = sharedWriter.clear().text(1, namespace).bytes(2, key);
   writer.bytes(3, entry.value).text(4, entry.contentType);
   for (const { name, value } of entry.tags) {
     writer.message(5, (tag) => tag.entryText(1, name).entryText(2, value));
@@ -49,14 +49,14 @@ function writeFound({ namespace, key }: KeyName, { entry, revision }: Found): Pr
 
 /** Encodes a `DeleteResponse`. */
 export function encodeDeleted({ revision, existed }: DeletedOutcome): Buffer {
-  return shared.clear().uint(1, revision).bool(2, existed).finish();
+  return sharedWriter.clear().uint(1, revision).bool(2, existed).finish();
 }
 
 /** Writes created_at, updated_at and expires_at, which have consecutive field numbers. */
-function writeTimes(writer: ProtoWriter, field: number, of: Times): ProtoWriter {
-  writeTimestamp(writer, field, of.createdAt);
-  writeTimestamp(writer, field + 1, of.updatedAt);
-  if (of.expiresAt !== undefined) writeTimestamp(writer, field + 2, of.expiresAt);
+function writeTimes(writer: ProtoWriter, field: number, times: Times): ProtoWriter {
+  writeTimestamp(writer, field, times.createdAt);
+  writeTimestamp(writer, field + 1, times.updatedAt);
+  if (times.expiresAt !== undefined) writeTimestamp(writer, field + 2, times.expiresAt);
   return writer;
 }
 

@@ -94,7 +94,7 @@ export class GrpcCall implements TraceableCall {
   /** Sends one message that ends with a large value. Propagates errors from reading the parts. */
   async respondParts(head: Uint8Array, { bytes, parts }: OutgoingValue): Promise<void> {
     this.#stream = this.#call.stream();
-    await this.#stream.writeInParts(head.length + bytes, joined(head, parts));
+    await this.#stream.writeInParts(head.length + bytes, prependHead(head, parts));
   }
 
   /**
@@ -120,7 +120,7 @@ export function readMessage<Message>(bytes: Buffer, decode: (bytes: Buffer) => M
   }
 }
 
-async function* joined(
+async function* prependHead(
   head: Uint8Array,
   parts: AsyncIterable<Uint8Array>,
 ): AsyncGenerator<Uint8Array> {

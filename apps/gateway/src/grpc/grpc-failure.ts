@@ -32,11 +32,11 @@ function shortened(text: string): string {
   return `${text.slice(0, half)}...${text.slice(-half)}`.toWellFormed();
 }
 
-const shared = new ProtoWriter();
+const sharedWriter = new ProtoWriter();
 
 /** Field numbers are those of google/rpc/status.proto and error_details.proto. */
 function statusBytes(failure: Failure, requestId: string): Buffer {
-  const status = shared.clear().uint(1, errorRow(failure.code).grpc).text(2, failure.detail);
+  const status = sharedWriter.clear().uint(1, errorRow(failure.code).grpc).text(2, failure.detail);
   detail(status, 'ErrorInfo', (info) => {
     info.text(1, failure.code).text(2, DOMAIN);
     for (const [name, value] of Object.entries({ request_id: requestId, ...failure.extra })) {

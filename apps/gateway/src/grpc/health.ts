@@ -38,7 +38,7 @@ export class HealthService {
       const service = readRequest(message, readService, (status) => call.end(status));
       if (service !== undefined) this.#watch(service, call);
     });
-    server.unary(`${HEALTH_PATHS}List`, (_message, call) => call.respond(this.#list()));
+    server.unary(`${HEALTH_PATHS}List`, (_message, call) => call.respond(this.#encodeList()));
   }
 
   set(serving: boolean): void {
@@ -64,22 +64,22 @@ export class HealthService {
   }
 
   /** Encodes a `HealthListResponse`: a map from each service to the answer of Check. */
-  #list(): Buffer {
+  #encodeList(): Buffer {
     for (const service of this.#services) {
-      shared.message(1, (entry) =>
+      sharedWriter.message(1, (entry) =>
         entry.entryText(1, service).message(2, (answer) => answer.uint(1, this.#status)),
       );
     }
-    return shared.finish();
+    return sharedWriter.finish();
   }
 }
 
 /** One writer can be shared, because each message is written synchronously. */
-const shared = new ProtoWriter();
+const sharedWriter = new ProtoWriter();
 
 /** Encodes a `HealthCheckResponse`. */
 function encode(status: number): Buffer {
-  return shared.uint(1, status).finish();
+  return sharedWriter.uint(1, status).finish();
 }
 
 /** Decodes a `HealthCheckRequest`. Throws `DecodeError`. */

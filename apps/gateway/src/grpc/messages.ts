@@ -90,7 +90,7 @@ export function readPut(bytes: Buffer): PutMessage {
     lease: 0,
     keep_ttl: false,
   };
-  return read(bytes, message, takePutField);
+  return read(bytes, message, readPutField);
 }
 
 export function readGet(bytes: Buffer): GetMessage {
@@ -101,7 +101,7 @@ export function readGet(bytes: Buffer): GetMessage {
     min_revision: 0,
     revision: 0,
   };
-  return read(bytes, message, takeGetField);
+  return read(bytes, message, readGetField);
 }
 
 export function readDelete(bytes: Buffer): DeleteMessage {
@@ -112,7 +112,7 @@ export function readDelete(bytes: Buffer): DeleteMessage {
     conditions: undefined,
     idempotency_key: '',
   };
-  return read(bytes, message, takeDeleteField);
+  return read(bytes, message, readDeleteField);
 }
 
 /**
@@ -133,7 +133,7 @@ function read<M extends Mutable<KeyName>>(
   return message;
 }
 
-function takePutField(message: Mutable<PutMessage>, field: number, reader: ProtoReader): void {
+function readPutField(message: Mutable<PutMessage>, field: number, reader: ProtoReader): void {
   if (field === 3 && reader.is(BYTES)) message.value = reader.bytes();
   else if (field === 4 && reader.is(BYTES)) message.content_type = reader.text();
   else if (field === 5 && reader.is(VARINT)) message.ttl_seconds = reader.int64();
@@ -148,14 +148,14 @@ function takePutField(message: Mutable<PutMessage>, field: number, reader: Proto
   else if (field > 11) reader.skip();
 }
 
-function takeGetField(message: Mutable<GetMessage>, field: number, reader: ProtoReader): void {
+function readGetField(message: Mutable<GetMessage>, field: number, reader: ProtoReader): void {
   if (field === 3 && reader.is(VARINT)) message.consistency = reader.uint64();
   else if (field === 4 && reader.is(VARINT)) message.min_revision = reader.uint64();
   else if (field === 5 && reader.is(VARINT)) message.revision = reader.uint64();
   else if (field > 5) reader.skip();
 }
 
-function takeDeleteField(
+function readDeleteField(
   message: Mutable<DeleteMessage>,
   field: number,
   reader: ProtoReader,

@@ -13,7 +13,7 @@ import { PAGE_FILES } from './pages/page-files.ts';
  * Matched against the whole request target. `/readyz?verbose` is not public, because it names the
  * members.
  */
-const HEALTH: ReadonlySet<string> = new Set(['/livez', '/readyz']);
+const HEALTH_TARGETS: ReadonlySet<string> = new Set(['/livez', '/readyz']);
 
 /**
  * Pages and their assets are public, because a browser cannot send a token when it opens a URL.
@@ -30,7 +30,7 @@ const PAGES: ReadonlySet<string> = new Set([
 ]);
 
 /** This path is public only with a restore ticket, which the operation checks. */
-const BACKUPS = '/api/v1/admin/backups';
+const BACKUPS_PATH = '/api/v1/admin/backups';
 
 const EVENT_STREAM_ROUTE = '/api/v1/watch/*';
 
@@ -62,6 +62,6 @@ function isPublic({ method, url = '', headers }: IncomingMessage): boolean {
   if (method !== 'GET' && method !== 'HEAD') return false;
   const path = url.replace(/\?.*$/s, '');
   if (path === '/graphql') return wantsPage(headers.accept);
-  if (path === BACKUPS) return /[?&]restore_ticket=[^&]/.test(url);
-  return HEALTH.has(url) || PAGES.has(path);
+  if (path === BACKUPS_PATH) return /[?&]restore_ticket=[^&]/.test(url);
+  return HEALTH_TARGETS.has(url) || PAGES.has(path);
 }

@@ -64,7 +64,7 @@ export function verifyBody(body: Uint8Array, digests: readonly Digest[]): void {
 }
 
 /** Verifies a body against node:http headers or trailers. */
-export function verifyBodyBy(headers: Headers, body: Uint8Array): void {
+export function verifyBodyAgainstHeaders(headers: Headers, body: Uint8Array): void {
   const digests = digestsInHeaders(headers);
   if (digests !== undefined) verifyBody(body, digests);
 }

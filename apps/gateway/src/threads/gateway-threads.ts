@@ -56,9 +56,9 @@ export class GatewayThreads implements ServingThreads {
     this.#thread = thread;
     this.#board = new ClusterBoard(thread);
     this.#ports = {
-      http: this.#port('http', metrics),
-      grpc: this.#port('grpc', metrics),
-      etcd: this.#port('etcd', metrics),
+      http: this.#createPort('http', metrics),
+      grpc: this.#createPort('grpc', metrics),
+      etcd: this.#createPort('etcd', metrics),
     };
     linkClient(main.client, thread, this.#board);
     thread.channel(Topic.health, (question: HealthQuery) => health.answer(question));
@@ -125,7 +125,7 @@ export class GatewayThreads implements ServingThreads {
     for (const result of stopped) if (result.status === 'rejected') throw result.reason;
   }
 
-  #port(port: PortName, metrics: MetricRegistry): SharedPort {
+  #createPort(port: PortName, metrics: MetricRegistry): SharedPort {
     const { config, log } = this.#start;
     return new SharedPort(port, {
       thread: this.#thread,

@@ -38,7 +38,7 @@ export class ServedLanes {
     board.diskTag = diskTag?.();
     const frames = gatewayFrames(options);
     this.#rounds = options.isAlone ? undefined : new SharedRounds(lanes.data, frames, options);
-    this.#data = new ThreadLane(lanes.data, bySession(options, frames, board));
+    this.#data = new ThreadLane(lanes.data, recipientsBySession(options, frames, board));
     // Each control message also refreshes the threads' copies of the disk's cluster id (`diskTag`)
     // and of the bus status.
     this.#control = new ThreadLane(lanes.control, () => {
@@ -51,14 +51,14 @@ export class ServedLanes {
 
   /** Returns the port ends for the thread with this index. */
   serve(index: number): Readonly<Record<keyof Lanes, PortEnd>> {
-    const served = (bus: Bus): PortEnd => {
+    const servePort = (bus: Bus): PortEnd => {
       const [localEnd, threadEnd] = openPort();
       this.#servers.push(new PortServer(localEnd, bus));
       return threadEnd;
     };
     return {
-      data: served(this.#data.busOf(index, this.#rounds?.requestOf(index))),
-      control: served(this.#control.busOf(index)),
+      data: servePort(this.#data.busOf(index, this.#rounds?.requestOf(index))),
+      control: servePort(this.#control.busOf(index)),
     };
   }
 }
@@ -69,7 +69,7 @@ function gatewayFrames(options: ClusterClientOptions): FrameCodec {
   return new FrameCodec({ cluster, group, secret, localTag, sender });
 }
 
-function bySession(
+function recipientsBySession(
   { cluster, group, gateway }: ClusterClientOptions,
   frames: FrameCodec,
   board: ClusterBoard,

@@ -37,7 +37,7 @@ export function recordCertificate(
   certificateCredentials.set(connection, certificateOf(usernameOf(certificate)));
 }
 
-export function credentialsOn(
+export function connectionCredentials(
   connection: Duplex,
   authorization: string | undefined,
   forwarded: Forwarded | undefined,
@@ -51,7 +51,7 @@ export function credentialsOn(
 }
 
 /** Builds credentials from an `Authorization` that arrives in a WebSocket message. */
-export function credentialsFrom(sender: Sender, authorization: string): Credentials {
+export function messageCredentials(sender: Sender, authorization: string): Credentials {
   return withSenderAddress(clientAddressOf(sender), authorization);
 }
 
@@ -60,13 +60,17 @@ export function originOfRequest(
   authorization = request.headers.authorization,
 ): Origin {
   const forwarded = forwardedOfRequest(request);
-  const credentials = credentialsOn(request.socket, authorization, forwarded);
+  const credentials = connectionCredentials(request.socket, authorization, forwarded);
   return { credentials, forwardedFor: forwarded?.address };
 }
 
 export function originOfCall(call: CallWithCredentials): Origin {
   const forwarded = forwardedOfCall(call);
-  const credentials = credentialsOn(call.socket, call.metadata.get('authorization'), forwarded);
+  const credentials = connectionCredentials(
+    call.socket,
+    call.metadata.get('authorization'),
+    forwarded,
+  );
   return { credentials, forwardedFor: forwarded?.address };
 }
 

@@ -57,7 +57,7 @@ export class GatewayTls {
     this.#config = config;
     this.#identity = identity;
     const count = observeTls(metrics, () => this.#identity.validToMs);
-    const logRefusal = tellRefusals(log, count);
+    const logRefusal = createRefusalReporter(log, count);
     this.#onRefused = (refusal) => {
       logRefusal(refusal);
       const { cause, address } = refusal;
@@ -195,7 +195,7 @@ function ignoredSettingsWarning({
  * Counts every refusal, but throttles the log for each cause, because there may be thousands of
  * identical refusals per second.
  */
-export function tellRefusals(
+export function createRefusalReporter(
   log: EventLog,
   count: (cause: Refusal['cause']) => void,
 ): (refusal: Refusal) => void {

@@ -1,9 +1,9 @@
 import { KvLogger } from '@kvstore/lifecycle/logs';
-import { tellRefusals } from './gateway-tls.ts';
+import { createRefusalReporter } from './gateway-tls.ts';
 
 test('each warning about a refused connection names its own client', () => {
   const lines: string[] = [];
-  const tell = tellRefusals(
+  const tell = createRefusalReporter(
     new KvLogger('warn', { write: (line) => lines.push(line) }),
     () => undefined,
   );

@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { KvClient } from '@kvstore/client';
 import { LINEARIZABLE } from '@kvstore/cluster-client';
-import { refusalOfOwner, SinkWorker } from '@kvstore/features/feed/api';
+import { ownerAccessCheck, SinkWorker } from '@kvstore/features/feed/api';
 import { configuredDestinations, Dispatcher } from '@kvstore/features/sinks/worker';
 import { AnswerBudget, eventOf } from '@kvstore/service';
 import { eventually, realClock, realTimers } from '@kvstore/testing';
@@ -94,7 +94,7 @@ beforeAll(async () => {
         clock: realClock,
         timers: { ...realTimers, after },
         show: eventOf,
-        refusalOf: (sink) => refusalOfOwner(stores, sink),
+        refusalOf: (sink) => ownerAccessCheck(stores, sink),
       }),
   );
   await gateway.start({}, [], userAuthenticator(gateway, { password: async () => true }));

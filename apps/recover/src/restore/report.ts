@@ -39,7 +39,7 @@ export function progressReporter(
     shown = text;
   };
   return {
-    begin: (name, of = 0) => void ([phase, total] = [name, of]),
+    begin: (name, phaseTotal = 0) => void ([phase, total] = [name, phaseTotal]),
     update: ({ done = 0 }) => show(`${phase}, ${Math.floor((100 * done) / Math.max(1, total))} %`),
     end: () => show(''),
   };

@@ -33,7 +33,7 @@ const LOOPBACK_LISTEN_MS = 10_000;
 export class NewStoreGuard {
   readonly #start: ServiceStart;
   readonly #calls: ClusterCalls;
-  #use: () => StoreUse = () => 'replaying';
+  #storeUse: () => StoreUse = () => 'replaying';
   #isYielding = false;
   #isUnusedAtStop = false;
 
@@ -53,16 +53,16 @@ export class NewStoreGuard {
   }
 
   /** Must be called after the storage has started, and before the gateway listens. */
-  watch(use: () => StoreUse, alarm: OtherStoreAlarm): void {
-    this.#use = use;
+  watch(storeUse: () => StoreUse, alarm: OtherStoreAlarm): void {
+    this.#storeUse = storeUse;
     // Check again at shutdown, because writes can be acknowledged until the gateway is closed.
     this.#start.shutdown.add('use of the store', async () => {
-      this.#isUnusedAtStop = this.#isYielding && use() === 'unused';
+      this.#isUnusedAtStop = this.#isYielding && storeUse() === 'unused';
     });
     this.#calls.onCall = (call) => {
-      this.#calls.hasStore = use() === 'used';
+      this.#calls.hasStore = storeUse() === 'used';
       if (this.#calls.hasStore) alarm.raise(describeCall(call));
-      else if (use() === 'unused') this.#yieldToCluster(call);
+      else if (storeUse() === 'unused') this.#yieldToCluster(call);
     };
   }
 
@@ -72,8 +72,8 @@ export class NewStoreGuard {
     // Wait for the log replay, but only while the listening period lasts (`listenMs` is the time
     // left). On a full disk the replay may never finish, and the node must open its ports to report
     // that.
-    while (this.#use() === 'replaying' && calls.listenMs > 0) await pause(POLL_MS);
-    if (this.#use() === 'used') return;
+    while (this.#storeUse() === 'replaying' && calls.listenMs > 0) await pause(POLL_MS);
+    if (this.#storeUse() === 'used') return;
     if (calls.listenMs > NOTICEABLE_MS) {
       const seconds = Math.ceil(calls.listenMs / 1_000);
       this.#start.log.event(
@@ -83,7 +83,8 @@ export class NewStoreGuard {
       );
     }
     if (calls.recent === undefined) await pause(calls.listenMs);
-    if (calls.recent !== undefined && this.#use() === 'unused') this.#yieldToCluster(calls.recent);
+    if (calls.recent !== undefined && this.#storeUse() === 'unused')
+      this.#yieldToCluster(calls.recent);
     if (this.#start.shutdown.hasBegun) await new Promise(() => undefined);
   }
 

@@ -54,7 +54,7 @@ class StoreWait {
    * The number of nodes that `kvstore init` found waiting, including this one. Undefined if there
    * are no others.
    */
-  #members: number | undefined;
+  #waitingNodeCount: number | undefined;
 
   constructor(start: ServiceStart, calls: ClusterCalls | undefined) {
     this.#start = start;
@@ -67,26 +67,30 @@ class StoreWait {
       refusal: () => this.#refusal(),
       init: () => (this.#init ??= this.#runInit()),
     });
-    let logged: string | undefined;
+    let loggedRemedy: string | undefined;
     for (;;) {
       if (await this.#tryToJoin()) {
         await Promise.all([server.close(), this.#calls?.close()]);
         return undefined;
       }
       if (await Promise.race([this.#initApproved.promise, pause(PAUSE_MS, false)])) break;
-      const { cause, remedy } = this.#reason(this.#lateData.check());
+      const { cause, remedy } = this.#waitingReason(this.#lateData.check());
       // Log only when the remedy changes. The cause can change at every poll, because it names the
       // member that called last.
-      if (remedy !== logged) {
+      if (remedy !== loggedRemedy) {
         this.#start.log.event('warn', 'this node has no store, and serves nothing', {
           cause,
           remedy,
         });
       }
-      logged = remedy;
+      loggedRemedy = remedy;
     }
     return () => {
-      this.#founded.resolve({ kind: 'initialized', founded: true, members: this.#members });
+      this.#founded.resolve({
+        kind: 'initialized',
+        founded: true,
+        members: this.#waitingNodeCount,
+      });
       return server.close();
     };
   }
@@ -98,9 +102,9 @@ class StoreWait {
     if (hasSeveralStores(this.#nodes) || this.#lateData.check() !== undefined) return false;
     for (const { kind, address } of this.#nodes) {
       if (kind !== 'store' || this.#init !== undefined) continue;
-      const notYet = await tryToJoin(this.#start, address, linkEndpoint);
-      if (notYet === undefined) return true;
-      this.#joinProblem = `${address} does not let it in yet: ${notYet.problem}`;
+      const joinRefusal = await tryToJoin(this.#start, address, linkEndpoint);
+      if (joinRefusal === undefined) return true;
+      this.#joinProblem = `${address} does not let it in yet: ${joinRefusal.problem}`;
     }
     return false;
   }
@@ -121,7 +125,7 @@ class StoreWait {
       const nodes = await survey(this.#start.config);
       const waiting = nodes.flatMap((each) => (each.kind === 'waiting' ? each.node.process : []));
       const { size } = new Set([this.#processId, ...waiting]);
-      this.#members = size > 1 ? size : undefined;
+      this.#waitingNodeCount = size > 1 ? size : undefined;
       return decideInit({
         process: this.#processId,
         nodes,
@@ -139,7 +143,7 @@ class StoreWait {
     const founding = this.#init !== undefined;
     // Skip the check while founding, because the new files are then this node's own.
     const lateData = founding ? undefined : this.#lateData.check();
-    const { cause, remedy } = this.#reason(lateData);
+    const { cause, remedy } = this.#waitingReason(lateData);
     const node: WaitingNode = {
       process: this.#processId,
       founding,
@@ -149,7 +153,7 @@ class StoreWait {
     return failure('UNAVAILABLE', detail, { extra: { waiting_node: node } });
   }
 
-  #reason(lateData: Reason | undefined): Reason {
+  #waitingReason(lateData: Reason | undefined): Reason {
     const { join, waitForInit } = this.#start.config;
     const hasStore = this.#nodes.some(({ kind }) => kind === 'store');
     if (lateData !== undefined && hasStore) {

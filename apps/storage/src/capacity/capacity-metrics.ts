@@ -8,14 +8,14 @@ const DAY_SECONDS = 86_400;
 type Threshold = 'warning' | 'critical';
 
 export function observeCapacity(metrics: MetricRegistry, read: () => readonly Capacity[]): void {
-  const gauge = (name: string, help: string, value: (of: Capacity) => number): void =>
+  const gauge = (name: string, help: string, value: (capacity: Capacity) => number): void =>
     metrics.observe('gauge', `kvstore_capacity_${name}`, help, () =>
       read().map((each) => ({ labels: { resource: each.resource }, value: value(each) })),
     );
   const gaugePerThreshold = (
     name: string,
     help: string,
-    value: (of: Capacity, level: Threshold) => number,
+    value: (capacity: Capacity, level: Threshold) => number,
   ): void =>
     metrics.observe('gauge', `kvstore_capacity_${name}`, help, () =>
       read().flatMap((each) =>
@@ -40,7 +40,7 @@ export function observeCapacity(metrics: MetricRegistry, read: () => readonly Ca
     'Which threshold is reached: 0 none, 1 warning, 2 critical.',
     ({ level }) => LEVELS[level],
   );
-  gaugePerThreshold('threshold_ratio', 'The thresholds.', (of, level) => of[level]);
+  gaugePerThreshold('threshold_ratio', 'The thresholds.', (capacity, level) => capacity[level]);
   gaugePerThreshold(
     'left_seconds',
     'Time until a threshold is reached; +Inf if that is not within the projection.',

@@ -35,7 +35,7 @@ interface Curve {
 }
 
 export function storageCapacity(usage: Usage, plan: GrowthPlan): Capacity {
-  const days = within(usage, STORAGE_DAYS.max);
+  const days = recentDays(usage, STORAGE_DAYS.max);
   const trend = days.length < STORAGE_DAYS.min ? undefined : slope(days, (day) => day.diskBytes);
   const growth = trend === undefined ? plan.growth : Math.round(trend * MONTH_DAYS);
   const start = Math.max(usage.used, plan.current);
@@ -59,13 +59,13 @@ export function requestCapacity(usage: Usage, plan: GrowthPlan): Capacity {
   const today = Math.floor(usage.nowMs / DAY_MS);
   // Exclude today, whose busiest minute may be still to come, and idle days, because 0 has no
   // logarithm.
-  const days = within(usage, REQUEST_DAYS.max).filter(
+  const days = recentDays(usage, REQUEST_DAYS.max).filter(
     ({ atMs, peakRate }) => peakRate > 0 && Math.floor(atMs / DAY_MS) < today,
   );
   const trend =
     days.length < REQUEST_DAYS.min ? undefined : slope(days, (day) => Math.log(day.peakRate));
   const growth = trend === undefined ? plan.growth : Math.expm1(trend * QUARTER_DAYS);
-  const peaks = within(usage, PEAK_DAYS).map(({ peakRate }) => peakRate);
+  const peaks = recentDays(usage, PEAK_DAYS).map(({ peakRate }) => peakRate);
   const start = Math.max(usage.used, plan.current, ...peaks);
   const curve = (growth: number): Curve => ({
     growth,
@@ -112,7 +112,7 @@ function capacityOf(
   };
 }
 
-function within({ days, nowMs }: Usage, count: number): readonly Day[] {
+function recentDays({ days, nowMs }: Usage, count: number): readonly Day[] {
   return days.filter(({ atMs }) => atMs > nowMs - count * DAY_MS && atMs <= nowMs);
 }
 

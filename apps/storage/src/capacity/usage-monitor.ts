@@ -49,11 +49,11 @@ export class UsageMonitor {
         cpuUs: user + system,
       };
     };
-    let before = counters();
+    let latestCounters = counters();
     this.#hour = new HourHistory(Date.now(), () => {
-      const { reads, writes } = before;
-      before = counters();
-      return { reads: before.reads - reads, writes: before.writes - writes };
+      const { reads, writes } = latestCounters;
+      latestCounters = counters();
+      return { reads: latestCounters.reads - reads, writes: latestCounters.writes - writes };
     });
     this.#window = new MinuteWindow(counters, () => {
       this.#hour.tick(Date.now());
@@ -89,12 +89,15 @@ export class UsageMonitor {
   capacity(): readonly Capacity[] {
     const { capacityMetrics: plan, capacityRequests: limit } = this.#options.config;
     const past = { days: this.#history.days, nowMs: Date.now() };
-    const requests = requestCapacity({ ...past, used: this.#rate(), limit }, plan.requests);
+    const requests = requestCapacity(
+      { ...past, used: this.#requestsPerSecond(), limit },
+      plan.requests,
+    );
     if (this.#disk === undefined) return [requests];
     return [storageCapacity({ ...past, ...this.#disk }, plan.storage), requests];
   }
 
-  #rate(): number {
+  #requestsPerSecond(): number {
     const { writes, reads } = this.#window.growth().of;
     return Math.ceil((writes + reads) / MINUTE_SECONDS);
   }
@@ -110,7 +113,11 @@ export class UsageMonitor {
       const { blocks, bfree, bavail, bsize } = await statfs(this.#options.directory);
       const used = (blocks - bfree) * bsize;
       if (blocks > 0) this.#disk = { used, limit: used + bavail * bsize };
-      this.#history.note({ atMs: Date.now(), diskBytes: used, peakRate: this.#rate() });
+      this.#history.note({
+        atMs: Date.now(),
+        diskBytes: used,
+        peakRate: this.#requestsPerSecond(),
+      });
       if (performance.now() - this.#savedAtMs < SAVE_MS) return;
       this.#savedAtMs = performance.now();
       await this.#history.save();

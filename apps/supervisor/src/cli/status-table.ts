@@ -20,8 +20,8 @@ export function statusTable(state: ClusterState): string {
 function row(entry: ProcessEntry, state: ClusterState): readonly string[] {
   const { name, app, node, exit } = entry;
   const pid = entry.state === 'running' ? String(entry.pid) : '-';
-  const how = exit === null ? entry.state : `${entry.state} (${exit})`;
-  return [name, app, node ?? '-', pid, how, address(entry, state)];
+  const stateText = exit === null ? entry.state : `${entry.state} (${exit})`;
+  return [name, app, node ?? '-', pid, stateText, address(entry, state)];
 }
 
 function address({ name, metrics }: ProcessEntry, { gateways, nats }: ClusterState): string {

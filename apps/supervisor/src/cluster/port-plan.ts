@@ -114,9 +114,9 @@ export async function planPorts(bases: Bases, random = randomInt as Random): Pro
   const gatewayNames = gateways.map((number) => `gateway-${number}`);
   const names = [
     ...gatewayNames,
-    ...named('consensus', nodes),
-    ...named('storage', nodes),
-    ...named('backup', Number(backups)),
+    ...processNames('consensus', nodes),
+    ...processNames('storage', nodes),
+    ...processNames('backup', Number(backups)),
   ];
   await refuseUnusable([
     ...assignments(http, gatewayNames, '--http-port', bases.host),
@@ -125,7 +125,7 @@ export async function planPorts(bases: Bases, random = randomInt as Random): Pro
     ...assignments(metrics, names, '--metrics-port', bases.host),
     ...assignments(
       [...client, ...route],
-      [...named('nats', nats), ...named('nats', nats)],
+      [...processNames('nats', nats), ...processNames('nats', nats)],
       '--nats-port',
       LOOPBACK,
     ),
@@ -278,7 +278,7 @@ function offsets(count: number): readonly number[] {
   return Array.from({ length: count }, (_, i) => i);
 }
 
-function named(app: string, count: number): readonly string[] {
+function processNames(app: string, count: number): readonly string[] {
   return Array.from({ length: count }, (_, i) => `${app}-${i + 1}`);
 }
 
@@ -293,19 +293,19 @@ function assignments(
 
 async function refuseUnusable(all: readonly PortAssignment[]): Promise<void> {
   const byPort = new Map<number, PortAssignment>();
-  for (const use of all) {
-    const other = byPort.get(use.port);
+  for (const assignment of all) {
+    const other = byPort.get(assignment.port);
     if (other !== undefined) {
       throw new CommandError(
-        `port ${use.port} would be used both by ${other.process} (${other.flag}) and by ${use.process} (${use.flag})`,
+        `port ${assignment.port} would be used both by ${other.process} (${other.flag}) and by ${assignment.process} (${assignment.flag})`,
       );
     }
-    if (use.port > PORT_MAX) {
+    if (assignment.port > PORT_MAX) {
       throw new CommandError(
-        `${use.process} would get port ${use.port}: choose a lower ${use.flag}`,
+        `${assignment.process} would get port ${assignment.port}: choose a lower ${assignment.flag}`,
       );
     }
-    byPort.set(use.port, use);
+    byPort.set(assignment.port, assignment);
   }
   const faults = await Promise.all(all.map(bindError));
   const first = faults.find((each) => each !== undefined);

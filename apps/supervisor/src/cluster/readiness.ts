@@ -11,11 +11,11 @@ const REQUEST_TIMEOUT_MS = 2_000;
 
 export class Readiness {
   /** The reason for each gateway that is not ready. Empty when all are ready. */
-  readonly #missing = new Map<string, string>();
+  readonly #notReadyReasons = new Map<string, string>();
 
   /** The last reason given by each gateway that is not ready. */
   get missing(): readonly string[] {
-    return [...this.#missing].map(([name, why]) => `${name}: ${why}`);
+    return [...this.#notReadyReasons].map(([name, why]) => `${name}: ${why}`);
   }
 
   /** Resolves when all gateways have been ready, or no longer exist; rejects when aborted. */
@@ -24,7 +24,7 @@ export class Readiness {
     exists: (name: string) => boolean,
     signal: AbortSignal,
   ): Promise<void> {
-    for (const { name } of gateways) this.#missing.set(name, 'does not answer');
+    for (const { name } of gateways) this.#notReadyReasons.set(name, 'does not answer');
     await Promise.all(gateways.map((gateway) => this.#poll(gateway, exists, signal)));
   }
 
@@ -38,10 +38,10 @@ export class Readiness {
       const why = await notReady(gateway);
       signal.throwIfAborted();
       if (why === undefined) break;
-      this.#missing.set(name, why);
+      this.#notReadyReasons.set(name, why);
       await pause(POLL_MS, undefined, { signal });
     }
-    this.#missing.delete(name);
+    this.#notReadyReasons.delete(name);
   }
 }
 

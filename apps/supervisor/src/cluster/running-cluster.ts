@@ -109,8 +109,8 @@ export class RunningCluster {
     const { numbers, begun } = this.#gateways;
     const number = name === undefined ? (begun ?? nextGateway(numbers)) : gatewayNumber(name);
     if (!numbers.includes(number)) {
-      const own = await laterGatewayPorts(number, ports, options);
-      const gateways = [...ports.gateways, own].sort((a, b) => a.number - b.number);
+      const newPorts = await laterGatewayPorts(number, ports, options);
+      const gateways = [...ports.gateways, newPorts].sort((a, b) => a.number - b.number);
       const list = withGateway({ numbers, begun: name === undefined ? number : begun }, number);
       this.#applyPlan(this.#withGateways(list), { ...ports, gateways });
       this.#removedGateways.delete(number);
@@ -167,8 +167,9 @@ export class RunningCluster {
     const { members } = this.#input;
     const replaced = replaces === undefined ? undefined : this.#requireMember(replaces);
     const number = name === undefined ? pendingNodeFor(members, replaced) : numberOf(name);
-    if (number === undefined) await this.#grow(withPendingNode(members, replaced));
-    else if (!members.numbers.includes(number)) await this.#grow(this.#withNew(number));
+    if (number === undefined) await this.#planNewNode(withPendingNode(members, replaced));
+    else if (!members.numbers.includes(number))
+      await this.#planNewNode(this.#withNewMember(number));
     const node = nodeName(number ?? members.highest + 1);
     // Reload even if nothing new was added, because an earlier reload may have failed.
     await this.#reloadNats();
@@ -176,7 +177,7 @@ export class RunningCluster {
     return node;
   }
 
-  #withNew(number: number): MemberList {
+  #withNewMember(number: number): MemberList {
     const { members } = this.#input;
     if (number > members.highest) return withMember(members, number);
     const next = nodeName(members.highest + 1);
@@ -186,7 +187,7 @@ export class RunningCluster {
   }
 
   /** Assigns ports to the newest node in `members`, and saves the new plan. */
-  async #grow(members: MemberList): Promise<void> {
+  async #planNewNode(members: MemberList): Promise<void> {
     const { directory, ports, options } = this.#input;
     const node = nodeName(members.highest);
     // Check the subfolders, because the folder itself may be a disk that was mounted for this node.
@@ -194,8 +195,8 @@ export class RunningCluster {
       throw new CommandError(`${node} has a data directory already: choose another name`);
     }
     if (options.layout === 'nodes') {
-      const own = await laterGatewayPorts(members.highest, ports, options);
-      this.#applyPlan(members, { ...ports, gateways: [...ports.gateways, own] });
+      const newPorts = await laterGatewayPorts(members.highest, ports, options);
+      this.#applyPlan(members, { ...ports, gateways: [...ports.gateways, newPorts] });
       return;
     }
     const [consensus, storage] = await laterMetricsPorts(2, ports, options);
@@ -210,18 +211,19 @@ export class RunningCluster {
     const { members, directory, ports, options } = this.#input;
     if (!this.#isHalfRemoved(name)) {
       const number = this.#requireMember(name);
-      const left = withoutMember(members, number);
+      const remaining = withoutMember(members, number);
       if (options.layout === 'nodes') {
         await this.supervisor.retire(name);
         // If a replacement was added for this node, it restarts on this node's ports.
         const successor = pendingNodeFor(members, number);
-        const list = successor === undefined ? left : withPortsTransferred(left, number, successor);
+        const list =
+          successor === undefined ? remaining : withPortsTransferred(remaining, number, successor);
         this.#applyPlan(list, withoutNode(ports, number, successor));
         if (successor !== undefined) await this.#restart(nodeName(successor));
       } else {
         await this.supervisor.dismiss(name);
         const place = members.numbers.indexOf(number);
-        this.#applyPlan(left, {
+        this.#applyPlan(remaining, {
           ...ports,
           consensus: ports.consensus.toSpliced(place, 1),
           storage: ports.storage.toSpliced(place, 1),

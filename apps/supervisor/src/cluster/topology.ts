@@ -42,8 +42,8 @@ export interface ClusterPlan {
 }
 
 const GROUP = 'g0';
-const BACKUP = 'backup-1';
-const ROUTE_PASSWORD = 'routes';
+const BACKUP_NAME = 'backup-1';
+const ROUTE_PASSWORD_NAME = 'routes';
 const LOOPBACK = '127.0.0.1';
 
 export interface TopologyInput {
@@ -120,7 +120,7 @@ function natsPlan(name: string, { options, directory, environment }: PlanContext
     app: App.nats,
     node: null,
     environment: {
-      ...inherited(environment),
+      ...inheritedVariables(environment),
       KVSTORE_DATA_DIR: options.dataDir,
       GOMAXPROCS: environment['GOMAXPROCS'] ?? String(NATS_THREADS),
     },
@@ -238,9 +238,9 @@ function publicTls(name: string, { options, tls }: PlanContext): Readonly<Record
 }
 
 function backupPlan({ metrics }: { readonly metrics: number }, input: PlanContext): ProcessPlan {
-  const user = { role: App.backup, name: BACKUP };
-  const service = { name: BACKUP, app: App.backup, node: null, metrics, user };
-  return servicePlan(service, input, { KVSTORE_BACKUP_NAME: BACKUP });
+  const user = { role: App.backup, name: BACKUP_NAME };
+  const service = { name: BACKUP_NAME, app: App.backup, node: null, metrics, user };
+  return servicePlan(service, input, { KVSTORE_BACKUP_NAME: BACKUP_NAME });
 }
 
 interface Service {
@@ -265,7 +265,7 @@ function servicePlan(
       // them too.
       MALLOC_MMAP_THRESHOLD_: '40960',
       MALLOC_ARENA_MAX: '2',
-      ...inherited(environment),
+      ...inheritedVariables(environment),
       ...secretOf('KVSTORE_CLUSTER_SECRET', environment, () => directory.clusterSecret()),
       ...secretOf('KVSTORE_CLUSTER_SECRET_ALSO', environment, () => directory.secondSecret()),
       KVSTORE_DATA_DIR: options.dataDir,
@@ -322,7 +322,7 @@ function secretOf(
  */
 const NATS_THREADS = Math.max(1, Math.floor(availableParallelism() / 2));
 
-function inherited(environment: Environment): Record<string, string> {
+function inheritedVariables(environment: Environment): Record<string, string> {
   return Object.fromEntries(
     Object.entries(environment).filter(
       (entry): entry is [string, string] => entry[1] !== undefined && !PER_PROCESS.has(entry[0]),
@@ -345,7 +345,7 @@ function writeNatsConfigs(input: PlanContext): void {
           ...names.map((name) => ({ role: App.storage, name })),
           ...ports.gateways.map(({ number }) => ({ role: App.gateway, name: gatewayName(number) })),
         ]),
-    ...(ports.backup === undefined ? [] : [{ role: App.backup, name: BACKUP }]),
+    ...(ports.backup === undefined ? [] : [{ role: App.backup, name: BACKUP_NAME }]),
   ];
   const all: NatsClusterConfig = {
     writtenBy: `\`${programLine(environment, 'cluster')}\` at every start`,
@@ -365,7 +365,7 @@ function writeNatsConfigs(input: PlanContext): void {
       password: quote(directory.password(natsUserName(identity))),
     })),
     fileStoreBytes,
-    routePassword: directory.password(ROUTE_PASSWORD),
+    routePassword: directory.password(ROUTE_PASSWORD_NAME),
   };
   for (const server of all.servers) {
     directory.write(directory.natsConfig(server.name), natsConfig(server, all));

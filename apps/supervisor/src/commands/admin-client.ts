@@ -20,7 +20,7 @@ interface Problem {
 }
 
 /** A request that the cluster refused. */
-export class Refused extends CommandError {
+export class RefusedRequestError extends CommandError {
   readonly code: string;
   /** A machine-readable reason, where the code is not specific enough. */
   readonly reason: string | undefined;
@@ -65,7 +65,7 @@ export class AdminClient {
     try {
       return await this.#request<StopVerdict>('GET', `members/${node}/can-stop`);
     } catch (error) {
-      if (!(error instanceof Refused) || error.code !== 'ROUTE_NOT_FOUND') throw error;
+      if (!(error instanceof RefusedRequestError) || error.code !== 'ROUTE_NOT_FOUND') throw error;
       return checkStop(node, { list: await this.list(), status: () => this.status(), pause });
     }
   }
@@ -87,7 +87,7 @@ export class AdminClient {
   }
 
   /**
-   * Throws `Refused`. If no gateway answers, the code is the retryable UNAVAILABLE, because a
+   * Throws `RefusedRequestError`. If no gateway answers, the code is the retryable UNAVAILABLE, because a
    * gateway may be restarting.
    */
   async #request<Answer = Members>(
@@ -105,7 +105,7 @@ export class AdminClient {
       });
       if (answer !== undefined) return answerOf<Answer>(answer, gateway);
     }
-    throw new Refused('UNAVAILABLE', 'no gateway of the cluster answers');
+    throw new RefusedRequestError('UNAVAILABLE', 'no gateway of the cluster answers');
   }
 }
 
@@ -115,5 +115,5 @@ function answerOf<Answer>({ status, body }: GatewayAnswer, gateway: GatewayEntry
   const { code, detail, reason } = answer as Problem;
   const needsUser = code === 'UNAUTHENTICATED' && gateway.auth_token_file === undefined;
   const remedy = needsUser ? ` ${CREDENTIALS_HINT}` : '';
-  throw new Refused(code, `the cluster refuses (${code}): ${detail}${remedy}`, reason);
+  throw new RefusedRequestError(code, `the cluster refuses (${code}): ${detail}${remedy}`, reason);
 }

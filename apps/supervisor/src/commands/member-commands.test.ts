@@ -1,6 +1,6 @@
 /** Tests the steps of the member commands against a scripted cluster. */
 import type { AdminClient, Member, Members } from './admin-client.ts';
-import { Refused } from './admin-client.ts';
+import { RefusedRequestError } from './admin-client.ts';
 import {
   addMember,
   membersTable,
@@ -25,8 +25,8 @@ const voter = (node: string): Member => ({
 class Cluster {
   readonly done: string[] = [];
   members: readonly Member[] = ['node-1', 'node-2', 'node-3'].map(voter);
-  refusals: Refused[] = [];
-  failRemoval: Refused | undefined;
+  refusals: RefusedRequestError[] = [];
+  failRemoval: RefusedRequestError | undefined;
   #looks = 0;
 
   readonly admin = {
@@ -87,14 +87,17 @@ beforeEach(() => {
 });
 
 test('a node is added once its process answers, and the command finishes when it is a voter', async () => {
-  cluster.refusals = [new Refused('UNAVAILABLE', 'nobody answers'), new Refused('NO_LEADER', '')];
+  cluster.refusals = [
+    new RefusedRequestError('UNAVAILABLE', 'nobody answers'),
+    new RefusedRequestError('NO_LEADER', ''),
+  ];
   await addMember(cluster.commands, undefined);
   expect(cluster.done).toEqual(['spawn node-4', 'add node-4', 'node-4 votes']);
   expect(cluster.members.at(-1)).toEqual(voter('node-4'));
 });
 
 test('a permanent refusal by the cluster fails the command', async () => {
-  cluster.refusals = [new Refused('INVALID_ARGUMENT', 'node-4 was removed')];
+  cluster.refusals = [new RefusedRequestError('INVALID_ARGUMENT', 'node-4 was removed')];
   await expect(addMember(cluster.commands, 'node-4')).rejects.toThrow('node-4 was removed');
 });
 
@@ -115,10 +118,12 @@ test('the removal of a node with a gateway names the addresses that remain', asy
 });
 
 test('a removal waits until the other storages have flushed, and fails on a permanent refusal', async () => {
-  cluster.refusals = [1, 2].map(() => new Refused('CONDITION_FAILED', '', 'storages-behind'));
+  cluster.refusals = [1, 2].map(
+    () => new RefusedRequestError('CONDITION_FAILED', '', 'storages-behind'),
+  );
   await removeMember(cluster.commands, 'node-2');
   expect(cluster.done).toEqual(['remove node-2', 'end node-2']);
-  cluster.refusals = [new Refused('CONDITION_FAILED', 'no majority')];
+  cluster.refusals = [new RefusedRequestError('CONDITION_FAILED', 'no majority')];
   await expect(removeMember(cluster.commands, 'node-3')).rejects.toThrow('no majority');
 });
 
@@ -132,7 +137,7 @@ test.each(['CONDITION_FAILED', 'INVALID_ARGUMENT'])(
   'a replacement that was interrupted by %s resumes with the same node',
   async (code) => {
     const begin = ['spawn node-4 for node-3', 'add node-4'];
-    cluster.failRemoval = new Refused(code, 'not now');
+    cluster.failRemoval = new RefusedRequestError(code, 'not now');
     await expect(replaceMember(cluster.commands, 'node-3')).rejects.toThrow('not now');
     await replaceMember(cluster.commands, 'node-3');
     expect(cluster.done).toEqual([...begin, ...begin, 'remove node-3', 'end node-3']);

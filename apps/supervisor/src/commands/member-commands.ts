@@ -14,7 +14,12 @@
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { faultsOf, type HeldBack, STORAGES_BEHIND } from '@kvstore/contract';
-import { type AdminClient, type Member, type Members, Refused } from './admin-client.ts';
+import {
+  type AdminClient,
+  type Member,
+  type Members,
+  RefusedRequestError,
+} from './admin-client.ts';
 import { CommandError } from '../command-error.ts';
 import type { GatewayEntry } from '../files/cluster-file.ts';
 
@@ -191,7 +196,7 @@ export async function retry<T>(request: () => Promise<T>): Promise<T> {
     try {
       return await request();
     } catch (error) {
-      if (!(error instanceof Refused)) throw error;
+      if (!(error instanceof RefusedRequestError)) throw error;
       if (performance.now() - beganAt >= waitMsFor(error)) throw error;
       await pause(POLL_MS);
     }
@@ -199,7 +204,7 @@ export async function retry<T>(request: () => Promise<T>): Promise<T> {
 }
 
 /** How long to retry after this error. */
-function waitMsFor({ code, reason }: Refused): number {
+function waitMsFor({ code, reason }: RefusedRequestError): number {
   if (reason === STORAGES_BEHIND) return STALL_MS_MAX;
   return TRANSIENT_CODES.has(code) ? ANSWER_WAIT_MS : 0;
 }
@@ -237,7 +242,7 @@ async function find(admin: AdminClient, node: string): Promise<Member | undefine
     const { members } = await admin.list();
     return members.find((each) => each.node === node);
   } catch (error) {
-    if (error instanceof Refused && TRANSIENT_CODES.has(error.code)) return undefined;
+    if (error instanceof RefusedRequestError && TRANSIENT_CODES.has(error.code)) return undefined;
     throw error;
   }
 }

@@ -47,7 +47,7 @@ const RETRY_MS = 1_000;
 
 export async function upgradeCluster(commands: UpgradeCommands): Promise<void> {
   const outdated = await commands.takeBuild();
-  const failed = await notReady(commands, outdated.last);
+  const failed = await findNotReady(commands, outdated.last);
   if (failed.length > 0) await replace(commands, failed);
   else await requireReady(commands, 'nothing was changed');
   if (outdated.older.length === 0) {
@@ -142,7 +142,10 @@ function checkableProcesses({ processes }: UpgradeCommands): readonly string[] {
   return processes.flatMap(({ app, name }) => (app === App.backup ? [] : name));
 }
 
-async function notReady(commands: UpgradeCommands, names: readonly string[]): Promise<string[]> {
+async function findNotReady(
+  commands: UpgradeCommands,
+  names: readonly string[],
+): Promise<string[]> {
   const found: string[] = [];
   for (const name of names.filter((each) => checkableProcesses(commands).includes(each))) {
     const missing = await commands.untilReady({ names: [name], timeoutMs: 0 });

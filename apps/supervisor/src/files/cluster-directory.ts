@@ -42,7 +42,7 @@ export class ClusterDirectory {
 
   /** Path of the cluster's secret, in the format that the services generate themselves. */
   clusterSecret(): string {
-    return this.#secret(join(this.dataDir, 'cluster-secret'));
+    return this.#ensureSecretFile(join(this.dataDir, 'cluster-secret'));
   }
 
   /** Path of the second secret. The file is empty until the user writes a secret into it. */
@@ -54,7 +54,7 @@ export class ClusterDirectory {
   }
 
   passwordFile(user: string): string {
-    return this.#secret(join(this.path, 'passwords', user));
+    return this.#ensureSecretFile(join(this.path, 'passwords', user));
   }
 
   password(user: string): string {
@@ -81,7 +81,7 @@ export class ClusterDirectory {
     replaceFileSync(path, content, { mode: 0o600 });
   }
 
-  #secret(path: string): string {
+  #ensureSecretFile(path: string): string {
     if ((contentOf(path)?.length ?? 0) < SECRET_BYTES)
       this.write(path, randomBytes(SECRET_BYTES).toString('hex'));
     else chmodSync(path, 0o600);

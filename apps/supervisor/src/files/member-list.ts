@@ -93,8 +93,8 @@ export function withoutMember(list: MemberList, number: number): MemberList {
 /** Gives the public ports of a node that leaves to its replacement. */
 export function withPortsTransferred(list: MemberList, from: number, to: number): MemberList {
   // If `from` was itself a replacement, pass on the ports that it inherited.
-  const { [from]: first = from, ...others } = list.portsOf ?? {};
-  return { ...list, portsOf: { ...others, [to]: first } };
+  const { [from]: originalOwner = from, ...others } = list.portsOf ?? {};
+  return { ...list, portsOf: { ...others, [to]: originalOwner } };
 }
 
 /** Reserves the next node number as a pending addition, or as the pending replacement for `replaces`. */

@@ -38,7 +38,7 @@ export async function keepBuild(
   const from = { node: process.execPath, root };
   try {
     for (const name of upgradesIn(folder)) rmSync(join(folder, name), { recursive: true });
-    return await keep(from, join(folder, 'running'));
+    return await ensureCopy(from, join(folder, 'running'));
   } catch (error) {
     const what = `anything ${isInCheckout(root) ? 'built' : 'installed'} while the cluster runs`;
     notice(`${what} changes its processes when they start again: ${String(error)}`);
@@ -54,7 +54,7 @@ export async function keepNewerBuild(from: Build, current: Build, folder: string
   try {
     // The file `state` next to a copy holds the fingerprint of the build that it was made from.
     if (textOf(join(current.root, '../state')) === fingerprintOf(from)) return current;
-    return await keep(from, join(folder, `running-${upgradesIn(folder).length + 1}`));
+    return await ensureCopy(from, join(folder, `running-${upgradesIn(folder).length + 1}`));
   } catch (error) {
     throw new CommandError(
       `this version cannot be copied for the cluster, so nothing was changed: ${String(error)}`,
@@ -67,7 +67,7 @@ function upgradesIn(folder: string): readonly string[] {
 }
 
 /** `packageCopyDir` is the destination if the build is an installed package. */
-async function keep(from: Build, packageCopyDir: string): Promise<Build> {
+async function ensureCopy(from: Build, packageCopyDir: string): Promise<Build> {
   const copyDir = isInCheckout(from.root)
     ? await lockFreeDir(join(from.root, '../running'))
     : requireExecutableDir(packageCopyDir);

@@ -35,8 +35,11 @@ export function findNatsServer(search: NatsSearch): NatsBinary {
   const cached = join(cache, 'nats-server');
   if (isUsable(cached, environment)) return { kind: 'found', path: cached };
 
-  const tool = ['apt-get', 'dpkg'].find((name) => findExecutable(name, onPath) === undefined);
-  if (tool !== undefined) return { kind: 'missing', cause: `PATH has no ${tool} to fetch it with` };
+  const missingTool = ['apt-get', 'dpkg'].find(
+    (name) => findExecutable(name, onPath) === undefined,
+  );
+  if (missingTool !== undefined)
+    return { kind: 'missing', cause: `PATH has no ${missingTool} to fetch it with` };
   notice(`nats-server is not installed: unpacking your distribution's package into ${cache}`);
   return unpackNatsServer(cached, environment);
 }

@@ -19,10 +19,10 @@ const GONE_WAIT_MS = 5_000;
  */
 export async function killLeftovers(dataDir: string): Promise<readonly string[]> {
   const processes = readClusterFile(dataDir)?.processes ?? [];
-  const left = processes.filter(({ pid }) => pid !== null && belongsTo(pid, dataDir));
-  for (const { pid } of left) signal(pid as number, 'SIGKILL');
+  const leftovers = processes.filter(({ pid }) => pid !== null && belongsTo(pid, dataDir));
+  for (const { pid } of leftovers) signal(pid as number, 'SIGKILL');
   const deadline = performance.now() + GONE_WAIT_MS;
-  for (const { name, pid } of left) {
+  for (const { name, pid } of leftovers) {
     while (belongsTo(pid as number, dataDir)) {
       if (performance.now() > deadline) {
         throw new CommandError(
@@ -32,7 +32,7 @@ export async function killLeftovers(dataDir: string): Promise<readonly string[]>
       await pause(GONE_POLL_MS);
     }
   }
-  return left.map(({ name }) => name);
+  return leftovers.map(({ name }) => name);
 }
 
 /** Always false on systems that do not expose environments. */

@@ -48,7 +48,7 @@ export class Supervisor {
   readonly #options: SupervisorOptions;
   #plan: ClusterPlan;
   #programs: Programs;
-  #lastRenewedNames: readonly string[] = [];
+  #lastUpgradedNames: readonly string[] = [];
   #processes: readonly SupervisedProcess[];
   readonly #sentinel = new Sentinel();
   #starting = false;
@@ -62,14 +62,14 @@ export class Supervisor {
     this.#options = options;
     this.#plan = options.plan;
     this.#programs = options.programs;
-    this.#processes = options.plan.processes.map((each) => this.#supervised(each));
+    this.#processes = options.plan.processes.map((each) => this.#createProcess(each));
     this.#logRotationTimer = setInterval(
       () => this.#rotateNatsLogs(),
       LOG_ROTATION.checkMs,
     ).unref();
   }
 
-  #supervised(plan: ProcessPlan): SupervisedProcess {
+  #createProcess(plan: ProcessPlan): SupervisedProcess {
     const { restart, notice } = this.#options;
     const program = this.#programs[plan.app];
     return new SupervisedProcess({
@@ -77,7 +77,7 @@ export class Supervisor {
       program,
       restart,
       notice,
-      changed: () => this.#changed(),
+      changed: () => this.#onChange(),
     });
   }
 
@@ -86,7 +86,7 @@ export class Supervisor {
     this.#starting = true;
     for (const each of this.#processes) each.start();
     this.#starting = false;
-    this.#changed();
+    this.#onChange();
   }
 
   /** Spawns a stopped process. Throws `CommandError`. */
@@ -119,9 +119,9 @@ export class Supervisor {
     this.#processes = plan.processes.map((each) => {
       const process = known.get(each.name);
       process?.replan(each);
-      return process ?? this.#supervised(each);
+      return process ?? this.#createProcess(each);
     });
-    this.#changed();
+    this.#onChange();
   }
 
   /**
@@ -134,7 +134,7 @@ export class Supervisor {
     const older = this.#processes
       .filter(({ plan, program }) => program.join() !== programs[plan.app].join())
       .map(({ plan }) => plan.name);
-    return { older, last: this.#lastRenewedNames.filter((name) => older.includes(name)) };
+    return { older, last: this.#lastUpgradedNames.filter((name) => older.includes(name)) };
   }
 
   /**
@@ -143,7 +143,7 @@ export class Supervisor {
    */
   async renew(names: readonly string[]): Promise<void> {
     const children = names.map((name) => this.#find(name));
-    this.#lastRenewedNames = names;
+    this.#lastUpgradedNames = names;
     for (const each of children) await each.stop(STOP_GRACE_MS);
     for (const each of children) each.reprogram(this.#programs[each.plan.app]);
     for (const name of names.toReversed()) this.ensureStarted(name);
@@ -223,7 +223,7 @@ export class Supervisor {
     };
   }
 
-  #changed(): void {
+  #onChange(): void {
     this.#sentinel.watch(this.#processes.flatMap(({ pid }) => pid ?? []));
     if (!this.#starting) this.#writeStateFiles();
   }

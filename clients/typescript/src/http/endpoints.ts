@@ -54,7 +54,7 @@ export class Endpoints {
   /** `last` is the endpoint where the previous attempt failed. Other endpoints are preferred. */
   pick(last?: Endpoint): Endpoint {
     const now = nowMs();
-    const cost = (each: Endpoint): number => {
+    const costOf = (each: Endpoint): number => {
       if (each.avoidedUntil > now) return Number.MAX_VALUE;
       const decayedLatencyMs = each.delayMs * 2 ** ((each.usedAt - now) / HALF_LIFE_MS);
       return (decayedLatencyMs + 1) * (each.inFlight + 1);
@@ -63,7 +63,7 @@ export class Endpoints {
     const rankOf = (each: Endpoint): readonly [number, number] => {
       const cooldownMs =
         Math.max(each.restsUntil - now, 0) + (each === last ? COOLDOWN.pauseMsMin : 0);
-      return [cooldownMs, cost(each)];
+      return [cooldownMs, costOf(each)];
     };
     let best: Endpoint | undefined;
     let bestRank: readonly [number, number] = [Infinity, Infinity];

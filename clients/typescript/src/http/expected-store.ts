@@ -64,7 +64,7 @@ export class ExpectedStore {
   refused(endpoint: Endpoint, reported: unknown): KvError | undefined {
     const ids = String(reported).split(',');
     if (areRelated(ids, this.#expectedIds)) {
-      this.#expect([...ids, ...this.#expectedIds]);
+      this.#setExpectedIds([...ids, ...this.#expectedIds]);
       return undefined;
     }
     this.#refusals.set(endpoint, ids);
@@ -79,7 +79,7 @@ export class ExpectedStore {
     const successor = haveAllRefused ? commonStore(this.#refusals) : undefined;
     if (successor !== undefined) {
       this.#warn(endpoint, `all endpoints now serve the store ${ids[0]} in place of ${expectedId}`);
-      this.#expect(successor);
+      this.#setExpectedIds(successor);
       return undefined;
     }
     const message = `${endpoint.url} serves the store ${ids[0]}, which is unrelated to ${expectedId}, and is not used. Correct the endpoints, or restart this program if the store was replaced`;
@@ -100,7 +100,7 @@ export class ExpectedStore {
     this.#refusals.clear();
     const ids = commonStore(reports);
     if (ids === undefined) throw unrelatedStores(reports);
-    if (ids.length > 0) this.#expect(ids);
+    if (ids.length > 0) this.#setExpectedIds(ids);
     this.needsSurvey = false;
   }
 
@@ -124,7 +124,7 @@ export class ExpectedStore {
     }
   }
 
-  #expect(ids: Ids): void {
+  #setExpectedIds(ids: Ids): void {
     this.#expectedIds = [...new Set(ids)].slice(0, IDS_MAX);
     this.header = this.#expectedIds.join(',');
     this.#refusals.clear();

@@ -81,7 +81,7 @@ export function callOf<Name extends OperationName>(
     if (each !== undefined && (each !== null || body === '*')) remaining[field] = each;
   }
   /** Removes and returns a field that is sent separately from the remaining fields. */
-  const take = (field: string, check = checkPrintable): string => {
+  const takeField = (field: string, check = checkPrintable): string => {
     const value = remaining[field] ?? '';
     delete remaining[field];
     check(value, field);
@@ -89,7 +89,7 @@ export function callOf<Name extends OperationName>(
   };
   const query = new URLSearchParams();
   const path = template.replaceAll(/\{(\w+)([^}]*)\}/g, (_all, field: string, pattern: string) => {
-    const text = take(field, scalarText);
+    const text = takeField(field, scalarText);
     if (!isDotSegment(text)) return encodeURIComponent(text);
     // Only a placeholder with a pattern after its field name may be left empty and sent in the
     // query.
@@ -99,7 +99,7 @@ export function callOf<Name extends OperationName>(
     return '';
   });
   const headers: Record<string, string> = {};
-  const key = once ? take('idempotency_key') : '';
+  const key = once ? takeField('idempotency_key') : '';
   if (key !== '') headers['idempotency-key'] = key;
   const writes = method !== 'GET' && !READS_WITH_A_BODY.has(name);
   const retryTraits = { writes, needsKey: once && key === '' };
@@ -115,7 +115,7 @@ export function callOf<Name extends OperationName>(
   }
   let value: string | Uint8Array | undefined;
   if (body === 'patch') {
-    value = take('patch', checkText);
+    value = takeField('patch', checkText);
     if (value === '')
       throw invalid('patch is empty: it must be JSON text, such as {"theme": "dark"}');
     headers['content-type'] = 'application/merge-patch+json';
@@ -123,8 +123,8 @@ export function callOf<Name extends OperationName>(
     value = valueIn(remaining);
     delete remaining['value'];
     delete remaining['encoding'];
-    headers['content-type'] = take('content_type') || 'application/octet-stream';
-    const encoding = take('content_encoding');
+    headers['content-type'] = takeField('content_type') || 'application/octet-stream';
+    const encoding = takeField('content_encoding');
     if (encoding !== '') headers['content-encoding'] = encoding;
   }
   if (name === 'Get') headers['accept'] = ENTRY_MEDIA_TYPE;
@@ -199,11 +199,11 @@ function addConditions(
   if (version !== undefined) query.set('if_version', String(version));
   if (exists === true) headers['if-match'] = '*';
   if (exists === false) headers['if-none-match'] = '*';
-  if (within.length > 0) headers['if-match'] = tagsOf(within);
-  if (outside.length > 0 && exists !== false) headers['if-none-match'] = tagsOf(outside);
+  if (within.length > 0) headers['if-match'] = entityTagsOf(within);
+  if (outside.length > 0 && exists !== false) headers['if-none-match'] = entityTagsOf(outside);
 }
 
-function tagsOf(revisions: readonly number[]): string {
+function entityTagsOf(revisions: readonly number[]): string {
   return revisions.map((revision) => `"${revision}"`).join(', ');
 }
 

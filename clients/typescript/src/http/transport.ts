@@ -118,7 +118,7 @@ export class Transport {
     signal?.throwIfAborted();
     const timeoutMs =
       this.#timeoutOf(options) + (options.timeout === undefined ? uploadMs(original) : 0);
-    const call = original.needsKey ? withKey(original, timeoutMs) : original;
+    const call = original.needsKey ? withIdempotencyKey(original, timeoutMs) : original;
     const endsAt = nowMs() + timeoutMs;
     if (uploadMs(original) > 0) this.#recordProgress(uploadMs(original));
     const hasOthers = this.endpoints.all.length > 1;
@@ -141,7 +141,7 @@ export class Transport {
         if (unknownSince !== undefined) {
           headers['kv-retry-age'] = String(Math.ceil(nowMs() - unknownSince));
         }
-        const answer = await this.#tryWithStoreId(
+        const answer = await this.#attemptWithStoreId(
           endpoint,
           { ...call, headers },
           attemptMs,
@@ -217,19 +217,19 @@ export class Transport {
    * A request that is refused for its `KV-Store-Id` was not executed, so sending it again does not
    * count as a retry.
    */
-  async #tryWithStoreId(
+  async #attemptWithStoreId(
     endpoint: Endpoint,
     call: HttpCall,
     attemptMs: number,
     signal: AbortSignal | undefined,
   ): Promise<Answer> {
     const { store } = this;
-    if (store === undefined) return this.#try(endpoint, call, attemptMs, signal);
+    if (store === undefined) return this.#attempt(endpoint, call, attemptMs, signal);
     const endsAt = nowMs() + attemptMs;
     for (let resends = 0; ; resends++) {
       try {
         const named = { ...call, headers: { ...call.headers, [STORE_ID_HEADER]: store.header } };
-        const answer = await this.#try(endpoint, named, Math.max(endsAt - nowMs(), 1), signal);
+        const answer = await this.#attempt(endpoint, named, Math.max(endsAt - nowMs(), 1), signal);
         store.served();
         return answer;
       } catch (thrown) {
@@ -243,7 +243,7 @@ export class Transport {
     }
   }
 
-  async #try(
+  async #attempt(
     endpoint: Endpoint,
     call: HttpCall,
     attemptMs: number,
@@ -313,7 +313,7 @@ function uploadMs({ body = '' }: HttpCall): number {
   return Math.floor(body.length / BYTES_PER_SECOND) * 1_000;
 }
 
-function withKey(call: HttpCall, timeoutMs: number): HttpCall {
+function withIdempotencyKey(call: HttpCall, timeoutMs: number): HttpCall {
   return { ...call, headers: { ...call.headers, 'idempotency-key': idempotencyKey(timeoutMs) } };
 }
 
@@ -334,15 +334,17 @@ function networkError(
   thrown: unknown,
   { url }: Endpoint,
   writes: boolean,
-  isOver: boolean,
+  hasTimedOut: boolean,
 ): KvError {
   const cause = innermost(thrown as SystemError);
-  const reason = isOver ? 'within the timeout of the call' : `(${cause.code ?? cause.message})`;
+  const reason = hasTimedOut
+    ? 'within the timeout of the call'
+    : `(${cause.code ?? cause.message})`;
   const message = `no answer from ${url} ${reason}`;
   // A refused connection means that nothing was sent.
   const isRefused = cause.code === 'ECONNREFUSED';
   if (writes && !isRefused) return new KvError('COMMIT_UNKNOWN', message, { cause: thrown });
-  const code = isOver ? 'DEADLINE_EXCEEDED' : 'UNAVAILABLE';
+  const code = hasTimedOut ? 'DEADLINE_EXCEEDED' : 'UNAVAILABLE';
   return new KvError(code, message, { retryable: true, cause: thrown });
 }
 

@@ -146,7 +146,7 @@ export class WatchSocket {
       })
       .catch((error: unknown) => {
         this.#isOpening = false;
-        this.#endAll(error);
+        this.#failAllSubscriptions(error);
       });
   }
 
@@ -206,7 +206,8 @@ export class WatchSocket {
   async #diagnoseFailure(): Promise<void> {
     const refusal = await socketRefusal(this.#transport);
     this.#refusals = refusal === undefined || this.#hasOpened ? 0 : this.#refusals + 1;
-    if (this.#refusals >= REFUSALS_MAX * this.#endpoints.all.length) this.#endAll(refusal);
+    if (this.#refusals >= REFUSALS_MAX * this.#endpoints.all.length)
+      this.#failAllSubscriptions(refusal);
   }
 
   /** Restarts the silence timeout. */
@@ -224,7 +225,7 @@ export class WatchSocket {
   }
 
   #reopen(pauseMsMin = 0): void {
-    this.#abandon();
+    this.#dropSocket();
     for (const subscription of this.#subscriptions.values()) subscription.interrupted?.();
     const pauseMs = withJitter(Math.max(this.#backoff.nextMs(), pauseMsMin));
     this.#timer = setTimeout(() => {
@@ -234,11 +235,11 @@ export class WatchSocket {
   }
 
   #close(): void {
-    this.#abandon();
+    this.#dropSocket();
     this.#backoff.reset();
   }
 
-  #abandon(): void {
+  #dropSocket(): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;
     const socket = this.#socket;
@@ -261,7 +262,9 @@ export class WatchSocket {
 
   #subscribe(id: number, subscription: Subscription): void {
     if (this.#awaitingLoginCheck.has(id)) {
-      this.#checkLogin(id, subscription).catch((error: unknown) => this.#end(id, error));
+      this.#checkLogin(id, subscription).catch((error: unknown) =>
+        this.#failSubscription(id, error),
+      );
       return;
     }
     const { selector, namespace, previous, from } = subscription;
@@ -293,11 +296,11 @@ export class WatchSocket {
     } catch (thrown) {
       error = thrown;
     }
-    this.#endAll(error);
+    this.#failAllSubscriptions(error);
   }
 
-  #endAll(error: unknown): void {
-    for (const id of this.#subscriptions.keys()) this.#end(id, error);
+  #failAllSubscriptions(error: unknown): void {
+    for (const id of this.#subscriptions.keys()) this.#failSubscription(id, error);
   }
 
   #onMessage({
@@ -319,7 +322,7 @@ export class WatchSocket {
     if (subscription === undefined || id === undefined) return;
     if (store !== undefined) {
       const { store: expected = store } = subscription;
-      if (store !== expected) return this.#end(id, otherStoreError(expected, store));
+      if (store !== expected) return this.#failSubscription(id, otherStoreError(expected, store));
       subscription.store = store;
     }
     if (op === 'subscribed' || op === 'progress' || op === 'change') subscription.from = revision;
@@ -329,7 +332,10 @@ export class WatchSocket {
     else if (op === 'change') subscription.changed(revision, events, snapshot);
     else if (op === 'compacted') {
       const message = `changes are missing: history begins at revision ${oldest}`;
-      this.#end(id, new KvError('REVISION_COMPACTED', message, { problem: { oldest } }));
+      this.#failSubscription(
+        id,
+        new KvError('REVISION_COMPACTED', message, { problem: { oldest } }),
+      );
     } else if (op === 'error' && isTransient(code)) {
       this.#subscribeLater(id, subscription, RETRY.pauseMsMin);
     } else if (code === 'RATE_LIMITED' && subscription.hasBegun) {
@@ -337,7 +343,7 @@ export class WatchSocket {
       // loss.
       this.#subscribeLater(id, subscription, withJitter(RATE_LIMITED_PAUSE_MS));
     } else if (op === 'error') {
-      this.#end(id, new KvError(code as KvError['code'], String(detail)));
+      this.#failSubscription(id, new KvError(code as KvError['code'], String(detail)));
     }
   }
 
@@ -350,7 +356,7 @@ export class WatchSocket {
     }, pauseMs);
   }
 
-  #end(id: number, error: unknown): void {
+  #failSubscription(id: number, error: unknown): void {
     const subscription = this.#subscriptions.get(id);
     this.remove(id);
     subscription?.failed(error);

@@ -136,9 +136,11 @@ export class Watch<Value = unknown>
         else if (revision === 0) this.#knownKeys?.beginSnapshot();
       },
       changed: (revision, events, snapshot) =>
-        snapshot ? this.#snapshotPage(revision, events, snapshot) : this.#changed(revision, events),
+        snapshot
+          ? this.#onSnapshotPage(revision, events, snapshot)
+          : this.#onChanges(revision, events),
       progressed: () => undefined,
-      failed: (error) => this.#failed(error),
+      failed: (error) => this.#onSubscriptionFailed(error),
     };
     const stopSignals = [source.closing, options.signal];
     for (const signal of stopSignals)
@@ -172,7 +174,7 @@ export class Watch<Value = unknown>
         this.#nextEventIndex++;
         if (this.#nextEventIndex === this.#queue.length) this.#resetQueueAndResume();
         const isReady = isComplete(event) && this.#convert === undefined;
-        return { value: isReady ? event : await this.#prepared(event), done: false };
+        return { value: isReady ? event : await this.#prepareEvent(event), done: false };
       }
       if (this.#error !== undefined) throw this.#error;
       if (this.#isDone) return { value: undefined, done: true };
@@ -194,7 +196,7 @@ export class Watch<Value = unknown>
         const isWhole = this.#knownKeys?.isPartial !== true;
         this.#resetQueueAndResume();
         const { revision } = this;
-        for (const event of arrived) events.push(await this.#prepared(event));
+        for (const event of arrived) events.push(await this.#prepareEvent(event));
         if (isWhole && (isSnapshotPending || events.length > 0)) {
           yield { revision, events };
           events = [];
@@ -210,7 +212,7 @@ export class Watch<Value = unknown>
     }
   }
 
-  async #prepared(event: WatchEvent<Value>): Promise<WatchEvent<Value>> {
+  async #prepareEvent(event: WatchEvent<Value>): Promise<WatchEvent<Value>> {
     const whole = isComplete(event) ? event : await this.#withLargeValues(event);
     return this.#convert ? this.#convert(whole) : whole;
   }
@@ -291,14 +293,14 @@ export class Watch<Value = unknown>
     this.#subscribe();
   }
 
-  #changed(revision: number, events: readonly JsonEvent[]): void {
+  #onChanges(revision: number, events: readonly JsonEvent[]): void {
     this.#lastRevision = revision;
     for (const event of events) this.#knownKeys?.changed(event, revision);
     this.#enqueue(events.map((event) => eventOf(event, revision)));
     this.#pauseIfFull(this.#queue.length - this.#nextEventIndex);
   }
 
-  #snapshotPage(
+  #onSnapshotPage(
     revision: number,
     events: readonly JsonEvent[],
     { first, last }: SnapshotMarks,
@@ -338,7 +340,7 @@ export class Watch<Value = unknown>
     for (const wake of waiting) wake();
   }
 
-  #failed(error: unknown): void {
+  #onSubscriptionFailed(error: unknown): void {
     this.#subscriptionId = undefined;
     if (this.#knownKeys === undefined) return this.#fail(error);
     const hasGap = KvError.is(error, 'REVISION_COMPACTED');
@@ -397,10 +399,10 @@ export class Watch<Value = unknown>
   async #deliverCurrent(): Promise<void> {
     const known = this.#knownKeys as KnownKeys;
     known.beginSnapshot();
-    let at = 0;
+    let snapshotRevision = 0;
     try {
       for await (const { revision, entries } of this.#source.list(this.#extraTimeoutMs)) {
-        at = revision;
+        snapshotRevision = revision;
         this.#enqueue(known.takePage(entries));
         if (this.#queue.length >= EVENTS_MAX && !this.#isDone) {
           await new Promise<void>((resolve) => (this.#onQueueSpace = resolve));
@@ -413,8 +415,8 @@ export class Watch<Value = unknown>
       return isTransient ? this.#listAgain() : this.#fail(thrown);
     }
     this.#extraTimeoutMs = 0;
-    this.#enqueue(known.endSnapshot(at));
-    this.#subscription.from = at;
+    this.#enqueue(known.endSnapshot(snapshotRevision));
+    this.#subscription.from = snapshotRevision;
     this.#subscribe();
   }
 }

@@ -57,7 +57,7 @@ export class BackupMaker {
     const outcomes = new Map<NodeId, ReceiveOutcome>();
     for (let round = 0; round < ROUNDS_MAX; round++) {
       outcomes.clear();
-      for (const source of await this.#sources(minIndex)) {
+      for (const source of await this.#waitForSources(minIndex)) {
         const made = await this.#makeFrom(source, minIndex, repository);
         if (typeof made !== 'string') return made;
         outcomes.set(source, made);
@@ -76,7 +76,7 @@ export class BackupMaker {
    * Storages report their progress periodically, so this waits briefly for one that has reached
    * `minIndex`.
    */
-  async #sources(minIndex: LogIndex): Promise<readonly NodeId[]> {
+  async #waitForSources(minIndex: LogIndex): Promise<readonly NodeId[]> {
     const { storages, clock, timers } = this.#options;
     const endMs = clock.monotonicMs() + SOURCES_WAIT_MS;
     for (;;) {

@@ -85,7 +85,7 @@ export class ClusterFeed {
 
   #onMark(payload: Payload): void {
     const mark = this.#options.frames.receive(payload, FrameKind.mark, decodeMark)?.body;
-    if (mark === undefined || !this.#isOurs(mark.clusterTag)) return;
+    if (mark === undefined || !this.#acceptClusterTag(mark.clusterTag)) return;
     // Why: the marks of two leaders may arrive out of order.
     const nowMs = this.#options.clock.monotonicMs();
     const isNewer = mark.commitIndex >= (this.#mark?.commitIndex ?? 0);
@@ -99,11 +99,11 @@ export class ClusterFeed {
     const received = frames.receive(payload, FrameKind.beacon, decodeBeacon);
     if (received === undefined || this.#clusterTag === undefined) return;
     const { name } = received.frame.sender;
-    if (!this.#isOurs(received.body.clusterTag) || !isNodeId(name)) return;
+    if (!this.#acceptClusterTag(received.body.clusterTag) || !isNodeId(name)) return;
     this.storages.hear(name, received.body, clock.monotonicMs());
   }
 
-  #isOurs(clusterTag: number): boolean {
+  #acceptClusterTag(clusterTag: number): boolean {
     this.#clusterTag ??= clusterTag;
     if (clusterTag === this.#clusterTag) return true;
     this.#options.frames.refuse(FrameRefusal.foreign);

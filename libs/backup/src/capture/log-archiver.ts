@@ -42,7 +42,7 @@ class EntryBuffer {
 export class LogArchiver {
   readonly #options: LogArchiverOptions;
   /** Consecutive small pieces written since the last merge. */
-  #small: LogPiece[] = [];
+  #smallPieces: LogPiece[] = [];
   #smallBytes = 0;
   #writing: Promise<void> = Promise.resolve();
   #failure: { readonly error: unknown } | undefined;
@@ -107,25 +107,26 @@ export class LogArchiver {
     onArchived(last.index);
     const isSmall = bytes < PIECE_BYTES;
     if (isSmall) {
-      this.#small.push(piece);
+      this.#smallPieces.push(piece);
       this.#smallBytes += bytes;
     }
-    const isEnough = this.#small.length === MERGE_PIECES_MAX || this.#smallBytes >= MERGE_BYTES;
-    if (isEnough || !isSmall) await this.#mergeSmallPieces();
+    const shouldMerge =
+      this.#smallPieces.length === MERGE_PIECES_MAX || this.#smallBytes >= MERGE_BYTES;
+    if (shouldMerge || !isSmall) await this.#mergeSmallPieces();
   }
 
   async #mergeSmallPieces(): Promise<void> {
     const { log } = this.#options.repository;
-    const pieces = this.#small;
-    [this.#small, this.#smallBytes] = [[], 0];
+    const pieces = this.#smallPieces;
+    [this.#smallPieces, this.#smallBytes] = [[], 0];
     const [first, last] = [pieces[0], pieces.at(-1)];
     if (first === undefined || last === undefined || first === last) return;
-    await log.put({ first: first.first, last: last.last }, joined(log, pieces));
+    await log.put({ first: first.first, last: last.last }, concatenatePieces(log, pieces));
     await log.remove(pieces);
   }
 }
 
-async function* joined(
+async function* concatenatePieces(
   log: Repository['log'],
   pieces: readonly LogPiece[],
 ): AsyncGenerator<Uint8Array, void, undefined> {

@@ -56,8 +56,8 @@ async function compare(
   for (const node of pulls.nodes) {
     const reply = await pulls.pull(node, index, 1);
     if (reply === undefined) continue;
-    const [same] = reply.entries;
-    if (same?.index === index) return verdict(same.chain === chain);
+    const [memberEntry] = reply.entries;
+    if (memberEntry?.index === index) return verdict(memberEntry.chain === chain);
     // The member's log starts right after the entry. The entry's chain can still be checked:
     // against a mark at that index, or by deriving the next entry's chain from it.
     if (reply.firstIndex === index + 1 && chain !== undefined) {

@@ -264,13 +264,13 @@ export class BackupCopier {
     }
     // `point` is how far the copy's log is verified. Copy the piece after it again, until the fault
     // is gone or the point stops advancing.
-    let replaced = 0;
+    let lastReplacedIndex = 0;
     while (health.state.fault !== undefined) {
       const next = (health.state.point?.position.index ?? -1) + 1;
-      if (next <= replaced) return;
+      if (next <= lastReplacedIndex) return;
       await transfer.replacePieces(next);
       await health.check(copy);
-      replaced = next;
+      lastReplacedIndex = next;
     }
   }
 

@@ -24,7 +24,7 @@ const RETRY = { pauseMsMin: 1_000, pauseMsMax: 600_000 };
 export class DestinationGuard {
   readonly #target: BackupTarget;
   readonly #options: GuardOptions;
-  #isAdmitted = false;
+  #isVerified = false;
   #registryRecord: KnownDestination | undefined;
   #recordedBackupId: string | undefined;
   #failures = 0;
@@ -40,7 +40,7 @@ export class DestinationGuard {
   async admit(): Promise<void> {
     const { registry, location } = this.#options;
     const { name } = this.#target;
-    this.#isAdmitted = false;
+    this.#isVerified = false;
     this.#recordedBackupId = undefined;
     // A record's `place` is the name of its destination.
     this.#registryRecord = (await registry.list()).find(({ place }) => place === name);
@@ -54,14 +54,14 @@ export class DestinationGuard {
       await registry.delete(name).catch(ignoreBackupError);
       this.#registryRecord = undefined;
     }
-    this.#isAdmitted = true;
+    this.#isVerified = true;
   }
 
   /** Records the id of the newest backup in the registry. Must be called regularly. Rejects only on a bug. */
   async remember(backup: string | undefined): Promise<void> {
     const { clock } = this.#options;
     if (backup === undefined || backup === this.#recordedBackupId) return;
-    if (!this.#isAdmitted || clock.monotonicMs() < this.#nextAtMs) return;
+    if (!this.#isVerified || clock.monotonicMs() < this.#nextAtMs) return;
     this.#nextAtMs = Infinity;
     try {
       await this.#store(backup);

@@ -78,11 +78,14 @@ export class DestinationProbe {
     this.#options = options;
   }
 
-  /** With `writes`, also stores and removes an object. Has no timeout of its own. */
-  async check(expectation: Expectation, writes: boolean): Promise<DestinationTrouble | undefined> {
+  /** With `shouldTestWrite`, also stores and removes an object. Has no timeout of its own. */
+  async check(
+    expectation: Expectation,
+    shouldTestWrite: boolean,
+  ): Promise<DestinationTrouble | undefined> {
     try {
       this.#target ??= await this.#open();
-      if (this.#target) await this.#probe(this.#target, expectation, writes);
+      if (this.#target) await this.#probe(this.#target, expectation, shouldTestWrite);
       return undefined;
     } catch (error) {
       if (!(error instanceof BackupError)) throw error;
@@ -108,7 +111,7 @@ export class DestinationProbe {
   async #probe(
     target: BackupTarget,
     { known, inUse }: Expectation,
-    writes: boolean,
+    shouldTestWrite: boolean,
   ): Promise<void> {
     const { clusterId, config, isEncrypted } = this.#options;
     const expected =
@@ -118,7 +121,7 @@ export class DestinationProbe {
       await backupIdsIn(target, clusterId);
     } else if ((await recognize(target, expected)) === 'same') {
       await checkKeys(target, expected, destinationOf(config, isEncrypted)?.keys ?? []);
-      if (!writes) return;
+      if (!shouldTestWrite) return;
       const path = `${clusterId}/standby-probe`;
       await target.put(path, onePart(Uint8Array.of(0)), 1);
       await target.remove(path);

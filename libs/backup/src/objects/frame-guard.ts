@@ -13,9 +13,9 @@ import { crc32c } from '@kvstore/std';
 export interface FrameGuard {
   readonly tagBytes: number;
   /** Returns the frame in its stored form. */
-  seal(number: number, bytes: Uint8Array, isLast: boolean): Uint8Array;
+  seal(frameNumber: number, bytes: Uint8Array, isLast: boolean): Uint8Array;
   /** `sealed` begins with the length. Returns undefined if verification fails. */
-  open(number: number, sealed: Uint8Array): Uint8Array | undefined;
+  open(frameNumber: number, sealed: Uint8Array): Uint8Array | undefined;
 }
 
 export const LENGTH_BYTES = 4;
@@ -51,18 +51,18 @@ export class EncryptingGuard implements FrameGuard {
     this.#key = key;
   }
 
-  seal(number: number, bytes: Uint8Array, isLast: boolean): Uint8Array {
+  seal(frameNumber: number, bytes: Uint8Array, isLast: boolean): Uint8Array {
     const prefix = encodeLength(bytes.length, isLast);
     const options = { authTagLength: GCM_TAG_BYTES };
-    const cipher = createCipheriv(CIPHER, this.#key, nonceOf(number), options);
+    const cipher = createCipheriv(CIPHER, this.#key, nonceOf(frameNumber), options);
     cipher.setAAD(Buffer.concat([this.#header, prefix]));
     return Buffer.concat([prefix, cipher.update(bytes), cipher.final(), cipher.getAuthTag()]);
   }
 
-  open(number: number, sealed: Uint8Array): Uint8Array | undefined {
+  open(frameNumber: number, sealed: Uint8Array): Uint8Array | undefined {
     const tagAt = sealed.length - GCM_TAG_BYTES;
     const options = { authTagLength: GCM_TAG_BYTES };
-    const decipher = createDecipheriv(CIPHER, this.#key, nonceOf(number), options);
+    const decipher = createDecipheriv(CIPHER, this.#key, nonceOf(frameNumber), options);
     decipher.setAAD(Buffer.concat([this.#header, sealed.subarray(0, LENGTH_BYTES)]));
     decipher.setAuthTag(sealed.subarray(tagAt));
     const bytes = decipher.update(sealed.subarray(LENGTH_BYTES, tagAt));
@@ -85,31 +85,31 @@ export class ChecksumGuard implements FrameGuard {
     this.#seed = crc32c(header);
   }
 
-  seal(number: number, bytes: Uint8Array, isLast: boolean): Uint8Array {
+  seal(frameNumber: number, bytes: Uint8Array, isLast: boolean): Uint8Array {
     const sealed = Buffer.concat([
       encodeLength(bytes.length, isLast),
       bytes,
       Buffer.alloc(CRC_BYTES),
     ]);
     const crcAt = sealed.length - CRC_BYTES;
-    sealed.writeUInt32BE(this.#crcOf(number, sealed.subarray(0, crcAt)), crcAt);
+    sealed.writeUInt32BE(this.#crcOf(frameNumber, sealed.subarray(0, crcAt)), crcAt);
     return sealed;
   }
 
-  open(number: number, sealed: Uint8Array): Uint8Array | undefined {
+  open(frameNumber: number, sealed: Uint8Array): Uint8Array | undefined {
     const crcAt = sealed.length - CRC_BYTES;
     const stored = Buffer.from(sealed.buffer, sealed.byteOffset + crcAt, CRC_BYTES).readUInt32BE();
-    if (stored !== this.#crcOf(number, sealed.subarray(0, crcAt))) return undefined;
+    if (stored !== this.#crcOf(frameNumber, sealed.subarray(0, crcAt))) return undefined;
     return sealed.subarray(LENGTH_BYTES, crcAt);
   }
 
-  #crcOf(number: number, bytes: Uint8Array): number {
-    return crc32c(bytes, crc32c(nonceOf(number), this.#seed));
+  #crcOf(frameNumber: number, bytes: Uint8Array): number {
+    return crc32c(bytes, crc32c(nonceOf(frameNumber), this.#seed));
   }
 }
 
-function nonceOf(number: number): Uint8Array {
+function nonceOf(frameNumber: number): Uint8Array {
   const nonce = Buffer.alloc(NONCE_BYTES);
-  nonce.writeUIntBE(number, NONCE_BYTES - NUMBER_BYTES, NUMBER_BYTES);
+  nonce.writeUIntBE(frameNumber, NONCE_BYTES - NUMBER_BYTES, NUMBER_BYTES);
   return nonce;
 }

@@ -23,7 +23,7 @@ export function sha256OfName(name: string): string | undefined {
 
 export class StoredFiles {
   readonly #folder: ClusterFolder;
-  #distrusted: ReadonlySet<string> = new Set();
+  #damagedFiles: ReadonlySet<string> = new Set();
 
   constructor(folder: ClusterFolder) {
     this.#folder = folder;
@@ -31,7 +31,7 @@ export class StoredFiles {
 
   /** Marks files as damaged, so that they are replaced when a backup needs them. */
   distrust(files: Iterable<string>): void {
-    this.#distrusted = new Set(files);
+    this.#damagedFiles = new Set(files);
   }
 
   /** Reads the whole file. Throws `BackupError` like `get`. */
@@ -46,7 +46,7 @@ export class StoredFiles {
    * everything again and depends only on the new key.
    */
   async has(sha256: string): Promise<boolean> {
-    if (this.#distrusted.has(sha256)) return false;
+    if (this.#damagedFiles.has(sha256)) return false;
     const path = this.#folder.pathOf(fileName(sha256));
     try {
       return (await keyIdOf(this.#folder.target.get(path), path)) === this.#folder.key?.id;

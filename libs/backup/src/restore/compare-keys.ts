@@ -5,7 +5,7 @@ import { hasEnded, idOf } from './copy-keys.ts';
 import { inOrder } from './in-order.ts';
 import { EXPIRY_TOLERANCE_MS, type RestoreTarget } from './restore-target.ts';
 
-export interface Compared {
+export interface ComparisonResult {
   readonly equal: number;
   readonly differing: number;
   /** The first key that differs. */
@@ -24,7 +24,7 @@ export interface CompareOptions {
 export async function compareKeys(
   keys: AsyncIterable<LiveKey>,
   { target, held, nowMs, onCompared }: CompareOptions,
-): Promise<Compared> {
+): Promise<ComparisonResult> {
   /** Returns the key if it differs from the cluster's. */
   const compare = async (key: LiveKey): Promise<LiveKey | undefined> => {
     if (hasEnded(key, nowMs()) || (held.size > 0 && held.has(idOf(key)))) return undefined;

@@ -49,8 +49,9 @@ export async function copyKeys(
     hasEnded(key, nowMs()) ? 'expired' : await put(target, key),
   ];
   let copied = before;
-  const done = before.restored + before.expired + (before.refused?.count ?? 0) + held.size;
-  for await (const [key, outcome] of inOrder(skipFirst(keys, done), copy)) {
+  const processedCount =
+    before.restored + before.expired + (before.refused?.count ?? 0) + held.size;
+  for await (const [key, outcome] of inOrder(skipFirst(keys, processedCount), copy)) {
     if (outcome === 'held') held.add(idOf(key));
     else if (typeof outcome === 'string') copied = { ...copied, [outcome]: copied[outcome] + 1 };
     else copied = { ...copied, refused: withRefusal(copied.refused, key, outcome) };

@@ -43,50 +43,60 @@ export function planSettings(
   cluster: Settings,
   isFullRestore: boolean,
 ): SettingsPlan {
-  const [old, own] = [rulesOf(backup, 'backup'), rulesOf(cluster, 'cluster')];
-  const restoresRules = isFullRestore && own.users.length === 0;
+  const [fromBackup, fromCluster] = [rulesOf(backup, 'backup'), rulesOf(cluster, 'cluster')];
+  const restoresRules = isFullRestore && fromCluster.users.length === 0;
   // If both have a role of the same name, the backup's wins, because restored users must keep their
   // permissions.
-  const keptRoles = own.roles.filter(({ name }) => !old.roles.some((role) => role.name === name));
-  const addedLimits = old.limits.filter(
-    ({ namespace }) => !own.limits.some((limit) => limit.namespace === namespace),
+  const keptRoles = fromCluster.roles.filter(
+    ({ name }) => !fromBackup.roles.some((role) => role.name === name),
+  );
+  const addedLimits = fromBackup.limits.filter(
+    ({ namespace }) => !fromCluster.limits.some((limit) => limit.namespace === namespace),
   );
   const [backupHasRetention, clusterHasRetention] = [
     hasCustomRetention(backup),
     hasCustomRetention(cluster),
   ];
   const restoresRetention = isFullRestore && !clusterHasRetention && backupHasRetention;
-  const isChanged = restoresRules && old.users.length + old.roles.length + addedLimits.length > 0;
-  const merged = { roles: [...old.roles, ...keptRoles], limits: [...own.limits, ...addedLimits] };
+  const isChanged =
+    restoresRules && fromBackup.users.length + fromBackup.roles.length + addedLimits.length > 0;
+  const merged = {
+    roles: [...fromBackup.roles, ...keptRoles],
+    limits: [...fromCluster.limits, ...addedLimits],
+  };
   const { ageMs, revisions } = backup.retention;
   return {
     outcome: {
-      users: outcomeOf(old.users.length, own.users.length, restoresRules),
+      users: outcomeOf(fromBackup.users.length, fromCluster.users.length, restoresRules),
       roles: outcomeOf(
-        old.roles.length,
-        (restoresRules ? keptRoles : own.roles).length,
+        fromBackup.roles.length,
+        (restoresRules ? keptRoles : fromCluster.roles).length,
         restoresRules,
       ),
-      limits: outcomeOf(addedLimits.length, own.limits.length, restoresRules),
+      limits: outcomeOf(addedLimits.length, fromCluster.limits.length, restoresRules),
       retention: outcomeOf(
         Number(backupHasRetention),
         Number(clusterHasRetention),
         restoresRetention,
       ),
     },
-    document: isChanged ? encodeRules({ ...own, ...old, ...merged }) : undefined,
+    document: isChanged ? encodeRules({ ...fromCluster, ...fromBackup, ...merged }) : undefined,
     retention: restoresRetention ? { ageMs, revisions } : undefined,
   };
 }
 
 /**
- * `old` is the number of items in the backup, and `isRestored` says whether they are restored. `own`
+ * `fromBackup` is the number of items in the backup, and `isRestored` says whether they are restored. `fromCluster`
  * is the number of existing items that the cluster keeps.
  */
-export function outcomeOf(old: number, own: number, isRestored: boolean): SettingOutcome {
-  if (old > 0 && isRestored) return own > 0 ? 'merged' : 'restored';
-  if (own > 0) return 'kept';
-  return old > 0 ? 'skipped' : 'none';
+export function outcomeOf(
+  fromBackup: number,
+  fromCluster: number,
+  isRestored: boolean,
+): SettingOutcome {
+  if (fromBackup > 0 && isRestored) return fromCluster > 0 ? 'merged' : 'restored';
+  if (fromCluster > 0) return 'kept';
+  return fromBackup > 0 ? 'skipped' : 'none';
 }
 
 function hasCustomRetention({ retention: { ageMs, revisions } }: Settings): boolean {

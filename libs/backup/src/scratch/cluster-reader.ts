@@ -29,7 +29,7 @@ function readerOf(
   return async ({ namespace, key }) => {
     const found = await client.get({ namespace, key, ...readOptions }, TIMEOUT_MS);
     if (found.kind === 'not-found') return undefined;
-    if (isFailure(found)) throw unreadable(found, readOptions.atRevision);
+    if (isFailure(found)) throw readError(found, readOptions.atRevision);
     return keptValue(found.entry, (chunks) => chunksOf(client, chunks, readOptions));
   };
 }
@@ -41,7 +41,7 @@ async function* chunksOf(
 ): AsyncGenerator<Uint8Array, void> {
   for (let n = 0; n < count; n++) {
     const answer = await client.query({ kind: 'chunk', upload, n }, options, TIMEOUT_MS);
-    if (isFailure(answer)) throw unreadable(answer, atRevision);
+    if (isFailure(answer)) throw readError(answer, atRevision);
     const { chunk } = answer.result;
     // A missing chunk truncates the value, so the comparison reports a difference.
     if (chunk === undefined) return;
@@ -49,7 +49,7 @@ async function* chunksOf(
   }
 }
 
-function unreadable({ code, detail }: Failure, revision: Revision | undefined): BackupError {
+function readError({ code, detail }: Failure, revision: Revision | undefined): BackupError {
   if (code === 'REVISION_COMPACTED' && revision !== undefined) {
     return new BackupError(
       'OUT_OF_RANGE',

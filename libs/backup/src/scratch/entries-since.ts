@@ -29,15 +29,15 @@ export async function* entriesSince(
   let next = logIndex(position.index + 1);
   for (let tries = 1; next <= end; tries++) {
     try {
-      for await (const step of log.steps(next, end)) {
-        const parts = log.read(step, keyId !== undefined);
-        for await (const entry of decodeEntries(parts, pieceName(step))) {
+      for await (const piece of log.steps(next, end)) {
+        const parts = log.read(piece, keyId !== undefined);
+        for await (const entry of decodeEntries(parts, pieceName(piece))) {
           if (entry.index < next) continue;
           yield entry;
           next = logIndex(entry.index + 1);
           tries = 0;
         }
-        if (next <= step.last) throw damaged(pieceName(step), `does not have entry ${next}`);
+        if (next <= piece.last) throw damaged(pieceName(piece), `does not have entry ${next}`);
       }
     } catch (error) {
       if (tries >= TRIES_MAX || !mayBeCausedByMerge(error)) throw error;

@@ -61,21 +61,21 @@ export class LiveKeys implements AsyncIterable<LiveKey> {
   readonly leftOut: LeftOut;
   readonly #scratch: ScratchStore;
   readonly #revision: Revision;
-  readonly #choice: KeySelection;
+  readonly #selection: KeySelection;
 
-  constructor(scratch: ScratchStore, revision: Revision, choice: KeySelection = {}) {
-    const isValid = choice.prefix === undefined || choice.namespace !== undefined;
+  constructor(scratch: ScratchStore, revision: Revision, selection: KeySelection = {}) {
+    const isValid = selection.prefix === undefined || selection.namespace !== undefined;
     assert(isValid, 'a selection with a prefix must have a namespace');
     this.#scratch = scratch;
     this.#revision = revision;
-    this.#choice = choice;
+    this.#selection = selection;
     const { machine } = scratch;
     const sessions = machine.liveSessions(Infinity).length;
     this.leftOut = { keys: 0, leases: machine.leases, sessions };
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<LiveKey, void> {
-    const { namespace } = this.#choice;
+    const { namespace } = this.#selection;
     const namespaces =
       namespace === undefined ? storedNamespaces(this.#scratch, this.#revision) : [namespace];
     for (const each of namespaces) yield* this.#keysOf(each);
@@ -100,7 +100,7 @@ export class LiveKeys implements AsyncIterable<LiveKey> {
     return {
       kind: 'range',
       namespace,
-      prefix: this.#choice.prefix ?? EMPTY,
+      prefix: this.#selection.prefix ?? EMPTY,
       from: EMPTY,
       to: undefined,
       reverse: false,

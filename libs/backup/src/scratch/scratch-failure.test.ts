@@ -1,6 +1,6 @@
 import { DiskError } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
-import { scratchFailure, whileFlushing } from './scratch-failure.ts';
+import { scratchFailure, awaitUnlessFlushesFail } from './scratch-failure.ts';
 
 beforeEach(() => jest.useFakeTimers());
 afterEach(() => jest.useRealTimers());
@@ -9,7 +9,7 @@ const never = new Promise<void>(() => undefined);
 
 test('flushes that fail for half a minute abort a restore, and shorter failures do not', async () => {
   let why: string | undefined = 'no space';
-  const waiting = whileFlushing(never, () => why);
+  const waiting = awaitUnlessFlushesFail(never, () => why);
   const ended = expect(waiting).rejects.toThrow('no space again');
   jest.advanceTimersByTime(29_000);
   why = undefined;

@@ -20,7 +20,7 @@ export function scratchFailure(folder: string, error: unknown): unknown {
     return new BackupError('NEWER_FORMAT', error.message, remedy, error);
   }
   if (error instanceof DirectoryInUseError) {
-    return failed(
+    return scratchError(
       `${folder} is in use`,
       'Wait for the other restore, or use another folder.',
       error,
@@ -32,7 +32,7 @@ export function scratchFailure(folder: string, error: unknown): unknown {
     return new BackupError('WRONG_KEY', what, remedy, error);
   }
   if (error instanceof DiskError) {
-    return failed(
+    return scratchError(
       error.message,
       `Make sure that ${folder} is writable and has free space, then restore again.`,
       error,
@@ -45,10 +45,10 @@ export function scratchFailure(folder: string, error: unknown): unknown {
 
 export function scratchDamaged(folder: string, error: Error): BackupError {
   const what = `the scratch store in ${folder} cannot be used any more: ${error.message}`;
-  return failed(what, 'Remove the folder, and restore again.', error);
+  return scratchError(what, 'Remove the folder, and restore again.', error);
 }
 
-function failed(message: string, remedy: string, cause: unknown): BackupError {
+function scratchError(message: string, remedy: string, cause: unknown): BackupError {
   return new BackupError('SCRATCH_FAILED', message, remedy, cause);
 }
 
@@ -56,7 +56,7 @@ function failed(message: string, remedy: string, cause: unknown): BackupError {
  * Awaits `step`, an operation that blocks until the engine has flushed. Rejects with `DiskError`
  * once flushes have been failing for half a minute. `failure` returns the last flush error.
  */
-export async function whileFlushing(
+export async function awaitUnlessFlushesFail(
   step: Promise<void>,
   failure: () => string | undefined,
 ): Promise<void> {

@@ -1,12 +1,12 @@
 import { workLimitFor } from '@kvstore/state-machine';
 import { logIndex } from '@kvstore/std';
-import { replayGuard } from './scratch-memory.ts';
+import { replayMemoryGuard } from './scratch-memory.ts';
 
 const MIB = 1024 ** 2;
 
 function replayHeavyEntry(sourceMib: number, ownMib: number): void {
   const workLimit = { bytes: workLimitFor(sourceMib * MIB), isAutomatic: true };
-  const guard = replayGuard({ workLimit }, ownMib * MIB);
+  const guard = replayMemoryGuard({ workLimit }, ownMib * MIB);
   guard.begin(logIndex(7));
   guard.onHeavy(guard.threshold);
 }

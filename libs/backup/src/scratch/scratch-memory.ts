@@ -45,7 +45,7 @@ export function scratchSizes(memoryBytes: number): Partial<LsmConfig> {
  * with more memory may have written such an entry. A restore resumes at each start, so without this
  * guard the node would crash in a loop.
  */
-export function replayGuard(
+export function replayMemoryGuard(
   machine: Pick<StateMachine, 'workLimit'>,
   memoryBytes: number,
 ): EntryMonitor {

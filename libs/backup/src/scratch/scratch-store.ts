@@ -50,8 +50,8 @@ import { storeManifest } from '../capture/backup-manifest.ts';
 import type { BackupKey } from '../objects/backup-key.ts';
 import { BackupKeyring } from '../objects/backup-keyring.ts';
 import { type Origin, readOrigin, removeOrigin, writeOrigin } from './origin.ts';
-import { scratchDamaged, scratchFailure, whileFlushing } from './scratch-failure.ts';
-import { containerMemory, replayGuard, scratchSizes } from './scratch-memory.ts';
+import { scratchDamaged, scratchFailure, awaitUnlessFlushesFail } from './scratch-failure.ts';
+import { containerMemory, replayMemoryGuard, scratchSizes } from './scratch-memory.ts';
 import { type ReadFile, receiveFiles } from './snapshot-files.ts';
 
 export interface ScratchStoreOptions {
@@ -171,7 +171,7 @@ export class ScratchStore {
       const machine = new StateMachine(this.#store, this.#options.features, {
         lastRevision: this.#options.lastRevision,
       });
-      const guard = replayGuard(machine, containerMemory());
+      const guard = replayMemoryGuard(machine, containerMemory());
       this.#content = { origin, machine, applier: new Applier(this.#store, machine, guard) };
     });
   }
@@ -292,7 +292,7 @@ export class ScratchStore {
       const { flushError, compactionError } = this.#store.statistics;
       return flushError ?? compactionError;
     };
-    await this.#guarded(() => whileFlushing(step, failure));
+    await this.#guarded(() => awaitUnlessFlushesFail(step, failure));
   }
 
   async #guarded(step: () => Promise<void> | void): Promise<void> {

@@ -21,10 +21,10 @@ export type ReadFile = (sha256: string, from: number) => AsyncIterable<Uint8Arra
 export async function receiveFiles(snapshot: Incoming, read: ReadFile): Promise<void> {
   let finishing: Promise<boolean> = Promise.resolve(true);
   try {
-    for (const [file, { received }] of snapshot.files.entries()) {
-      await write(snapshot, file, read, received);
-      if (!(await finishing)) await receiveAgain(snapshot, file - 1, read);
-      finishing = snapshot.finish(file);
+    for (const [fileIndex, { received }] of snapshot.files.entries()) {
+      await write(snapshot, fileIndex, read, received);
+      if (!(await finishing)) await receiveAgain(snapshot, fileIndex - 1, read);
+      finishing = snapshot.finish(fileIndex);
       // Prevent an unhandled rejection, because `finishing` may reject before it is awaited.
       finishing.catch(() => undefined);
     }
@@ -39,27 +39,27 @@ export async function receiveFiles(snapshot: Incoming, read: ReadFile): Promise<
  * damaged the earlier parts, so it is downloaded once more from the start. Otherwise, or if it
  * fails again, the backup is damaged.
  */
-async function receiveAgain(snapshot: Incoming, file: number, read: ReadFile): Promise<void> {
-  const { sha256, received } = snapshot.files[file] as ReceivedSnapshot['files'][number];
+async function receiveAgain(snapshot: Incoming, fileIndex: number, read: ReadFile): Promise<void> {
+  const { sha256, received } = snapshot.files[fileIndex] as ReceivedSnapshot['files'][number];
   if (received > 0) {
-    await write(snapshot, file, read, 0);
-    if (await snapshot.finish(file)) return;
+    await write(snapshot, fileIndex, read, 0);
+    if (await snapshot.finish(fileIndex)) return;
   }
   throw damaged(sha256, 'its content does not match its name');
 }
 
 async function write(
   snapshot: Incoming,
-  file: number,
+  fileIndex: number,
   read: ReadFile,
   from: number,
 ): Promise<void> {
-  const { sha256, bytes } = snapshot.files[file] as ReceivedSnapshot['files'][number];
+  const { sha256, bytes } = snapshot.files[fileIndex] as ReceivedSnapshot['files'][number];
   let at = from;
   if (at === bytes) return;
   for await (const part of readAhead(read(sha256, from))) {
     if (at + part.length > bytes) throw damaged(sha256, `it is longer than ${bytes} bytes`);
-    await snapshot.write(file, at, part);
+    await snapshot.write(fileIndex, at, part);
     at += part.length;
   }
   if (at < bytes) throw damaged(sha256, `it ends after ${at} of ${bytes} bytes`);

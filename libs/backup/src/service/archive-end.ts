@@ -41,7 +41,7 @@ export async function resumePoint(
  */
 async function archiveEnd(repository: Repository, backup: Base): Promise<LogPosition> {
   for (;;) {
-    const last = await lastStep(repository, backup);
+    const last = await lastContiguousPiece(repository, backup);
     if (last === undefined) return backup.position;
     try {
       return await endOf(repository, last);
@@ -76,7 +76,10 @@ export async function lastEntryOf(repository: Repository): Promise<ArchivedEntry
   return backup;
 }
 
-async function lastStep({ log }: Repository, { position }: Base): Promise<LogStep | undefined> {
+async function lastContiguousPiece(
+  { log }: Repository,
+  { position }: Base,
+): Promise<LogStep | undefined> {
   let last: LogStep | undefined;
   try {
     for await (const step of log.steps(logIndex(position.index + 1))) last = step;

@@ -63,7 +63,7 @@ export class ContinuousArchive {
     this.#slowStartTimer = this.#options.timers.after(SLOW_START_MS, () => this.#hold.keep());
     while (!this.#isStopped) {
       try {
-        await this.#archive();
+        await this.#runRound();
       } catch (error) {
         const isExpected =
           error instanceof BackupError ||
@@ -99,7 +99,7 @@ export class ContinuousArchive {
     this.#endPause();
   }
 
-  async #archive(): Promise<void> {
+  async #runRound(): Promise<void> {
     const { histories, timers } = this.#options;
     const history = await histories.checked();
     const { repository } = history;
@@ -109,13 +109,13 @@ export class ContinuousArchive {
     const usable = older.filter(({ position }) => position.index >= lost);
     const end = await resumePoint(repository, newest, usable);
     if (this.#isStopped) return;
-    this.#archivedTo(end.index, history);
+    this.#recordArchived(end.index, history);
     const tail = new LogTail(end, this.#options);
     this.#tail = tail;
-    const monitor = this.#monitor(history, tail);
+    const monitor = this.#startMonitor(history, tail);
     const onArchived = (last: LogIndex): void => {
       this.#failures = 0;
-      this.#archivedTo(last, history);
+      this.#recordArchived(last, history);
     };
     try {
       await new LogArchiver({ repository, tail, timers, onArchived }).run();
@@ -133,7 +133,7 @@ export class ContinuousArchive {
   }
 
   /** Stops the tail if the target or the cluster has changed. An idle archiver would not notice. */
-  #monitor(history: History, tail: LogTail): Monitor {
+  #startMonitor(history: History, tail: LogTail): Monitor {
     const { histories, timers, marked } = this.#options;
     const monitor: Monitor = { failure: undefined };
     let isChecking = false;
@@ -161,7 +161,7 @@ export class ContinuousArchive {
     return monitor;
   }
 
-  #archivedTo(last: LogIndex, history: History): void {
+  #recordArchived(last: LogIndex, history: History): void {
     this.#hold.from(logIndex(last + 1));
     this.#options.onArchived(last, history);
   }

@@ -101,7 +101,7 @@ export class RestoreService {
     if (Math.abs(clock.wallMs() - saved.savedMs) < RESUME_MS_MAX) {
       this.#resumed = progress;
       this.#begin(progress);
-    } else await this.#end(progress, tooOld(saved));
+    } else await this.#end(progress, tooOldError(saved));
   }
 
   /** A running restore resumes after the next start. */
@@ -138,7 +138,7 @@ export class RestoreService {
     const checkpoint = { clusterId, request, state, savedMs };
     const progress = new RestoreProgress(this.#checkpointPath, checkpoint, clock);
     this.#progress = progress;
-    this.#begin(progress, () => removeScratch(this.#scratch));
+    this.#begin(progress, () => removeScratch(this.#scratchPath));
     const deadlineMs = clock.monotonicMs() + REFUSAL_MS;
     const isPreparing = (): boolean => READ_ONLY_PHASES.includes(progress.note.state.phase);
     while (isPreparing() && clock.monotonicMs() < deadlineMs) await this.#pause();
@@ -156,7 +156,7 @@ export class RestoreService {
     return join(this.#options.folder, 'restore.json');
   }
 
-  get #scratch(): string {
+  get #scratchPath(): string {
     return join(this.#options.folder, 'scratch');
   }
 
@@ -184,7 +184,8 @@ export class RestoreService {
     const beganMs = clock.monotonicMs();
     try {
       signal.throwIfAborted();
-      if (progress === this.#resumed && (await this.#options.wasTakenOver())) throw superseded();
+      if (progress === this.#resumed && (await this.#options.wasTakenOver()))
+        throw supersededError();
       await progress.save();
       progress.begin('choosing');
       await retrier.until(async () => {
@@ -197,7 +198,7 @@ export class RestoreService {
         cluster: new ClusterTarget({ client, clock: logClock, retrier }),
         progress,
         scratch: {
-          folder: this.#scratch,
+          folder: this.#scratchPath,
           features: this.#options.features,
           clock: logClock,
           timers,
@@ -225,7 +226,7 @@ export class RestoreService {
     // A failed save is ignored: the state is served from memory, and the next restore reuses the
     // folder.
     await progress.save().catch(() => undefined);
-    await removeScratch(this.#scratch).catch(() => undefined);
+    await removeScratch(this.#scratchPath).catch(() => undefined);
   }
 }
 
@@ -250,7 +251,7 @@ const WAITING = {
  * The error for an interrupted restore if another node has run the backup service since. Resuming
  * is unsafe: that node may have restored the cluster, and clients may be using it again.
  */
-function superseded(): BackupError {
+function supersededError(): BackupError {
   return new BackupError(
     'BUSY',
     'a restore was interrupted, and another node has run the backup service since',
@@ -258,7 +259,7 @@ function superseded(): BackupError {
   );
 }
 
-function tooOld({ savedMs }: RestoreCheckpoint): BackupError {
+function tooOldError({ savedMs }: RestoreCheckpoint): BackupError {
   return new BackupError(
     'BUSY',
     `a restore was interrupted at ${new Date(savedMs).toISOString()}, and is too old to resume`,

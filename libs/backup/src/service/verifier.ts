@@ -54,8 +54,8 @@ export class Verifier {
    * The log index that destinations must be verified up to: the commit index when the last
    * completed verification was requested.
    */
-  #goal = 0;
-  /** The error that prevented a trial restore of the newest backup, or left `#goal` unknown. */
+  #requiredIndex = 0;
+  /** The error that prevented a trial restore of the newest backup, or left `#requiredIndex` unknown. */
   #blockingError: BackupError | undefined;
   #failures = 0;
   #retryAtMs = Infinity;
@@ -104,9 +104,9 @@ export class Verifier {
     if (this.#blockingError !== undefined) this.#retryAtMs = -Infinity;
   }
 
-  /** Called when the service switches to another line of backups, whose log may end before `#goal`. */
+  /** Called when the service switches to another line of backups, whose log may end before `#requiredIndex`. */
   forgetGoal(): void {
-    this.#goal = 0;
+    this.#requiredIndex = 0;
   }
 
   primaryHealth(health: HealthState): HealthState {
@@ -127,7 +127,7 @@ export class Verifier {
     target: BackupTarget,
     cause: BackupError | undefined,
   ): HealthState {
-    const missing = this.#goal - provenTo(health);
+    const missing = this.#requiredIndex - lastVerifiedIndex(health);
     const error =
       target.stall ?? cause ?? (missing > 0 ? archiveBehind(target, missing) : undefined);
     return error === undefined ? health : { ...health, isRestorable: false, error };
@@ -145,8 +145,8 @@ export class Verifier {
     // Recording the previous error again postpones the next retry. Otherwise a run that fails
     // before its trial restore would be repeated immediately.
     this.tried(this.#blockingError);
-    const goal = await this.#commitIndex();
-    await this.#untilArchived(goal ?? 0);
+    const requiredIndex = await this.#commitIndex();
+    await this.#untilArchived(requiredIndex ?? 0);
     await this.#unlessStalled([target], prove);
     if (copy && copier) {
       await this.#unlessStalled([target, copy.target], async () => {
@@ -154,12 +154,13 @@ export class Verifier {
         // A second round may be needed, because a round stops at pieces of the log that are being
         // merged.
         const { health, error } = copier.state;
-        if (health && !error && provenTo(health) < (goal ?? 0)) await copier.verify();
+        if (health && !error && lastVerifiedIndex(health) < (requiredIndex ?? 0))
+          await copier.verify();
         await copy.survey.repeat();
       });
     }
-    if (goal === undefined) this.tried(noLeader());
-    else this.#goal = goal;
+    if (requiredIndex === undefined) this.tried(noLeader());
+    else this.#requiredIndex = requiredIndex;
   }
 
   async #commitIndex(): Promise<number | undefined> {
@@ -170,20 +171,20 @@ export class Verifier {
     }
   }
 
-  /** Waits until the archive reaches `goal`, or until it fails again, hangs or stops advancing. */
-  async #untilArchived(goal: number): Promise<void> {
+  /** Waits until the archive reaches `requiredIndex`, or until it fails again, hangs or stops advancing. */
+  async #untilArchived(requiredIndex: number): Promise<void> {
     const { archive, target, jobs } = this.#options;
     const errorBefore = archive.error();
     archive.retryNow();
     for (let idlePolls = 0; idlePolls < IDLE_POLLS_MAX && !this.#isStopped;) {
       const end = archive.end();
       const error = archive.error();
-      const isSettled = error === undefined ? end >= goal : error !== errorBefore;
+      const isSettled = error === undefined ? end >= requiredIndex : error !== errorBefore;
       if (isSettled || target.stall !== undefined) return;
       await this.#pause();
       // A running backup counts as progress, because the archive may be waiting for it.
-      const advances = archive.end() > end || jobs.running?.kind === 'backup';
-      idlePolls = advances ? 0 : idlePolls + 1;
+      const hasProgressed = archive.end() > end || jobs.running?.kind === 'backup';
+      idlePolls = hasProgressed ? 0 : idlePolls + 1;
     }
   }
 
@@ -203,7 +204,7 @@ export class Verifier {
   }
 }
 
-function provenTo({ point }: HealthState): number {
+function lastVerifiedIndex({ point }: HealthState): number {
   return point?.position.index ?? 0;
 }
 

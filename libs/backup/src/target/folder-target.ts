@@ -47,7 +47,9 @@ export class FolderTarget implements BackupTarget {
   async put(path: string, parts: AsyncIterable<Uint8Array>): Promise<void> {
     checkObjectPath(path);
     await this.#checkRoot();
-    const { path: temporary, file } = await this.#try('write to', () => this.#unfinished.create());
+    const { path: temporary, file } = await this.#runFileCall('write to', () =>
+      this.#unfinished.create(),
+    );
     try {
       try {
         await this.#write(file, parts);
@@ -55,7 +57,7 @@ export class FolderTarget implements BackupTarget {
         await this.#close(file);
       }
       const directories = await this.#makeDirectories(dirname(path));
-      await this.#try('write to', () => rename(temporary, join(this.#root, path)));
+      await this.#runFileCall('write to', () => rename(temporary, join(this.#root, path)));
       for (const directory of directories) await this.#sync(directory);
     } catch (error) {
       await this.#calls.run(() => unlink(temporary)).catch(() => undefined);
@@ -70,7 +72,9 @@ export class FolderTarget implements BackupTarget {
     try {
       for (let at = offset; ;) {
         const bytes = buffer ?? new Uint8Array(READ_BYTES);
-        const { bytesRead } = await this.#try('read', () => file.read(bytes, 0, bytes.length, at));
+        const { bytesRead } = await this.#runFileCall('read', () =>
+          file.read(bytes, 0, bytes.length, at),
+        );
         if (bytesRead === 0) return;
         at += bytesRead;
         yield bytes.subarray(0, bytesRead);
@@ -106,11 +110,11 @@ export class FolderTarget implements BackupTarget {
   async folderFacts(child: string): Promise<FolderFacts> {
     checkObjectPath(child);
     const names = (await this.#hasDirectory(child))
-      ? await this.#try('list', () => readdir(join(this.#root, child)))
+      ? await this.#runFileCall('list', () => readdir(join(this.#root, child)))
       : undefined;
     // Include the creation time, because a new file system may get the device and inode numbers of
     // the former one.
-    const { dev, ino, birthtimeMs } = await this.#try('use', () => stat(this.#root));
+    const { dev, ino, birthtimeMs } = await this.#runFileCall('use', () => stat(this.#root));
     return {
       identity: [hostname(), dev, ino, birthtimeMs].join(':'),
       hasEmptyChild: names?.length === 0,
@@ -125,7 +129,9 @@ export class FolderTarget implements BackupTarget {
    */
   async *#list(directory: string, namePrefix: string, after: string): AsyncGenerator<StoredObject> {
     const absolute = join(this.#root, directory);
-    const entries = await this.#try('list', () => readdir(absolute, { withFileTypes: true }));
+    const entries = await this.#runFileCall('list', () =>
+      readdir(absolute, { withFileTypes: true }),
+    );
     // Append the slash before sorting, because `a-b` comes before `a/b`.
     const names = entries
       .filter(({ name }) => name.startsWith(namePrefix) && isSegment(name))
@@ -196,8 +202,8 @@ export class FolderTarget implements BackupTarget {
   async #makeDirectories(directory: string): Promise<readonly string[]> {
     const paths = this.#directoriesTo(directory);
     for (const path of paths) {
-      await this.#try('write to', () => makeDirectory(path));
-      if (!(await this.#try('use', () => lstat(path))).isDirectory()) throw linkError(path);
+      await this.#runFileCall('write to', () => makeDirectory(path));
+      if (!(await this.#runFileCall('use', () => lstat(path))).isDirectory()) throw linkError(path);
     }
     return [this.#root, ...paths].reverse();
   }
@@ -211,18 +217,18 @@ export class FolderTarget implements BackupTarget {
   async #write(file: FileHandle, parts: AsyncIterable<Uint8Array>): Promise<void> {
     let unsynced = 0;
     for await (const part of parts) {
-      await this.#try('write to', () => writeAll(file, part));
+      await this.#runFileCall('write to', () => writeAll(file, part));
       unsynced += part.length;
       if (unsynced < SYNC_BYTES) continue;
-      await this.#try('write to', () => file.datasync());
+      await this.#runFileCall('write to', () => file.datasync());
       unsynced = 0;
     }
-    await this.#try('write to', () => file.datasync());
+    await this.#runFileCall('write to', () => file.datasync());
   }
 
   async #close(file: FileHandle): Promise<void> {
     try {
-      await this.#try('close a file of', () => file.close());
+      await this.#runFileCall('close a file of', () => file.close());
     } catch (error) {
       // `FileCalls` runs nothing while another call hangs, so the file may still be open. Close it
       // directly, because Node must not garbage-collect an open file.
@@ -232,10 +238,10 @@ export class FolderTarget implements BackupTarget {
   }
 
   #sync(directory: string): Promise<void> {
-    return this.#try('sync', () => syncDirectory(directory));
+    return this.#runFileCall('sync', () => syncDirectory(directory));
   }
 
-  async #try<Result>(what: string, call: () => Promise<Result>): Promise<Result> {
+  async #runFileCall<Result>(what: string, call: () => Promise<Result>): Promise<Result> {
     try {
       return await this.#calls.run(call);
     } catch (error) {

@@ -18,17 +18,17 @@ export function isObjectPath(path: string): boolean {
 }
 
 export function checkObjectPath(path: string): void {
-  if (!isObjectPath(path)) throw refused(path);
+  if (!isObjectPath(path)) throw invalidPathError(path);
 }
 
 /** Validates a prefix for `list`: the start of a path, which may be empty or end with a slash. */
 export function checkPathPrefix(prefix: string): void {
   const segments = prefix.split('/');
   if (segments.at(-1) === '') segments.pop();
-  if (!segments.every(isSegment)) throw refused(prefix);
+  if (!segments.every(isSegment)) throw invalidPathError(prefix);
 }
 
-function refused(path: string): BackupError {
+function invalidPathError(path: string): BackupError {
   return new BackupError(
     'TARGET_INVALID',
     `${JSON.stringify(path)} is not a valid object path`,

@@ -23,7 +23,7 @@ export async function s3Location(settings: S3Location, env: Section): Promise<S3
   const name = env['AWS_PROFILE'] || 'default';
   const profile: Section = { ...configFile[name], ...credentialsFile[name] };
   const services: Section = configFile[`services.${profile['services']}`] ?? {};
-  const ignores =
+  const ignoresConfiguredEndpoints =
     env['AWS_IGNORE_CONFIGURED_ENDPOINT_URLS'] || profile['ignore_configured_endpoint_urls'];
   const endpoints = [
     env['AWS_ENDPOINT_URL_S3'],
@@ -34,7 +34,9 @@ export async function s3Location(settings: S3Location, env: Section): Promise<S3
   ];
   const regions = [env['AWS_REGION'], env['AWS_DEFAULT_REGION'], profile['region']];
   return {
-    endpoint: settings.endpoint ?? (ignores === 'true' ? undefined : endpoints.find(Boolean)),
+    endpoint:
+      settings.endpoint ??
+      (ignoresConfiguredEndpoints === 'true' ? undefined : endpoints.find(Boolean)),
     region: settings.region ?? regions.find(Boolean),
   };
 }

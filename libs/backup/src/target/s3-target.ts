@@ -125,7 +125,7 @@ class S3Target implements BackupTarget {
     let last = '';
     do {
       const command = new sdk.ListObjectsV2Command({ ...where, ContinuationToken });
-      const page = await this.#try(client.send(command));
+      const page = await this.#withS3Errors(client.send(command));
       // The SDK parses a response from a non-S3 server as a listing with all fields absent.
       if (page.IsTruncated === undefined) throw notS3Error(this.name);
       for (const { Key = '', Size = 0 } of page.Contents ?? []) {
@@ -165,7 +165,7 @@ class S3Target implements BackupTarget {
     return { Bucket: this.#bucket, Key: this.#prefix + path };
   }
 
-  async #try<Result>(call: Promise<Result>): Promise<Result> {
+  async #withS3Errors<Result>(call: Promise<Result>): Promise<Result> {
     try {
       return await call;
     } catch (error) {

@@ -20,13 +20,13 @@ export const DURABLE_MARK_FILE = 'durable-mark';
 
 export class DurableMark {
   readonly #slots: SlotFile;
-  #next: 0 | 1;
+  #nextSlot: 0 | 1;
   #generation: number;
   #sequence: number;
 
-  constructor(slots: SlotFile, next: 0 | 1, generation: number, sequence: number) {
+  constructor(slots: SlotFile, nextSlot: 0 | 1, generation: number, sequence: number) {
     this.#slots = slots;
-    this.#next = next;
+    this.#nextSlot = nextSlot;
     this.#generation = generation;
     this.#sequence = sequence;
   }
@@ -38,8 +38,8 @@ export class DurableMark {
 
   /** Must not be called concurrently. */
   async save(sequence: number): Promise<void> {
-    await this.#slots.write(this.#next, this.#generation + 1, encodeSequence(sequence));
-    this.#next = this.#next === 0 ? 1 : 0;
+    await this.#slots.write(this.#nextSlot, this.#generation + 1, encodeSequence(sequence));
+    this.#nextSlot = this.#nextSlot === 0 ? 1 : 0;
     this.#generation += 1;
     this.#sequence = sequence;
   }

@@ -26,8 +26,8 @@ export class DurableNote {
   readonly #file: DiskFile | undefined;
   readonly #timers: Timers;
   readonly #onError: (error: unknown) => void;
-  #wanted = 0;
-  #written = 0;
+  #latestSequence = 0;
+  #writtenSequence = 0;
   #writing: Promise<void> | undefined;
   /** Throttle timer, started with each write. No other write begins until it fires. */
   #throttle: Timer | undefined;
@@ -69,7 +69,7 @@ export class DurableNote {
    * counts.
    */
   write(sequence: number): void {
-    this.#wanted = sequence;
+    this.#latestSequence = sequence;
     if (this.#throttle === undefined) this.#maybeWrite();
   }
 
@@ -90,12 +90,12 @@ export class DurableNote {
 
   #maybeWrite(): void {
     if (this.#file === undefined || this.#writing !== undefined) return;
-    if (this.#written === this.#wanted) return;
+    if (this.#writtenSequence === this.#latestSequence) return;
     this.#throttle = this.#timers.after(PERIOD_MS, () => {
       this.#throttle = undefined;
       this.#maybeWrite();
     });
-    this.#writing = this.#write(this.#file, this.#wanted);
+    this.#writing = this.#write(this.#file, this.#latestSequence);
   }
 
   async #write(file: DiskFile, sequence: number): Promise<void> {
@@ -105,7 +105,7 @@ export class DurableNote {
       const isTransient = error instanceof DiskError && error.retryable;
       if (!isTransient) this.#onError(error);
     }
-    this.#written = sequence;
+    this.#writtenSequence = sequence;
     this.#writing = undefined;
     if (this.#throttle === undefined) this.#maybeWrite();
   }

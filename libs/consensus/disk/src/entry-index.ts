@@ -84,14 +84,14 @@ export class EntryIndex {
     assert(entry.index > this.#base.index, 'an added entry must be above the base');
     assert(entry.index <= this.#last.index + 1, 'an added entry must not leave a gap in the log');
     segment.lowestIndex = Math.min(segment.lowestIndex, entry.index);
-    const cuts = entry.index <= this.#last.index;
-    if (cuts) this.#truncateFrom(entry.index);
+    const replacesSuffix = entry.index <= this.#last.index;
+    if (replacesSuffix) this.#truncateFrom(entry.index);
     this.#spans.extend(entry.index, entry.term);
     if (entry.kind === EntryKind.configuration) {
       this.#configurations.push({ ...entry, body: entry.body.slice() });
     }
     const place = this.#places[this.#places.length - 1];
-    const adjacent = segment === this.#endSegment && offset === this.#endOffset && !cuts;
+    const adjacent = segment === this.#endSegment && offset === this.#endOffset && !replacesSuffix;
     const near = place !== undefined && offset - place.offset < this.#spacingBytes;
     if (!adjacent || !near) this.#places.push({ index: entry.index, segment, offset });
     this.#last = { index: entry.index, term: entry.term, chain: entry.chain };

@@ -35,13 +35,13 @@ export class GroupBuffer {
 
   /** Whether a record of this entry still fits below `limitBytes` (the rest of the segment). */
   fits(entry: Entry, segment: LogSegment, limitBytes: number): boolean {
-    const end = this.#length + bytesIn(segment, entry);
+    const end = this.#length + storedBytesOf(segment, entry);
     return end <= limitBytes && (this.#length === 0 || end <= GROUP_BYTES_MAX);
   }
 
   add(entry: Entry, marks: RecordMarks, segment: LogSegment): void {
     const { cipher, fingerprint } = segment;
-    const bytes = bytesIn(segment, entry);
+    const bytes = storedBytesOf(segment, entry);
     this.#reserve(bytes);
     const bodyAt = this.#length + RECORD_HEADER_BYTES;
     const stored = cipher?.encrypt(entry, marks.sequence, this.#bytes.subarray(bodyAt)) ?? entry;
@@ -65,6 +65,6 @@ export class GroupBuffer {
   }
 }
 
-function bytesIn({ cipher }: LogSegment, { body }: Entry): number {
+function storedBytesOf({ cipher }: LogSegment, { body }: Entry): number {
   return recordBytes(body.length + (cipher === undefined ? 0 : CIPHER_OVERHEAD_BYTES));
 }

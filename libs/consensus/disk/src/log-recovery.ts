@@ -118,7 +118,7 @@ class LogRecovery {
 
   constructor(
     { disk, directory, label, keys }: LogFiles,
-    markSequence: number,
+    knownDurableSequence: number,
     stored: StoredBase,
     damage: Damage,
   ) {
@@ -127,7 +127,7 @@ class LogRecovery {
     this.#directory = directory;
     this.#label = label;
     this.#keys = keys;
-    this.#durableSequence = markSequence;
+    this.#durableSequence = knownDurableSequence;
     this.#index = new EntryIndex(PLACE_SPACING_BYTES, basePosition(stored));
     this.#nextSequence = stored.firstSequence;
   }
@@ -156,7 +156,7 @@ class LogRecovery {
 
   expectMarkReached(): void {
     if (this.#nextSequence <= this.#durableSequence) {
-      throw this.#corrupt(this.#directory, this.#endsBeforeMarkMessage());
+      throw this.#corrupt(this.#directory, this.#endsTooEarlyMessage());
     }
   }
 
@@ -311,7 +311,7 @@ class LogRecovery {
       throw this.#corrupt(segment.path, what);
     }
     if (this.#nextSequence <= this.#durableSequence) {
-      throw this.#corrupt(segment.path, `${describe(end)}; ${this.#endsBeforeMarkMessage()}`);
+      throw this.#corrupt(segment.path, `${describe(end)}; ${this.#endsTooEarlyMessage()}`);
     }
     if (this.#acknowledged > this.#index.last.index) {
       const what = `${describe(end)}, but entry ${this.#acknowledged} had been acknowledged`;
@@ -342,7 +342,7 @@ class LogRecovery {
     }
   }
 
-  #endsBeforeMarkMessage(): string {
+  #endsTooEarlyMessage(): string {
     return (
       `the log ends after record ${this.#nextSequence - 1}, ` +
       `but record ${this.#durableSequence} was durable`

@@ -160,7 +160,7 @@ class NodeFile implements DiskFile {
    * A second descriptor of the same file, opened with O_DSYNC on first use. Resolves to undefined
    * if the file cannot be reopened.
    */
-  #durable: Promise<number | undefined> | undefined;
+  #durableDescriptor: Promise<number | undefined> | undefined;
   readonly #calls: FileSystemCalls;
   #syncFailure: DiskError | undefined;
   #closed = false;
@@ -198,8 +198,8 @@ class NodeFile implements DiskFile {
 
   /** Writes and syncs in one trip through the thread pool instead of two. */
   async writeDurably(offset: number, bytes: Uint8Array): Promise<void> {
-    this.#durable ??= this.#openDurable();
-    const descriptor = await this.#durable;
+    this.#durableDescriptor ??= this.#openDurable();
+    const descriptor = await this.#durableDescriptor;
     if (descriptor === undefined) {
       await this.write(offset, bytes);
       await this.sync();
@@ -208,17 +208,17 @@ class NodeFile implements DiskFile {
     try {
       await this.#write(descriptor, offset, bytes);
     } catch (error) {
-      this.#syncFailed(error);
+      this.#recordSyncFailure(error);
       throw error;
     }
   }
 
   /** Reopens the file through its descriptor's path in procfs, because the file may have been renamed. */
   async #openDurable(): Promise<number | undefined> {
-    const same = descriptorPath(this.#descriptor);
-    if (same === undefined) return undefined;
+    const reopenPath = descriptorPath(this.#descriptor);
+    if (reopenPath === undefined) return undefined;
     return call<number>(`open ${this.#absolute} again`, (done) =>
-      this.#calls.open(same, DURABLE, done),
+      this.#calls.open(reopenPath, DURABLE, done),
     ).catch(() => undefined);
   }
 
@@ -247,7 +247,7 @@ class NodeFile implements DiskFile {
         this.#calls.fdatasync(this.#descriptor, done),
       );
     } catch (error) {
-      this.#syncFailed(error);
+      this.#recordSyncFailure(error);
       throw error;
     }
   }
@@ -255,7 +255,7 @@ class NodeFile implements DiskFile {
   async close(): Promise<void> {
     if (this.#closed) return;
     this.#closed = true;
-    for (const descriptor of [await this.#durable, this.#descriptor]) {
+    for (const descriptor of [await this.#durableDescriptor, this.#descriptor]) {
       if (descriptor === undefined) continue;
       await callOnce(`close ${this.#absolute}`, (done) => this.#calls.close(descriptor, done));
     }
@@ -292,7 +292,7 @@ class NodeFile implements DiskFile {
    * Blocks further writes and syncs (invariant 2), unless the sync failed only for lack of space or
    * resources.
    */
-  #syncFailed(error: unknown): void {
+  #recordSyncFailure(error: unknown): void {
     if (error instanceof DiskError && !error.retryable) this.#syncFailure ??= error;
   }
 

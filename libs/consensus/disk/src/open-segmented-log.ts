@@ -37,24 +37,24 @@ export async function openSegmentedLog(options: SegmentedLogOptions): Promise<Se
   // `damage.accept` resolves if the caller lets the log continue without the lost entries, and
   // rejects otherwise.
   const damage = new Damage(options);
-  const open: { close(): Promise<void> }[] = [];
+  const openFiles: { close(): Promise<void> }[] = [];
   let fail: (error: unknown) => void = () => undefined;
   try {
     // Open the durable mark first. It holds the last record number known to be durable, and so
     // tells a log that has lost its segments from a new log.
     const mark = await openMark(options, names, damage);
-    open.push(mark);
+    openFiles.push(mark);
     const base = await openBase(options, names, keys, damage);
-    open.push(base);
+    openFiles.push(base);
     const note = await DurableNote.open(disk, directory, options.timers, (error) => fail(error));
-    open.push(note);
+    openFiles.push(note);
     const log = await recover({ ...options, segmentBytes }, { mark, base, note }, keys, damage);
     fail = (error) => log.fail(error);
-    open.length = 0;
+    openFiles.length = 0;
     await log.start();
     return log;
   } catch (error) {
-    for (const file of open) await file.close();
+    for (const file of openFiles) await file.close();
     throw error;
   }
 }

@@ -56,7 +56,7 @@ export class RecordWindow {
     for (;;) {
       await this.#fill(at, this.#chunkBytes);
       const bytes = this.#bytes;
-      const last = lastUsed(bytes);
+      const last = lastNonZeroIndex(bytes);
       if (last >= 0) usedEnd = at + last + 1;
       for (let i = 0; i <= last; i += RECORD_ALIGNMENT) {
         const header = findHeader(bytes, i, this.#fingerprint);
@@ -76,7 +76,7 @@ export class RecordWindow {
 
 const OVERLAP_BYTES = 64;
 
-function lastUsed(bytes: Uint8Array): number {
+function lastNonZeroIndex(bytes: Uint8Array): number {
   let last = bytes.length - 1;
   while (last >= 0 && bytes[last] === 0) last--;
   return last;

@@ -236,7 +236,7 @@ export class SegmentedLog implements LogStore {
   }
 
   append(entries: readonly Entry[], acknowledged: LogIndex): Promise<void> {
-    if (this.#closing !== undefined) return Promise.reject(closed());
+    if (this.#closing !== undefined) return Promise.reject(logClosedError());
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
     this.#assertContinues(entries);
     const appended = this.#queue.add(entries, acknowledged);
@@ -253,10 +253,10 @@ export class SegmentedLog implements LogStore {
       // changes. Queued appends take precedence over the stored entries that they replace.
       const { cuts } = this.#index;
       const waiting = this.#queue.overlay();
-      const stored = (waiting[0]?.index ?? this.#index.last.index + 1) - 1;
+      const lastStoredIndex = (waiting[0]?.index ?? this.#index.last.index + 1) - 1;
       const collected =
-        from <= stored
-          ? await this.#readStored(from, stored, maxBytes)
+        from <= lastStoredIndex
+          ? await this.#readStored(from, lastStoredIndex, maxBytes)
           : new EntryCollector(from, maxBytes);
       if (collected === undefined || this.#index.cuts !== cuts) continue;
       for (const entry of waiting) {
@@ -362,7 +362,7 @@ export class SegmentedLog implements LogStore {
   }
 
   #assertUsable(): void {
-    if (this.#closing !== undefined) throw closed();
+    if (this.#closing !== undefined) throw logClosedError();
     if (this.#failure !== undefined) throw this.#failure;
   }
 
@@ -535,7 +535,7 @@ export class SegmentedLog implements LogStore {
   }
 }
 
-function closed(): LogError {
+function logClosedError(): LogError {
   return new LogError('LOG_CLOSED', 'the log is closed');
 }
 

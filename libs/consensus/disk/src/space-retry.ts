@@ -18,15 +18,15 @@ const RETRY_MS = 1000;
  */
 const RESOURCE_TRIES = 60;
 
-interface Refused {
+interface WaitingOperation {
   error: DiskError;
   wake: (() => void) | undefined;
 }
 
 export class SpaceRetry {
   readonly #timers: Timers;
-  readonly #refused = new Set<Refused>();
-  readonly #onPause = new Set<() => void>();
+  readonly #waiting = new Set<WaitingOperation>();
+  readonly #pauseListeners = new Set<() => void>();
   #stopped = false;
 
   constructor(timers: Timers) {
@@ -35,13 +35,13 @@ export class SpaceRetry {
 
   /** The error of an operation that waits for space. Undefined if none waits. */
   get spaceError(): string | undefined {
-    for (const { error } of this.#refused) if (error.code === 'DISK_FULL') return error.message;
+    for (const { error } of this.#waiting) if (error.code === 'DISK_FULL') return error.message;
     return undefined;
   }
 
   /** After `stop`, rejects with LOG_CLOSED instead of waiting. */
   async run<Result>(operation: () => Promise<Result>): Promise<Result> {
-    let refused: Refused | undefined;
+    let refused: WaitingOperation | undefined;
     let shortages = 0;
     try {
       for (;;) {
@@ -53,18 +53,18 @@ export class SpaceRetry {
           if (shortages === RESOURCE_TRIES) throw error;
           refused ??= { error, wake: undefined };
           refused.error = error;
-          this.#refused.add(refused);
+          this.#waiting.add(refused);
         }
         await this.#pause(refused);
       }
     } finally {
-      if (refused !== undefined) this.#refused.delete(refused);
+      if (refused !== undefined) this.#waiting.delete(refused);
     }
   }
 
   /** Retries all waiting operations now. */
   retryNow(): void {
-    for (const refused of this.#refused) refused.wake?.();
+    for (const refused of this.#waiting) refused.wake?.();
   }
 
   /** Resolves when `work` is done or when any operation begins to wait, whichever comes first. */
@@ -73,11 +73,11 @@ export class SpaceRetry {
     const paused = new Promise<void>((resolve) => {
       onPause = resolve;
     });
-    this.#onPause.add(onPause);
+    this.#pauseListeners.add(onPause);
     try {
       await Promise.race([work, paused]);
     } finally {
-      this.#onPause.delete(onPause);
+      this.#pauseListeners.delete(onPause);
     }
   }
 
@@ -86,8 +86,8 @@ export class SpaceRetry {
     this.retryNow();
   }
 
-  async #pause(refused: Refused): Promise<void> {
-    for (const resume of this.#onPause) resume();
+  async #pause(refused: WaitingOperation): Promise<void> {
+    for (const resume of this.#pauseListeners) resume();
     let timer: Timer | undefined;
     if (!this.#stopped) {
       await new Promise<void>((resolve) => {

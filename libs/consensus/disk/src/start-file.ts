@@ -60,7 +60,7 @@ export interface StoredStarts {
 export async function openStarts(options: StartFileOptions): Promise<StartStore> {
   const { disk, directory, incarnation, newToken } = options;
   const identity = { magic: 'KVSTARTS', label: options.label, slotBytes: SLOT_BYTES };
-  const first = (): StoredStarts => ({
+  const initialStarts = (): StoredStarts => ({
     mark: { at: incarnation, token: newToken() },
     after: undefined,
     tookPart: false,
@@ -69,7 +69,7 @@ export async function openStarts(options: StartFileOptions): Promise<StartStore>
   });
   const names = await disk.list(directory);
   if (!names.includes(START_FILE)) {
-    const stored = first();
+    const stored = initialStarts();
     const payload = encodeStarts(stored);
     const slots = await createSlotFile(disk, directory, START_FILE, identity, payload).catch(
       // A full disk is tolerated, so that a directory from an earlier version still opens. The next
@@ -80,15 +80,15 @@ export async function openStarts(options: StartFileOptions): Promise<StartStore>
   }
   const path = joinPath(directory, START_FILE);
   return openSlotFile(disk, path, identity, decodeStarts, async (slots, newest) => {
-    const stored = newest?.value ?? first();
-    const next = stored.tookPart ? nextOf(stored, options) : stored;
+    const stored = newest?.value ?? initialStarts();
+    const next = stored.tookPart ? withNextMark(stored, options) : stored;
     const file = new StartFile(slots, newToken, next, newest?.generation ?? 0);
     await file.save({});
     return file;
   });
 }
 
-function nextOf(
+function withNextMark(
   stored: StoredStarts,
   { incarnation, newToken }: Pick<StartFileOptions, 'incarnation' | 'newToken'>,
 ): StoredStarts {
@@ -194,15 +194,16 @@ class StartFile implements StartStore {
 export function encodeStarts(stored: StoredStarts): Uint8Array {
   const { mark, after, tookPart, isDoubted, others } = stored;
   const writer = new ByteWriter(256).u8(Number(tookPart) + 2 * Number(isDoubted));
-  const add = ({ at, token }: StartMark): void => void writer.u64(at).bytes8(encodeUtf8(token));
-  add(mark);
+  const writeMark = ({ at, token }: StartMark): void =>
+    void writer.u64(at).bytes8(encodeUtf8(token));
+  writeMark(mark);
   writer.u8(after === undefined ? 0 : 1);
-  if (after !== undefined) add(after);
+  if (after !== undefined) writeMark(after);
   assert(others.size <= NODES_MAX, 'the number of recorded nodes must not exceed the member limit');
   writer.u8(others.size);
   for (const [node, each] of others) {
     writer.bytes8(encodeUtf8(node));
-    add(each);
+    writeMark(each);
   }
   return writer.finish();
 }

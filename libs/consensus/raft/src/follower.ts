@@ -18,7 +18,7 @@ export class Follower {
    * The index to acknowledge to the leader once the entries up to it, and the term, are durable. 0
    * if no acknowledgement is pending.
    */
-  #owedAcceptance = logIndex(0);
+  #pendingAcceptance = logIndex(0);
 
   constructor(state: ReplicaState, leader: NodeId | undefined) {
     this.#state = state;
@@ -30,11 +30,11 @@ export class Follower {
   }
 
   get owedAcceptance(): LogIndex {
-    return this.#owedAcceptance;
+    return this.#pendingAcceptance;
   }
 
   inspect(): readonly unknown[] {
-    return [this.#leader, this.#owedAcceptance];
+    return [this.#leader, this.#pendingAcceptance];
   }
 
   heard(leader: NodeId): void {
@@ -93,11 +93,11 @@ export class Follower {
   /** Sends the pending acceptance. Called when the term or more of the log has become durable. */
   sendOwed(): void {
     const { hardState, log } = this.#state;
-    if (this.#owedAcceptance === 0 || this.#leader === undefined) return;
+    if (this.#pendingAcceptance === 0 || this.#leader === undefined) return;
     if (!hardState.isTermDurable) return;
-    const matchIndex = logIndex(Math.min(this.#owedAcceptance, log.durableIndex));
+    const matchIndex = logIndex(Math.min(this.#pendingAcceptance, log.durableIndex));
     answerAppend(this.#state, this.#leader, { kind: 'accepted', matchIndex });
-    if (matchIndex === this.#owedAcceptance) this.#owedAcceptance = logIndex(0);
+    if (matchIndex === this.#pendingAcceptance) this.#pendingAcceptance = logIndex(0);
   }
 
   /** Acknowledges exactly what the request covered, now or when that is durable. */
@@ -106,13 +106,13 @@ export class Follower {
     if (hardState.isTermDurable && matchIndex <= log.durableIndex) {
       answerAppend(this.#state, leader, { kind: 'accepted', matchIndex });
     } else {
-      this.#owedAcceptance = logIndex(Math.max(this.#owedAcceptance, matchIndex));
+      this.#pendingAcceptance = logIndex(Math.max(this.#pendingAcceptance, matchIndex));
     }
   }
 }
 
 /** Rejects a request from an older term. The response's term tells that leader that it was deposed. */
-export function answerLateAppend(state: ReplicaState, to: NodeId, rejectedIndex: LogIndex): void {
+export function rejectStaleAppend(state: ReplicaState, to: NodeId, rejectedIndex: LogIndex): void {
   const hint = { hintIndex: logIndex(0), hintTerm: term(0) };
   answerAppend(state, to, { kind: 'rejected', rejectedIndex, ...hint });
 }

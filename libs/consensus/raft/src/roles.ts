@@ -14,7 +14,7 @@
  */
 import { assert, assertNever, term as asTerm, type NodeId, type Term } from '@kvstore/std';
 import { Candidate, requestPreVotes } from './candidate.ts';
-import { answerHeartbeat, answerLateAppend, Follower } from './follower.ts';
+import { answerHeartbeat, rejectStaleAppend, Follower } from './follower.ts';
 import { Leader } from './leader.ts';
 import { isWellFormed } from './message-shape.ts';
 import type {
@@ -86,7 +86,7 @@ export class Roles {
   }
 
   step(message: Message): void {
-    if (!this.#admits(message)) return;
+    if (!this.#acceptsMessage(message)) return;
     switch (message.kind) {
       case 'pre-vote-request':
         return this.#onPreVoteRequest(message);
@@ -156,7 +156,7 @@ export class Roles {
     }
     if (!hardState.isVoteDurable) return;
     this.#voter.sendOwed();
-    if (this.#role.kind === 'candidate') this.#onVoteResult(this.#role.ask());
+    if (this.#role.kind === 'candidate') this.#applyVoteResult(this.#role.ask());
   }
 
   get #term(): Term {
@@ -201,7 +201,7 @@ export class Roles {
    * Requests are accepted from any node that was not removed: the sender may know a configuration that this
    * replica does not have yet (thesis 4.1). Responses count only from members; the roles check that.
    */
-  #admits(message: Message): boolean {
+  #acceptsMessage(message: Message): boolean {
     const { config, log, membership } = this.#state;
     const { from, to } = message;
     if (to !== config.id || from === to) {
@@ -254,7 +254,7 @@ export class Roles {
     const candidate = new Candidate(this.#state, 'pre-candidate', false);
     this.#setRole(candidate);
     this.#state.timer.reset();
-    this.#onVoteResult(candidate.startPreVote());
+    this.#applyVoteResult(candidate.startPreVote());
   }
 
   /** Votes for itself. That vote counts once it is durable, and only then are the others asked. */
@@ -276,7 +276,7 @@ export class Roles {
     this.#role = role;
   }
 
-  #onVoteResult(result: VoteResult): void {
+  #applyVoteResult(result: VoteResult): void {
     if (result === 'lost') this.#becomeFollower(this.#term, undefined);
     if (result !== 'won') return;
     if (this.#role.kind === 'pre-candidate') this.#becomeCandidate(false);
@@ -303,7 +303,7 @@ export class Roles {
     const { timer, tornTail } = this.#state;
     // A pre-vote request names the term after the sender's current one.
     tornTail.report(from, term - 1, { index: lastIndex, term: lastTerm });
-    if (request.term >= this.#term && this.#ignoresVotes) return;
+    if (request.term >= this.#term && this.#ignoresVoteRequests) return;
     this.#voter.answerPreVote(request, this.leader);
     if (timer.isExpired && this.#role.kind !== 'leader' && !this.#mayLead)
       this.#reportLogEnd([from]);
@@ -313,19 +313,19 @@ export class Roles {
     const isGrant = response.granted && response.term === this.#term + 1;
     const isRefusal = !response.granted && this.#isForThisTerm(response);
     if (this.#role.kind !== 'pre-candidate' || !(isGrant || isRefusal)) return;
-    this.#onVoteResult(this.#role.count(response.from, isGrant));
+    this.#applyVoteResult(this.#role.count(response.from, isGrant));
   }
 
   #onVoteRequest(request: VoteRequest): void {
     if (request.term < this.#term) return this.#voter.answer(request.from, false);
-    if (this.#ignoresVotes && !request.forced) return;
+    if (this.#ignoresVoteRequests && !request.forced) return;
     if (request.term > this.#term) this.#becomeFollower(request.term, undefined);
     this.#voter.vote(request, this.leader);
   }
 
   #onVoteResponse(response: VoteResponse): void {
     if (!this.#isForThisTerm(response) || this.#role.kind !== 'candidate') return;
-    this.#onVoteResult(this.#role.count(response.from, response.granted));
+    this.#applyVoteResult(this.#role.count(response.from, response.granted));
   }
 
   /** Only the leader of this term may ask for an election, and only of a replica that may lead. */
@@ -336,7 +336,7 @@ export class Roles {
   }
 
   /** Whether this replica leads or may still have a leader, which candidates must not disturb. */
-  get #ignoresVotes(): boolean {
+  get #ignoresVoteRequests(): boolean {
     return this.#role.kind === 'leader' || this.#state.timer.protectsLeader;
   }
 
@@ -344,14 +344,14 @@ export class Roles {
 
   #onAppendRequest(request: AppendRequest): void {
     if (request.term < this.#term) {
-      return answerLateAppend(this.#state, request.from, request.previousIndex);
+      return rejectStaleAppend(this.#state, request.from, request.previousIndex);
     }
     if (!this.#follow(request).onAppendRequest(request)) this.#dropped.malformed++;
   }
 
   #onBaseRequest(request: BaseRequest): void {
     if (request.term < this.#term) {
-      return answerLateAppend(this.#state, request.from, request.base.position.index);
+      return rejectStaleAppend(this.#state, request.from, request.base.position.index);
     }
     this.#follow(request).onBaseRequest(request);
   }

@@ -197,7 +197,7 @@ export class Sequencer {
       raft: this.#raft,
       log: this.#committedLog,
       deliver: (entry, routes) => this.#wire.live('near', entry, routes),
-      onError: (error) => this.#readFailed(error),
+      onError: (error) => this.#handleReadError(error),
     });
     this.#cutter = this.#newCutter();
     this.#writer = new LogWriter(
@@ -413,7 +413,7 @@ export class Sequencer {
         config: this.#config,
         counters: this.counters,
         onNotice: (notice) => onNotice?.(notice),
-        onError: (error) => this.#readFailed(error),
+        onError: (error) => this.#handleReadError(error),
       },
       clock.monotonicMs(),
     );
@@ -622,8 +622,8 @@ export class Sequencer {
 
   #commit(commitIndex: LogIndex, entries: readonly Entry[]): void {
     const { role, term } = this.#softState;
-    const leads = role === Role.leader;
-    const first = leads && this.#raft.termAt(this.#commitIndex) !== term;
+    const isLeader = role === Role.leader;
+    const first = isLeader && this.#raft.termAt(this.#commitIndex) !== term;
     this.#commitIndex = commitIndex;
     this.counters.entriesCommitted += entries.length;
     for (const entry of entries) {
@@ -631,12 +631,12 @@ export class Sequencer {
       const routes = this.#proposer.committed(entry.index);
       // Only the leader publishes the entry, because only it knows the routes (where each batch's
       // outcomes go). A follower waits for the leader's commit notice, which carries the routes.
-      if (!leads) continue;
+      if (!isLeader) continue;
       this.#wire.live(this.#liveLane === undefined ? 'far' : 'near', entry, routes);
       this.#liveLane?.publish(entry, routes);
     }
     if (first) this.#publishMark();
-    if (!leads) return;
+    if (!isLeader) return;
     const tell = this.#onCommit;
     this.#onCommit = undefined;
     tell?.();
@@ -675,7 +675,7 @@ export class Sequencer {
       this.#raft.loaded(to, { index: previousIndex, term, chain }, entries);
       this.#advance();
     } catch (error) {
-      if (this.#readFailed(error) === 'final') return;
+      if (this.#handleReadError(error) === 'final') return;
       // The core waits for an answer, so the read is retried until the machine has resources again.
       this.#options.timers.after(
         READ_RETRY_MS,
@@ -689,7 +689,7 @@ export class Sequencer {
    * or file descriptors is 'passing' (transient): the read may be retried. Any other error stops
    * the process.
    */
-  #readFailed(error: unknown): 'passing' | 'final' {
+  #handleReadError(error: unknown): 'passing' | 'final' {
     if (this.#stopped) return 'final';
     if (error instanceof DiskError && error.retryable) return 'passing';
     this.#options.onFatal(error);
@@ -757,7 +757,7 @@ export class Sequencer {
     try {
       return (await this.#committedLog.read(from, maxBytes)).entries;
     } catch (error) {
-      this.#readFailed(error);
+      this.#handleReadError(error);
       return [];
     }
   }
@@ -878,7 +878,7 @@ export class Sequencer {
       this.counters.pullsServed += 1;
       if (!this.#stopped) reply(held);
     } catch (error) {
-      this.#readFailed(error);
+      this.#handleReadError(error);
     }
   }
 

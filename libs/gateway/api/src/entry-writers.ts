@@ -133,9 +133,9 @@ function putJsonEnd(
 }
 
 /** Writes a keys-only entry as a complete JSON object. */
-export function writeKeyJson(to: JsonWriter, key: EntryKey, of: EntryVersion): void {
-  beginJson(to, key).literal(VERSION).int(of.version);
-  to.literal(MOD_REVISION).int(of.modRevision).literal(END);
+export function writeKeyJson(to: JsonWriter, key: EntryKey, entry: EntryVersion): void {
+  beginJson(to, key).literal(VERSION).int(entry.version);
+  to.literal(MOD_REVISION).int(entry.modRevision).literal(END);
 }
 
 function beginJson(to: JsonWriter, key: EntryKey): JsonWriter {
@@ -153,10 +153,10 @@ export function writeEntryFields(
   record: EntryRecord,
 ): void {
   const { value, chunks, contentEncoding, lease } = record;
-  nameField(to, 1, protoNamespaces.get(namespace));
-  keyField(to, key);
+  writeNameField(to, 1, protoNamespaces.get(namespace));
+  writeKeyField(to, key);
   if (chunks === undefined) to.bytes(3, value);
-  nameField(to, 4, protoTypes.get(record.contentType));
+  writeNameField(to, 4, protoTypes.get(record.contentType));
   if (record.tags.length > 0) to.entryTexts(5, tagsOf(record));
   to.commit(putNumberFields(to.reserve(PROTO_NUMBERS_BYTES_MAX), to.length, record));
   if (contentEncoding !== undefined) to.text(13, contentEncoding);
@@ -166,7 +166,7 @@ export function writeEntryFields(
   if (chunks !== undefined) to.entryInt(17, chunks.bytes);
 }
 
-function nameField(to: ProtoWriter, field: number, name: Literal): void {
+function writeNameField(to: ProtoWriter, field: number, name: Literal): void {
   if (name.length === 0) return;
   const view = to.reserve(1 + VARINT_BYTES_MAX + name.length + LITERAL_SLACK_BYTES);
   const at = putVarint(view, putTag(view, to.length, field, BYTES), name.length);
@@ -200,11 +200,11 @@ function putTag(view: DataView, at: number, field: number, type: number): number
 }
 
 /** Writes the fields of a keys-only entry, without a length prefix. */
-export function writeKeyFields(to: ProtoWriter, key: EntryKey, of: EntryVersion): void {
-  keyField(to, key).uint(6, of.version).uint(8, of.modRevision);
+export function writeKeyFields(to: ProtoWriter, key: EntryKey, entry: EntryVersion): void {
+  writeKeyField(to, key).uint(6, entry.version).uint(8, entry.modRevision);
 }
 
-function keyField(to: ProtoWriter, key: EntryKey): ProtoWriter {
+function writeKeyField(to: ProtoWriter, key: EntryKey): ProtoWriter {
   return typeof key === 'string' ? to.text(2, key) : to.shortText(2, key.bytes, key.from, key.to);
 }
 

@@ -100,12 +100,12 @@ class Verifier {
 
   async read({ name, lines }: AuditFile): Promise<void> {
     const runs = new Map<string, Run>();
-    let before: SignedRecord | undefined;
+    let previousRecord: SignedRecord | undefined;
     /**
      * The place of the previous line, if it was cut short. A crash explains such a line only if the
      * gateway stopped writing there, so the next line decides how it is reported.
      */
-    let incomplete: string | undefined;
+    let incompletePlace: string | undefined;
     let [number, nextOffset] = [0, 0];
     for await (const raw of lines) {
       const [place, offset] = [`${name}:${++number}`, nextOffset];
@@ -113,25 +113,25 @@ class Verifier {
       const line = raw.replace(/^\xef\xbb\xbf|\r$/g, '');
       if (line.trim() === '') continue;
       const record = this.#parse(line, place);
-      if (incomplete !== undefined) this.#reportIncomplete(incomplete, record);
-      incomplete = record === 'incomplete' ? place : undefined;
+      if (incompletePlace !== undefined) this.#reportIncomplete(incompletePlace, record);
+      incompletePlace = record === 'incomplete' ? place : undefined;
       if (typeof record !== 'object') continue;
-      if (isFileDestination(record)) this.#checkPosition(record, before, offset, place);
-      this.#add(record, runs, place);
-      before = record;
+      if (isFileDestination(record)) this.#checkPosition(record, previousRecord, offset, place);
+      this.#addRecord(record, runs, place);
+      previousRecord = record;
     }
-    if (incomplete !== undefined) this.#reportIncomplete(incomplete, 'incomplete');
+    if (incompletePlace !== undefined) this.#reportIncomplete(incompletePlace, 'incomplete');
   }
 
   finish(gateways: readonly string[] | undefined): Verdict {
     for (const run of this.#runs) this.#checkOrder(run);
     const byChain = Map.groupBy(this.#runs, ({ first }) => first.chain);
     const chains = [...byChain.values()]
-      .map((runs) => this.#join(runs))
+      .map((runs) => this.#joinRuns(runs))
       .sort((a, b) => a.from.localeCompare(b.from));
     for (const series of Map.groupBy(chains, seriesOf).values()) this.#checkSeries(series);
     this.#checkGateways(chains, gateways);
-    if (this.#records === 0) this.#fault('there is no valid record');
+    if (this.#records === 0) this.#addFault('there is no valid record');
     return { records: this.#records, chains, faults: this.#faults, notes: this.#notes };
   }
 
@@ -143,7 +143,7 @@ class Verifier {
     if (mac === undefined) {
       const isBeginning = line.startsWith(RECORD_START) || RECORD_START.startsWith(line);
       if (isBeginning && !isJson(line)) return 'incomplete';
-      return this.#fault(`${place}: this is not an audit record`);
+      return this.#addFault(`${place}: this is not an audit record`);
     }
     const id = chain.slice(0, KEY_ID_LENGTH);
     const key = this.#keys.get(id);
@@ -151,38 +151,38 @@ class Verifier {
       if (this.#unknownKeys.has(id) || this.#faults.length >= FINDINGS_MAX) return undefined;
       this.#unknownKeys.add(id);
       const given = [...this.#keys.keys()].join(', ');
-      return this.#fault(`${place}: records need the key with the id ${id}; given: ${given}`);
+      return this.#addFault(`${place}: records need the key with the id ${id}; given: ${given}`);
     }
     const isSigned = key.mac(text.slice(0, -end.length)) === mac;
     const record = isSigned ? (JSON.parse(text) as SignedRecord) : undefined;
     if (record !== undefined && (text === line || !isFileDestination(record))) return record;
-    return this.#fault(`${place}: the record was changed`);
+    return this.#addFault(`${place}: the record was changed`);
   }
 
   #reportIncomplete(place: string, next: SignedRecord | 'incomplete' | undefined): void {
     const isAtEnd = next === 'incomplete' || next?.offset !== undefined;
-    if (isAtEnd) this.#note(`${place}: an incomplete record, probably left by a crash`);
-    else this.#fault(`${place}: the record was changed`);
+    if (isAtEnd) this.#addNote(`${place}: an incomplete record, probably left by a crash`);
+    else this.#addFault(`${place}: the record was changed`);
   }
 
   /** Whenever a gateway opens a file, it first writes a record with the file's size. */
   #checkPosition(
     record: SignedRecord,
-    before: SignedRecord | undefined,
+    previousRecord: SignedRecord | undefined,
     offset: number,
     place: string,
   ): void {
     if (record.offset === undefined) {
-      if (record.chain === before?.chain) return;
-      this.#fault(`${place}: records before this one were removed or moved`);
+      if (record.chain === previousRecord?.chain) return;
+      this.#addFault(`${place}: records before this one were removed or moved`);
     } else if (offset < record.offset) {
-      this.#fault(
+      this.#addFault(
         `${place}: ${record.offset - offset} bytes before this record were removed or moved`,
       );
     }
   }
 
-  #add(record: SignedRecord, runs: Map<string, Run>, place: string): void {
+  #addRecord(record: SignedRecord, runs: Map<string, Run>, place: string): void {
     const { chain, seq, prev, mac } = record;
     const run = runs.get(chain);
     if (
@@ -192,7 +192,7 @@ class Verifier {
       !isFileDestination(record)
     ) {
       // A batch is sent again if its answer was lost. A chain has only one record of each number.
-      return this.#note(`${place}: record ${seq} has arrived twice`);
+      return this.#addNote(`${place}: record ${seq} has arrived twice`);
     }
     this.#records++;
     if (record.event === 'audit' && record.operation === 'dropped') {
@@ -200,10 +200,10 @@ class Verifier {
     }
     const anchor = this.#anchors.get(chain);
     if (anchor?.seq === seq && anchor.mac !== mac) {
-      this.#fault(`${place}: the record differs from its anchor in the store`);
+      this.#addFault(`${place}: the record differs from its anchor in the store`);
     }
     if (run !== undefined && seq === run.last.seq + 1) {
-      if (prev !== run.last.mac) this.#fault(`${place}: the record does not continue its chain`);
+      if (prev !== run.last.mac) this.#addFault(`${place}: the record does not continue its chain`);
       run.last = record;
       return;
     }
@@ -221,13 +221,13 @@ class Verifier {
   #checkOrder({ place, first, last, stepsBackFrom }: Run): void {
     if (stepsBackFrom === undefined || (!isFileDestination(first) && last.seq >= stepsBackFrom))
       return;
-    this.#fault(
+    this.#addFault(
       `${place}: record ${first.seq} is out of order: it follows record ${stepsBackFrom}`,
     );
   }
 
   /** Checks that the runs of one chain fit together and reach its anchor, and summarizes the chain. */
-  #join(runs: readonly Run[]): ChainSummary {
+  #joinRuns(runs: readonly Run[]): ChainSummary {
     const [oldest, ...others] = runs.toSorted((a, b) => a.first.seq - b.first.seq) as [
       Run,
       ...Run[],
@@ -235,30 +235,30 @@ class Verifier {
     let end = oldest.last;
     for (const { place, first, last } of others) {
       if (first.seq > end.seq + 1) {
-        this.#fault(
+        this.#addFault(
           `${place}: missing before this one: ${recordsText(end.seq + 1, first.seq - 1)}`,
         );
       } else if (first.seq <= end.seq) {
         const twice = `${place}: record ${first.seq} appears twice`;
-        if (isFileDestination(first)) this.#fault(twice);
-        else this.#note(twice);
+        if (isFileDestination(first)) this.#addFault(twice);
+        else this.#addNote(twice);
       } else if (isFileDestination(first) && first.offset === undefined) {
-        this.#fault(`${place}: record ${first.seq} was moved here`);
+        this.#addFault(`${place}: record ${first.seq} was moved here`);
       } else if (first.prev !== end.mac) {
-        this.#fault(`${place}: the record does not continue its chain`);
+        this.#addFault(`${place}: the record does not continue its chain`);
       }
       if (last.seq > end.seq) end = last;
     }
     const { gateway, destination, chain, time: from, seq: first, previous } = oldest.first;
     if (previous !== undefined && first > 1) {
-      this.#fault(
+      this.#addFault(
         `${oldest.place}: the file before this one was ${previous} while ${gateway} wrote it. Missing: ${recordsText(1, first - 1)}`,
       );
     }
     const anchored = this.#anchors.get(chain)?.seq;
     if (anchored !== undefined && anchored > end.seq) {
       const missing = recordsText(end.seq + 1, anchored);
-      this.#fault(`chain ${chain} of ${gateway}: its end was cut off. Missing: ${missing}`);
+      this.#addFault(`chain ${chain} of ${gateway}: its end was cut off. Missing: ${missing}`);
     }
     const dropped = this.#dropped.get(chain) ?? 0;
     return {
@@ -279,7 +279,7 @@ class Verifier {
   #checkSeries(series: readonly ChainSummary[]): void {
     const [oldest, ...later] = series as [ChainSummary, ...ChainSummary[]];
     for (const { chain, gateway, first } of later.filter((each) => each.first > 1)) {
-      this.#fault(
+      this.#addFault(
         `chain ${chain} of ${gateway}: its beginning is missing: ${recordsText(1, first - 1)}`,
       );
     }
@@ -294,12 +294,12 @@ class Verifier {
         continue;
       }
       const since = new Date(started).toISOString();
-      this.#fault(
+      this.#addFault(
         `chain ${chain} of ${gateway}, begun at ${since}, is missing: ${recordsText(1, seq)}`,
       );
     }
     if (rotatedAwayCount === 0) return;
-    this.#note(
+    this.#addNote(
       `these files lack the records of ${oldest.gateway} before ${oldest.from}, at least ${rotatedAwayCount}`,
     );
   }
@@ -312,18 +312,18 @@ class Verifier {
     const missing = new Set(named ?? anchors.map(({ gateway }) => gateway));
     for (const { gateway } of chains) missing.delete(gateway);
     for (const gateway of missing) {
-      this.#fault(
+      this.#addFault(
         `these files have no records of ${gateway}: add its files, or name the gateways to expect with --gateway`,
       );
     }
   }
 
-  #fault(text: string): undefined {
+  #addFault(text: string): undefined {
     if (this.#faults.length < FINDINGS_MAX) this.#faults.push(text);
     return undefined;
   }
 
-  #note(text: string): void {
+  #addNote(text: string): void {
     if (this.#notes.length < FINDINGS_MAX) this.#notes.push(text);
   }
 }

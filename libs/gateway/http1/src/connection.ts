@@ -71,7 +71,7 @@ export class Http1Connection implements AnswerSink {
   #needBytes = 0;
   #headReads = 0;
   #output = '';
-  #scheduled = false;
+  #isFlushScheduled = false;
   #draining = false;
   #peerEnded = false;
   #hasReceivedData = false;
@@ -98,7 +98,7 @@ export class Http1Connection implements AnswerSink {
   /** Closes the connection once the requests in flight are answered. */
   drain(): void {
     this.#draining = true;
-    if (this.#state === 'open' && this.#idle) this.#end();
+    if (this.#state === 'open' && this.#isIdle) this.#end();
   }
 
   destroy(): void {
@@ -107,7 +107,7 @@ export class Http1Connection implements AnswerSink {
 
   /** Writes the output of this event-loop turn. */
   flush(nowMs: number): void {
-    this.#scheduled = false;
+    this.#isFlushScheduled = false;
     if (this.#state === 'gone') return;
     this.#lastActivityMs = nowMs;
     if (this.#output !== '') {
@@ -123,8 +123,8 @@ export class Http1Connection implements AnswerSink {
     const { idleMsMax, firstByteMsMax, tickMs } = this.#owner.limits;
     const quietMs = nowMs - this.#lastActivityMs;
     if (this.#isStreaming && quietMs > idleMsMax) this.destroy();
-    if (this.#unanswered > 0 || this.#scheduled) return;
-    if (this.socket.writableLength > 0) this.#tickStalled(nowMs, quietMs > idleMsMax);
+    if (this.#unanswered > 0 || this.#isFlushScheduled) return;
+    if (this.socket.writableLength > 0) this.#checkStall(nowMs, quietMs > idleMsMax);
     else if (this.#state === 'ending') {
       if (quietMs > LINGER_MS) this.destroy();
     } else if (this.#requestChunkBytes > 0) {
@@ -168,9 +168,9 @@ export class Http1Connection implements AnswerSink {
     let at = 0;
     // Check the state each time: a synchronous response may have been the connection's last.
     while (at < bytes.length && this.#state === 'open') {
-      if (this.#busy) return this.#pauseAndUnread(bytes.subarray(at));
+      if (this.#isAtLimit) return this.#pauseAndUnread(bytes.subarray(at));
       const verdict = head.parse(bytes, at);
-      if (verdict === 'partial') return this.#keepHead(bytes.subarray(at));
+      if (verdict === 'partial') return this.#keepPartialHead(bytes.subarray(at));
       if (verdict === 'unusual' || !this.#owner.serves(head.target, head)) {
         return this.#startHandover(bytes.subarray(at));
       }
@@ -187,7 +187,7 @@ export class Http1Connection implements AnswerSink {
     }
   }
 
-  #keepHead(part: Buffer): void {
+  #keepPartialHead(part: Buffer): void {
     this.#headReads++;
     if (this.#headReads === this.#owner.limits.headReadsMax) this.#startHandover(part);
     else this.#keepRequestChunk(part, 0);
@@ -217,7 +217,7 @@ export class Http1Connection implements AnswerSink {
     return this.#last !== undefined && isRead(this.#last.method) !== isRead(method);
   }
 
-  get #busy(): boolean {
+  get #isAtLimit(): boolean {
     const { pipelineMax, outputBytesMax } = this.#owner.limits;
     if (this.#unanswered >= pipelineMax) return true;
     return this.#output.length + this.socket.writableLength > outputBytesMax;
@@ -273,13 +273,13 @@ export class Http1Connection implements AnswerSink {
   }
 
   #write({ head, payload }: Http1Request): void {
-    const last = this.#draining && this.#state === 'open' && this.#nothingToDo;
+    const last = this.#draining && this.#state === 'open' && this.#hasNoRequests;
     if (last) this.#state = 'ending';
     const text = this.#output + head + this.#owner.ends(last);
     if (typeof payload === 'string') this.#output = text + payload;
     else if (payload.length <= JOINED_BYTES_MAX) this.#output = text + latin1(payload);
     else this.#writeSeparately(text, payload);
-    this.#schedule();
+    this.#scheduleFlush();
   }
 
   async #writeParts(request: Http1Request, { parts, done, failed }: AnswerParts): Promise<void> {
@@ -318,12 +318,12 @@ export class Http1Connection implements AnswerSink {
     if (this.#first === undefined) this.#last = undefined;
     this.#writeAnswers();
     // Schedule a flush even without output, because requests may be waiting to be read.
-    this.#schedule();
+    this.#scheduleFlush();
   }
 
-  #schedule(): void {
-    if (this.#scheduled) return;
-    this.#scheduled = true;
+  #scheduleFlush(): void {
+    if (this.#isFlushScheduled) return;
+    this.#isFlushScheduled = true;
     this.#owner.scheduleFlush(this);
   }
 
@@ -338,21 +338,21 @@ export class Http1Connection implements AnswerSink {
   /** Resumes the work that was waiting for responses to be written or for the socket to drain. */
   #proceed(): void {
     if (this.#state === 'open' && this.#isPaused) {
-      if (!this.#busy) this.socket.resume();
+      if (!this.#isAtLimit) this.socket.resume();
     } else if (this.#unanswered > 0 || this.#output !== '') return;
     else if (this.#state === 'leaving') this.#handOver();
     else if (this.#peerEnded) this.#endWithPeer();
-    else if (this.#draining && this.#nothingToDo) this.#end();
+    else if (this.#draining && this.#hasNoRequests) this.#end();
   }
 
   // --- ends ---------------------------------------------------------------------------------------
 
-  get #nothingToDo(): boolean {
+  get #hasNoRequests(): boolean {
     return this.#unanswered === 0 && this.#requestChunkBytes === 0 && !this.#isPaused;
   }
 
-  get #idle(): boolean {
-    return this.#nothingToDo && this.#output === '';
+  get #isIdle(): boolean {
+    return this.#hasNoRequests && this.#output === '';
   }
 
   /** Starts the handover to the other server, which will read `unread` first. */
@@ -390,7 +390,7 @@ export class Http1Connection implements AnswerSink {
   }
 
   /** Handles a peer that reads its responses very slowly or not at all. */
-  #tickStalled(nowMs: number, tooLong: boolean): void {
+  #checkStall(nowMs: number, tooLong: boolean): void {
     const { writableLength } = this.socket;
     if (writableLength !== this.#stalledBytes) {
       this.#stalledBytes = writableLength;
@@ -409,9 +409,9 @@ export class Http1Connection implements AnswerSink {
   };
 
   #notifyWritable(): void {
-    const onTaken = this.#onWritable;
+    const onWritable = this.#onWritable;
     this.#onWritable = undefined;
-    onTaken?.();
+    onWritable?.();
   }
 
   readonly #onEnd = (): void => {

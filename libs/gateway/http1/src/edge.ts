@@ -42,7 +42,7 @@ export class Http1Edge implements ConnectionOwner {
   readonly handler: (request: Http1Request) => void;
   readonly refuse: (code: RefusalCode, socket: Socket) => void;
   readonly #handOver: (socket: Socket) => void;
-  readonly #ends: ResponseHeadEndings;
+  readonly #headEndings: ResponseHeadEndings;
   readonly #connections = new Set<Http1Connection>();
   #toFlush: Http1Connection[] = [];
   /** Set only while there are connections, so that an idle server can sleep. */
@@ -57,7 +57,7 @@ export class Http1Edge implements ConnectionOwner {
     this.handler = options.handler;
     this.refuse = options.refuse;
     this.#handOver = options.handOver;
-    this.#ends = new ResponseHeadEndings(this.limits.idleMsMax);
+    this.#headEndings = new ResponseHeadEndings(this.limits.idleMsMax);
   }
 
   /** The number of connections that have not been handed over. */
@@ -94,7 +94,7 @@ export class Http1Edge implements ConnectionOwner {
    * response.
    */
   ends(last: boolean): string {
-    return this.#ends.at(Date.now(), last);
+    return this.#headEndings.at(Date.now(), last);
   }
 
   scheduleFlush(connection: Http1Connection): void {

@@ -89,11 +89,11 @@ export class HeadParser implements RequestHead {
     this.#bytes = bytes;
     this.#at = start;
     this.#end = Math.min(bytes.length, start + this.#headBytesMax);
-    let verdict = this.#requestLine();
-    if (verdict === 'whole') verdict = this.#fieldLines();
+    let verdict = this.#parseRequestLine();
+    if (verdict === 'whole') verdict = this.#parseFieldLines();
     if (verdict === 'whole') this.headBytes = this.#at - start;
-    const full = this.#end - start === this.#headBytesMax;
-    return verdict === 'partial' && full ? 'unusual' : verdict;
+    const isAtSizeLimit = this.#end - start === this.#headBytesMax;
+    return verdict === 'partial' && isAtSizeLimit ? 'unusual' : verdict;
   }
 
   field(name: string): string | undefined {
@@ -102,9 +102,9 @@ export class HeadParser implements RequestHead {
     return undefined;
   }
 
-  #requestLine(): HeadVerdict {
+  #parseRequestLine(): HeadVerdict {
     const start = this.#at;
-    const verdict = this.#methodAndPrefix();
+    const verdict = this.#parseMethodAndPrefix();
     if (verdict !== 'whole') return verdict;
     const bytes = this.#bytes;
     const end = this.#end;
@@ -115,16 +115,16 @@ export class HeadParser implements RequestHead {
       at++;
     }
     this.#at = at;
-    const line = this.#literal(LINE_END);
+    const line = this.#consumeLiteral(LINE_END);
     if (line === 'whole')
       this.target = bytes.toString('latin1', start + this.method.length + 1, at);
     return line;
   }
 
-  #methodAndPrefix(): HeadVerdict {
+  #parseMethodAndPrefix(): HeadVerdict {
     let partial = false;
     for (const method of this.#methods) {
-      const verdict = this.#literal(method.start);
+      const verdict = this.#consumeLiteral(method.start);
       if (verdict === 'whole') {
         this.method = method.name;
         this.#hasBody = method.body;
@@ -135,20 +135,20 @@ export class HeadParser implements RequestHead {
     return partial ? 'partial' : 'unusual';
   }
 
-  #fieldLines(): HeadVerdict {
+  #parseFieldLines(): HeadVerdict {
     this.fields = NO_FIELDS;
     this.bodyBytes = 0;
     this.#hostSeen = false;
     this.#lengthSeen = false;
     while (this.#at < this.#end) {
-      if (this.#bytes[this.#at] === CR) return this.#headEnd();
-      const verdict = this.#fieldLine();
+      if (this.#bytes[this.#at] === CR) return this.#parseHeadEnd();
+      const verdict = this.#parseFieldLine();
       if (verdict !== 'whole') return verdict;
     }
     return 'partial';
   }
 
-  #headEnd(): HeadVerdict {
+  #parseHeadEnd(): HeadVerdict {
     if (this.#at + 1 === this.#end) return 'partial';
     if (this.#bytes[this.#at + 1] !== LF || !this.#hostSeen) return 'unusual';
     this.#at += 2;
@@ -156,7 +156,7 @@ export class HeadParser implements RequestHead {
   }
 
   /** `name: value CRLF`; a value that is empty, or ends in white space, is unusual. */
-  #fieldLine(): HeadVerdict {
+  #parseFieldLine(): HeadVerdict {
     const bytes = this.#bytes;
     const end = this.#end;
     const nameStart = this.#at;
@@ -176,24 +176,24 @@ export class HeadParser implements RequestHead {
     if (at + 1 === end) return 'partial';
     if (bytes[at + 1] !== LF) return 'unusual';
     this.#at = at + 2;
-    return this.#field(nameStart, nameEnd, start, at) ? 'whole' : 'unusual';
+    return this.#acceptField(nameStart, nameEnd, start, at) ? 'whole' : 'unusual';
   }
 
   /** False when the field makes the request unusual. */
-  #field(nameStart: number, nameEnd: number, start: number, end: number): boolean {
+  #acceptField(nameStart: number, nameEnd: number, start: number, end: number): boolean {
     const bytes = this.#bytes;
     const found = this.#names.find(bytes, nameStart, nameEnd);
     switch (found.role) {
       case FieldRole.skipped:
         return true;
       case FieldRole.asked:
-        return this.#keep(found.name, bytes.toString('latin1', start, end));
+        return this.#storeField(found.name, bytes.toString('latin1', start, end));
       case FieldRole.host:
         if (this.#hostSeen) return false;
         this.#hostSeen = true;
         return true;
       case FieldRole.contentLength:
-        return this.#contentLength(start, end);
+        return this.#parseContentLength(start, end);
       case FieldRole.connection:
         return end - start === KEEP_ALIVE.length && equalsLowered(bytes, start, KEEP_ALIVE);
       default:
@@ -205,14 +205,14 @@ export class HeadParser implements RequestHead {
    * Stores a field. Returns false for a duplicate, so that the request is left to Node, whose
    * handling of duplicates differs by field.
    */
-  #keep(name: string, value: string): boolean {
+  #storeField(name: string, value: string): boolean {
     const { fields } = this;
     if (this.field(name) !== undefined) return false;
     this.fields = fields.length === 0 ? [name, value] : [...fields, name, value];
     return true;
   }
 
-  #contentLength(start: number, end: number): boolean {
+  #parseContentLength(start: number, end: number): boolean {
     const digits = end - start;
     if (this.#lengthSeen || digits > LENGTH_DIGITS_MAX) return false;
     this.#lengthSeen = true;
@@ -227,7 +227,7 @@ export class HeadParser implements RequestHead {
   }
 
   /** Consumes exactly the bytes of `literal`. */
-  #literal(literal: Buffer): HeadVerdict {
+  #consumeLiteral(literal: Buffer): HeadVerdict {
     const bytes = this.#bytes;
     const start = this.#at;
     const count = Math.min(literal.length, this.#end - start);

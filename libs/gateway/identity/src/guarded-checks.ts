@@ -77,14 +77,14 @@ export class GuardedChecks {
         retryAfterMs: 1_000,
       });
     }
-    this.#remember(name, [...attempts, nowMs], nowMs);
+    this.#recordAttempts(name, [...attempts, nowMs], nowMs);
     let isWrong = false;
     try {
       const answer = await this.#running.run(verify);
       isWrong = answer === false;
       return answer;
     } finally {
-      if (!isWrong) this.#forget(name, nowMs);
+      if (!isWrong) this.#removeAttempt(name, nowMs);
     }
   }
 
@@ -96,7 +96,7 @@ export class GuardedChecks {
    * Records a username's attempts. Evicts the oldest username if its attempts have expired or the
    * map is full.
    */
-  #remember(name: string, attempts: readonly number[], nowMs: number): void {
+  #recordAttempts(name: string, attempts: readonly number[], nowMs: number): void {
     this.#attempts.delete(name);
     this.#attempts.set(name, attempts);
     const [oldest = name] = this.#attempts.keys();
@@ -104,7 +104,7 @@ export class GuardedChecks {
     if (hasExpired || this.#attempts.size > NAMES_MAX) this.#attempts.delete(oldest);
   }
 
-  #forget(name: string, atMs: number): void {
+  #removeAttempt(name: string, atMs: number): void {
     const attempts = [...(this.#attempts.get(name) ?? [])];
     const at = attempts.indexOf(atMs);
     if (at >= 0) attempts.splice(at, 1);

@@ -117,14 +117,19 @@ export class LdapLogin {
     if (password === '' || password.includes('\0') || !isUsername(username)) return false;
     const name = this.#names.of(username);
     if (name === undefined) return false;
-    const ask = (): Promise<Answer | false | Failure> =>
+    const bindAndUse = (): Promise<Answer | false | Failure> =>
       withConnection(this.#server, async (client) => {
         await client.bind(name, password);
         return use(client, name);
       }).catch((error: unknown) =>
         REFUSALS.has(resultCodeOf(error)) ? false : unavailable(error),
       );
-    return await this.#checks.check(foldUsername(username), [password, purpose], ask, wasRight);
+    return await this.#checks.check(
+      foldUsername(username),
+      [password, purpose],
+      bindAndUse,
+      wasRight,
+    );
   }
 }
 

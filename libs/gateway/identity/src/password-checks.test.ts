@@ -6,7 +6,7 @@ import {
   invalidPassword,
   isPasswordHash,
   DUMMY_HASH,
-  passwordFits,
+  passwordMatches,
 } from './password-hash.ts';
 
 test('a password matches only its own hash, in any Unicode normalization form', async () => {
@@ -16,10 +16,10 @@ test('a password matches only its own hash, in any Unicode normalization form', 
   ]);
   expect(one).toMatch(/^scrypt\$16384\$8\$5\$[\w-]{22}\$[\w-]{43}$/);
   expect(one).not.toBe(other);
-  await expect(passwordFits('caf\u00e9 au lait', one)).resolves.toBe(true);
-  await expect(passwordFits('cafe\u0301 au lait', one)).resolves.toBe(true);
-  await expect(passwordFits('cafe au lait', one)).resolves.toBe(false);
-  await expect(passwordFits('', DUMMY_HASH)).resolves.toBe(false);
+  await expect(passwordMatches('caf\u00e9 au lait', one)).resolves.toBe(true);
+  await expect(passwordMatches('cafe\u0301 au lait', one)).resolves.toBe(true);
+  await expect(passwordMatches('cafe au lait', one)).resolves.toBe(false);
+  await expect(passwordMatches('', DUMMY_HASH)).resolves.toBe(false);
 });
 
 const SALT_AND_HASH = `${'A'.repeat(22)}$${'A'.repeat(43)}`;
@@ -37,7 +37,7 @@ test.each([
   ['', false],
 ])('%j is a hash with acceptable cost: %s', async (text, expected) => {
   expect(isPasswordHash(text)).toBe(expected);
-  if (!expected) await expect(passwordFits('password', text)).resolves.toBe(false);
+  if (!expected) await expect(passwordMatches('password', text)).resolves.toBe(false);
 });
 
 test('passwords have 8 to 1,024 bytes', () => {

@@ -2,14 +2,14 @@
 import type { Failure } from '@kvstore/contract';
 import type { Clock } from '@kvstore/std';
 import { GuardedChecks } from './guarded-checks.ts';
-import { DUMMY_HASH, passwordFits } from './password-hash.ts';
+import { DUMMY_HASH, passwordMatches } from './password-hash.ts';
 
 /** Kept low, because hashing shares the four threads of Node's pool with file reads. */
 const CONCURRENCY = 2;
 
 export interface PasswordChecksOptions {
   readonly clock?: Clock;
-  /** Overrides `passwordFits`. */
+  /** Overrides `passwordMatches`. */
   readonly fits?: (password: string, hash: string) => Promise<boolean>;
 }
 
@@ -22,7 +22,7 @@ export class PasswordChecks {
   readonly #checks: GuardedChecks;
   readonly #verify: (password: string, hash: string) => Promise<boolean>;
 
-  constructor({ clock, fits = passwordFits }: PasswordChecksOptions = {}) {
+  constructor({ clock, fits = passwordMatches }: PasswordChecksOptions = {}) {
     this.#checks = new GuardedChecks({ atOnce: CONCURRENCY, clock });
     this.#verify = fits;
   }

@@ -56,7 +56,7 @@ export function isPasswordHash(text: string): boolean {
 }
 
 /** Returns false if `hash` is malformed. */
-export async function passwordFits(password: string, hash: string): Promise<boolean> {
+export async function passwordMatches(password: string, hash: string): Promise<boolean> {
   const parsed = parse(hash);
   return parsed !== undefined && timingSafeEqual(await derive(password, parsed), parsed.hash);
 }

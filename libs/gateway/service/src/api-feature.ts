@@ -18,7 +18,7 @@ import type {
 } from './operations/operation.ts';
 import type { TraitsByOperation } from './operations/traits.ts';
 import type { GatewayIdentity } from './status/cluster-status.ts';
-import type { Relatives } from './status/store-identity.ts';
+import type { RelatedStoresSource } from './status/store-identity.ts';
 import type { WatchExpiryLimit } from './watch/region-watch.ts';
 import type { LiveQueryResolver } from './watch/watch-target.ts';
 
@@ -94,7 +94,7 @@ export interface ApiHooks {
    */
   readonly callersClient?: KvClient | undefined;
   /** Names the stores that exchange keys with this one. At most one feature may provide this hook. */
-  readonly relatives?: Relatives;
+  readonly relatives?: RelatedStoresSource;
   /**
    * Returns the last revision whose key expiries a watch may report. At most one feature may
    * provide this hook.

@@ -158,7 +158,7 @@ export {
 export {
   type IncomingValue,
   isChunked,
-  lengthOf,
+  lengthOnlyValue,
   type OutgoingValue,
   sizeOf,
 } from './values/value-parts.ts';

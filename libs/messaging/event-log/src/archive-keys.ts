@@ -76,10 +76,10 @@ export class ArchiveKeys {
 
   /**
    * Deletes the stale streams: those that are not under the current master key. Resolves to
-   * undefined if all are gone, or else to the reason why one remains. `hold` is the caller's reason
+   * undefined if all are gone, or else to the reason why one remains. `reasonToKeep` is the caller's reason
    * to delete nothing, and is returned if a stale stream exists.
    */
-  async deleteStale(hold?: string): Promise<string | undefined> {
+  async deleteStale(reasonToKeep?: string): Promise<string | undefined> {
     const { source, keyring } = this.#options;
     const failure = await this.refresh();
     if (failure !== undefined) return `JetStream does not answer (${failure.detail})`;
@@ -87,9 +87,9 @@ export class ArchiveKeys {
       const { state } = source;
       if (state === undefined) return undefined;
       if (key !== undefined && keyring.isCurrentMaster(key)) continue;
-      if (hold !== undefined) return hold;
+      if (reasonToKeep !== undefined) return reasonToKeep;
       const name = this.#streams.nameOf(epoch);
-      const isInUse = epoch >= state.epoch && (await this.#archiverMovesOn(key));
+      const isInUse = epoch >= state.epoch && (await this.#willArchiverMoveOn(key));
       if (isInUse) return `the archive has not moved on from the stream ${name}`;
       const deleted = await this.#streams.delete(epoch);
       if (deleted.kind === 'unavailable') return `${name} cannot be deleted (${deleted.detail})`;
@@ -99,13 +99,13 @@ export class ArchiveKeys {
   }
 
   async #inspect(epoch: number): Promise<Stream | Unavailable | undefined> {
-    const facts = await this.#streams.look(epoch);
-    if (facts.kind === 'unavailable') return facts;
-    if (facts.kind === 'missing' || facts.messages === 0) return undefined;
-    const { created, bytes } = facts;
+    const metadata = await this.#streams.look(epoch);
+    if (metadata.kind === 'unavailable') return metadata;
+    if (metadata.kind === 'missing' || metadata.messages === 0) return undefined;
+    const { created, bytes } = metadata;
     const known = this.#known.find((each) => each.epoch === epoch && each.created === created);
     if (known !== undefined) return { ...known, bytes };
-    const first = await this.#streams.message(epoch, facts.firstSequence);
+    const first = await this.#streams.message(epoch, metadata.firstSequence);
     if (first.kind === 'unavailable') return first;
     const body =
       first.kind === 'message' ? encryptedBodyOf(this.#options.frames, first.data) : undefined;
@@ -118,7 +118,7 @@ export class ArchiveKeys {
    * key was replaced under the same name, it does not notice. In both cases, deleting the stream
    * forces a new epoch.
    */
-  async #archiverMovesOn(key: WrappedKey | undefined): Promise<boolean> {
+  async #willArchiverMoveOn(key: WrappedKey | undefined): Promise<boolean> {
     const { keyring } = this.#options;
     if (key === undefined) return true;
     if (key.masterKey === keyring.current().wrapped.masterKey) return false;

@@ -1,7 +1,7 @@
 import { encodeArchived, FrameKind, Limits, SenderRole } from '@kvstore/contract';
 import { logIndex, term } from '@kvstore/std';
 import { makeBody, makeEntries } from '@kvstore/testing';
-import { cutMessage, openMessage, sealMessage } from './archive-message.ts';
+import { entriesForNextMessage, openMessage, sealMessage } from './archive-message.ts';
 import { framesOf } from './log-archive.test-support.ts';
 
 const archiver = framesOf(SenderRole.consensus, 'node-1');
@@ -26,7 +26,7 @@ test.each([
   ['of large entries', entriesOf(3, Limits.entryBytesMax / 2)],
   ['of one entry as large as can be', entriesOf(2, Limits.entryBytesMax)],
 ])('a message %s stays within a frame and holds what fits', (_, entries) => {
-  const cut = cutMessage(entries, Limits.entryBytesMax);
+  const cut = entriesForNextMessage(entries, Limits.entryBytesMax);
   const message = sealMessage(archiver, term(1), cut);
   expect(cut.length).toBeGreaterThan(0);
   expect(cut.length).toBeLessThan(entries.length);
@@ -35,7 +35,7 @@ test.each([
 });
 
 test('no entries produce no message', () => {
-  expect(cutMessage([], Limits.entryBytesMax)).toEqual([]);
+  expect(entriesForNextMessage([], Limits.entryBytesMax)).toEqual([]);
 });
 
 test('a message that is not a frame, is from another sender, is empty or has a gap is refused and counted', () => {

@@ -32,7 +32,10 @@ const ENTRY_OVERHEAD_BYTES = 32;
  * The entries of the next message, with bodies of about `bytesMax` in all. At least one, unless
  * `entries` is empty.
  */
-export function cutMessage(entries: readonly LogEntry[], bytesMax: number): readonly LogEntry[] {
+export function entriesForNextMessage(
+  entries: readonly LogEntry[],
+  bytesMax: number,
+): readonly LogEntry[] {
   let bytes = 0;
   let count = 0;
   for (const entry of entries) {

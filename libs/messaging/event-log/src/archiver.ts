@@ -35,7 +35,7 @@ import {
   type Timer,
   type Timers,
 } from '@kvstore/std';
-import { areConsecutive, cutMessage, sealMessage } from './archive-message.ts';
+import { areConsecutive, entriesForNextMessage, sealMessage } from './archive-message.ts';
 import { type ArchiverConfig, defaultArchiverConfig } from './archiver-config.ts';
 import {
   type ArchiverCounters,
@@ -46,7 +46,7 @@ import {
 import { EpochBudget } from './epoch-budget.ts';
 import { FormerStreams } from './former-streams.ts';
 import { inspect, Loss } from './inspection.ts';
-import { type Appended, LogStreams, type StreamEnd, type Unavailable } from './log-streams.ts';
+import { type AppendResult, LogStreams, type StreamEnd, type Unavailable } from './log-streams.ts';
 import { StreamErrorKind } from './stream-error.ts';
 import {
   archivedIndexOf,
@@ -172,9 +172,9 @@ export class Archiver {
 
   async #run(): Promise<void> {
     while (!this.#stopped) {
-      const seen = this.#options.source.state?.commitIndex;
+      const seenCommitIndex = this.#options.source.state?.commitIndex;
       const pauseMs = await this.#step();
-      if (pauseMs === IDLE) await this.#idle(seen);
+      if (pauseMs === IDLE) await this.#idle(seenCommitIndex);
       else if (pauseMs > NO_PAUSE) await this.#pause(pauseMs);
     }
   }
@@ -195,12 +195,12 @@ export class Archiver {
       this.#options.source.beginEpoch();
       return this.#config.lingerMs;
     }
-    if (state.epoch === 0) return this.#beginFirst(tenure);
-    const known = currentStream(tenure, state);
-    const isEndKnown = known !== undefined && this.#nowMs() < known.inspectAtMs;
-    return isEndKnown && known.next >= state.firstIndex
-      ? this.#append(tenure, known, state)
-      : this.#open(tenure, known, state);
+    if (state.epoch === 0) return this.#beginFirstEpoch(tenure);
+    const knownStream = currentStream(tenure, state);
+    const isEndKnown = knownStream !== undefined && this.#nowMs() < knownStream.inspectAtMs;
+    return isEndKnown && knownStream.next >= state.firstIndex
+      ? this.#append(tenure, knownStream, state)
+      : this.#openStream(tenure, knownStream, state);
   }
 
   #tenureOf(state: ArchiveState): Tenure {
@@ -214,7 +214,7 @@ export class Archiver {
   // --- epochs and their streams -------------------------------------------------------------------
 
   /** Starts the first epoch, once JetStream is available. */
-  async #beginFirst(tenure: Tenure): Promise<number> {
+  async #beginFirstEpoch(tenure: Tenure): Promise<number> {
     const waitMs = this.#budget.nextAtMs - this.#nowMs();
     if (waitMs > 0) return Math.min(waitMs, this.#config.retryMsMax);
     const probed = await this.#streams.probe();
@@ -245,13 +245,18 @@ export class Archiver {
   }
 
   /** Finds the end of the epoch's stream. Creates the stream if this leader has begun the epoch. */
-  async #open(tenure: Tenure, known: OpenStream | undefined, state: ArchiveState): Promise<number> {
+  async #openStream(
+    tenure: Tenure,
+    knownStream: OpenStream | undefined,
+    state: ArchiveState,
+  ): Promise<number> {
     if (tenure.tidied < state.epoch) return this.#deleteFormerStreams(tenure, state.epoch);
     // The stream may be created, or created again, if this leader began its epoch and no append has
     // been acknowledged. No reader relies on such a stream.
-    const mayCreate = tenure.asked === state.epoch && (known === undefined || known.sequence === 0);
+    const mayCreate =
+      tenure.asked === state.epoch && (knownStream === undefined || knownStream.sequence === 0);
     this.counters.inspections += 1;
-    const acknowledged = mayCreate ? undefined : known;
+    const acknowledged = mayCreate ? undefined : knownStream;
     // The verdict is `whole` if the stream is intact, `new` if it has never had a message, and
     // `undecided` if it cannot be checked against our log at the moment.
     const verdict = await inspect(this.#streams, this.#options, state, acknowledged);
@@ -275,7 +280,7 @@ export class Archiver {
       }
       case 'lost':
         return mayCreate && verdict.loss === Loss.missing
-          ? this.#create(tenure, state)
+          ? this.#createStream(tenure, state)
           : this.#handleLoss(tenure, state, verdict.loss);
     }
   }
@@ -289,7 +294,7 @@ export class Archiver {
     return NO_PAUSE;
   }
 
-  async #create(tenure: Tenure, state: ArchiveState): Promise<number> {
+  async #createStream(tenure: Tenure, state: ArchiveState): Promise<number> {
     const created = await this.#streams.create(state.epoch);
     if (!this.#isStillLeader(tenure)) return NO_PAUSE;
     if (created.kind === 'unavailable') return this.#backOff(created);
@@ -339,7 +344,7 @@ export class Archiver {
     const read =
       stream.next > state.commitIndex ? [] : await source.read(stream.next, messageBytesMax);
     assert(areConsecutive(read, stream.next), 'the log was read with a gap');
-    const entries = cutMessage(read, messageBytesMax);
+    const entries = entriesForNextMessage(read, messageBytesMax);
     const last = entries.at(-1);
     if (!this.#isStillLeader(tenure)) return NO_PAUSE;
     if (last === undefined) {
@@ -363,14 +368,14 @@ export class Archiver {
     source.archived(next);
     // Continue only if there was a backlog before the append. Otherwise linger, so that under load
     // new entries fill a whole message.
-    return last.index < state.commitIndex ? this.#pace(frame.length, beganAtMs) : lingerMs;
+    return last.index < state.commitIndex ? this.#throttleMs(frame.length, beganAtMs) : lingerMs;
   }
 
   /** Handles an append whose outcome is unknown, or that was not at the end of the stream. */
   #handleFailedAppend(
     tenure: Tenure,
     stream: OpenStream,
-    appended: Exclude<Appended, { kind: 'appended' }>,
+    appended: Exclude<AppendResult, { kind: 'appended' }>,
   ): number {
     tenure.stream = { ...stream, inspectAtMs: 0 };
     if (appended.kind === 'unavailable') return this.#backOff(appended);
@@ -380,7 +385,7 @@ export class Archiver {
     return hasFailedBefore ? pauseMs : NO_PAUSE;
   }
 
-  #pace(bytes: number, beganAtMs: number): number {
+  #throttleMs(bytes: number, beganAtMs: number): number {
     const dueMs = (bytes / this.#config.bytesPerSecondMax) * 1000;
     return Math.max(NO_PAUSE, dueMs - (this.#nowMs() - beganAtMs));
   }
@@ -429,13 +434,13 @@ export class Archiver {
   }
 
   /**
-   * Waits until the commit index passes `seen` or an inspection is due, then pauses briefly to
+   * Waits until the commit index passes `seenCommitIndex` or an inspection is due, then pauses briefly to
    * batch further entries.
    */
-  async #idle(seen: LogIndex | undefined): Promise<void> {
+  async #idle(seenCommitIndex: LogIndex | undefined): Promise<void> {
     const { source } = this.#options;
     const { idlePauseMs, inspectPeriodMs } = this.#config;
-    if (source.state?.commitIndex === seen) {
+    if (source.state?.commitIndex === seenCommitIndex) {
       await this.#pause(inspectPeriodMs, (resume) => source.onNews(resume));
     }
     await this.#pause(idlePauseMs);

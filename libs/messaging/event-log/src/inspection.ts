@@ -66,12 +66,12 @@ export async function inspect(
   state: ArchiveState,
   known: StreamEnd | undefined,
 ): Promise<Verdict> {
-  const facts = await streams.look(state.epoch);
-  if (facts.kind === 'unavailable') return facts;
-  if (facts.kind === 'missing') return lost(Loss.missing);
-  const loss = lossOf(facts, known);
+  const metadata = await streams.look(state.epoch);
+  if (metadata.kind === 'unavailable') return metadata;
+  if (metadata.kind === 'missing') return lost(Loss.missing);
+  const loss = lossOf(metadata, known);
   if (loss !== undefined) return lost(loss);
-  const { created, lastSequence, bytes } = facts;
+  const { created, lastSequence, bytes } = metadata;
   if (lastSequence === 0) return { kind: 'new', created };
 
   const message = await streams.message(state.epoch, lastSequence);
@@ -87,10 +87,10 @@ export async function inspect(
   if (message.streamCreated !== created) return lost(Loss.recreated);
   // Read the state again, because an earlier or later leader may have archived what was committed
   // meanwhile.
-  const now = source.state ?? state;
-  if (last.index > now.commitIndex) return lost(Loss.ahead);
-  if (last.index + 1 < now.firstIndex) return lost(Loss.overtaken);
-  const own = await isInLog(source, now, last);
+  const currentState = source.state ?? state;
+  if (last.index > currentState.commitIndex) return lost(Loss.ahead);
+  if (last.index + 1 < currentState.firstIndex) return lost(Loss.overtaken);
+  const own = await isInLog(source, currentState, last);
   if (own === undefined) return { kind: 'undecided' };
   if (!own) return lost(Loss.otherChain);
   const next = logIndex(last.index + 1);
@@ -98,13 +98,13 @@ export async function inspect(
 }
 
 /** Detects a loss from the stream's metadata alone. */
-export function lossOf(facts: StreamMetadata, known: StreamEnd | undefined): Loss | undefined {
-  const { created, firstSequence, lastSequence, messages } = facts;
+export function lossOf(metadata: StreamMetadata, known: StreamEnd | undefined): Loss | undefined {
+  const { created, firstSequence, lastSequence, messages } = metadata;
   if (known !== undefined && created !== known.created) return Loss.recreated;
   if (known !== undefined && lastSequence < known.sequence) return Loss.shrunk;
   if (messages === 0 && lastSequence > 0) return Loss.emptied;
   if (firstSequence > 1 || messages !== lastSequence) return Loss.holes;
-  if (!facts.takesSubject) return Loss.diverted;
+  if (!metadata.takesSubject) return Loss.diverted;
   return undefined;
 }
 

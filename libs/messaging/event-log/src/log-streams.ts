@@ -56,7 +56,7 @@ export interface StreamEnd {
 
 export type LookupResult = StreamMetadata | { readonly kind: 'missing' } | Unavailable;
 
-export type Created =
+export type CreateResult =
   | { readonly kind: 'created' }
   /** A stream of this name exists with another configuration. */
   | { readonly kind: 'occupied' }
@@ -64,7 +64,7 @@ export type Created =
 
 export type Deleted = { readonly kind: 'deleted' } | { readonly kind: 'missing' } | Unavailable;
 
-export type Appended =
+export type AppendResult =
   | { readonly kind: 'appended' }
   /**
    * The append was not at the end, was a duplicate, or found no such stream: the stream has
@@ -73,7 +73,7 @@ export type Appended =
   | { readonly kind: 'misplaced' }
   | Unavailable;
 
-export type Fetched =
+export type FetchResult =
   | {
       readonly kind: 'message';
       readonly data: Uint8Array;
@@ -175,8 +175,8 @@ export class LogStreams {
   }
 
   /** Also returns 'created' if a stream of the same configuration exists, whatever it holds. */
-  async create(epoch: number): Promise<Created> {
-    return this.#call<Created>(
+  async create(epoch: number): Promise<CreateResult> {
+    return this.#call<CreateResult>(
       async ({ manager }) => {
         await manager.streams.add({
           name: this.nameOf(epoch),
@@ -199,8 +199,8 @@ export class LogStreams {
   }
 
   /** Appends `frame`. Its first entry must be `end.next`. */
-  async append(epoch: number, frame: Uint8Array, end: StreamEnd): Promise<Appended> {
-    return this.#call<Appended>(
+  async append(epoch: number, frame: Uint8Array, end: StreamEnd): Promise<AppendResult> {
+    return this.#call<AppendResult>(
       async ({ client }) => {
         const messageHeaders = headers();
         messageHeaders.set(STREAM_CREATED_HEADER, end.created);
@@ -225,8 +225,8 @@ export class LogStreams {
     );
   }
 
-  async message(epoch: number, sequence: number): Promise<Fetched> {
-    return this.#call<Fetched>(
+  async message(epoch: number, sequence: number): Promise<FetchResult> {
+    return this.#call<FetchResult>(
       async ({ manager }) => {
         const stored = await manager.streams.getMessage(this.nameOf(epoch), { seq: sequence });
         if (stored === null) return { kind: 'missing' };
@@ -243,7 +243,7 @@ export class LogStreams {
 
   async #call<Result>(
     call: (clients: Clients) => Promise<Result>,
-    expected: (error: unknown) => Result | undefined = () => undefined,
+    mapExpectedError: (error: unknown) => Result | undefined = () => undefined,
   ): Promise<Result | Unavailable> {
     const { connection } = this.#options;
     // Fail at once: while disconnected, the client would keep the request and send it long after
@@ -256,7 +256,9 @@ export class LogStreams {
       return await call(await this.#clients);
     } catch (error) {
       const detail = error instanceof Error ? error.message : String(error);
-      return expected(error) ?? { kind: 'unavailable', error: streamErrorKind(error), detail };
+      return (
+        mapExpectedError(error) ?? { kind: 'unavailable', error: streamErrorKind(error), detail }
+      );
     }
   }
 

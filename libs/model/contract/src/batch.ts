@@ -84,7 +84,7 @@ function header(reader: ByteReader): BatchHeader {
 }
 
 /** Number of commands of an encoded batch, without decoding anything else. */
-function batchCommands(batch: Uint8Array): number {
+function commandCountOf(batch: Uint8Array): number {
   return ((batch[COUNT_OFFSET] as number) << 8) | (batch[COUNT_OFFSET + 1] as number);
 }
 
@@ -137,7 +137,7 @@ export function decodeConfigurationBody(body: Uint8Array): Uint8Array | undefine
 
 function decodeBody(body: Uint8Array) {
   const reader = new ByteReader(body);
-  const header = entryHeader(reader);
+  const header = readEntryHeader(reader);
   const batches = reader.list(reader.u16(), () => reader.bytes32());
   const configuration = body[0] === ENTRY_FORMAT_CONFIGURATION ? reader.bytes16() : undefined;
   reader.end();
@@ -146,10 +146,10 @@ function decodeBody(body: Uint8Array) {
 
 /** The fixed part of an entry's body, without looking at its batches. Throws `DecodeError`. */
 export function decodeEntryHeader(body: Uint8Array): EntryHeader {
-  return entryHeader(new ByteReader(body));
+  return readEntryHeader(new ByteReader(body));
 }
 
-function entryHeader(reader: ByteReader): EntryHeader {
+function readEntryHeader(reader: ByteReader): EntryHeader {
   const format = reader.u8();
   if (format < ENTRY_FORMAT_WITHOUT_EPOCH || format > ENTRY_FORMAT_CONFIGURATION) {
     throw new DecodeError('unknown entry format');
@@ -165,9 +165,9 @@ export function cutEntry(batches: readonly Uint8Array[]): number {
   let taken = 0;
   for (const batch of batches) {
     bytes += 4 + batch.length;
-    commands += batchCommands(batch);
-    const over = bytes > Limits.entryBytesMax || commands > Limits.entryCommandsMax;
-    if (taken > 0 && over) break;
+    commands += commandCountOf(batch);
+    const exceedsLimit = bytes > Limits.entryBytesMax || commands > Limits.entryCommandsMax;
+    if (taken > 0 && exceedsLimit) break;
     taken += 1;
   }
   return taken;

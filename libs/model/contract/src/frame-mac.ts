@@ -60,10 +60,10 @@ export class FrameMac {
     for (let i = 0; i < 8; i++) state[i] = this.#inner[i] as number;
     let at = 0;
     for (; at + BLOCK_BYTES <= length; at += BLOCK_BYTES) {
-      load(bytes, at, BLOCK_BYTES);
+      loadBlock(bytes, at, BLOCK_BYTES);
       compress();
     }
-    load(bytes, at, length - at);
+    loadBlock(bytes, at, length - at);
     finish(length - at, BLOCK_BYTES + length);
     for (let i = 0; i < 8; i++) {
       words[i] = state[i] as number;
@@ -87,7 +87,7 @@ export function endsWithTag(frame: Uint8Array, mac: Uint8Array): boolean {
 
 function stateAfter(block: Uint8Array): Int32Array {
   state.set(INITIAL);
-  load(block, 0, BLOCK_BYTES);
+  loadBlock(block, 0, BLOCK_BYTES);
   compress();
   return state.slice();
 }
@@ -98,7 +98,7 @@ function shiftOf(byte: number): number {
 }
 
 /** Fills the block with `count` bytes, then zeros. */
-function load(bytes: Uint8Array, at: number, count: number): void {
+function loadBlock(bytes: Uint8Array, at: number, count: number): void {
   const wholeWords = count >> 2;
   for (let i = 0, from = at; i < wholeWords; i++, from += 4) {
     words[i] =
@@ -156,16 +156,16 @@ function compress(): void {
     b = a;
     a = (t1 + t2) | 0;
   }
-  add(0, a);
-  add(1, b);
-  add(2, c);
-  add(3, d);
-  add(4, e);
-  add(5, f);
-  add(6, g);
-  add(7, h);
+  addToState(0, a);
+  addToState(1, b);
+  addToState(2, c);
+  addToState(3, d);
+  addToState(4, e);
+  addToState(5, f);
+  addToState(6, g);
+  addToState(7, h);
 }
 
-function add(index: number, word: number): void {
+function addToState(index: number, word: number): void {
   state[index] = ((state[index] as number) + word) | 0;
 }

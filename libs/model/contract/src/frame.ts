@@ -216,8 +216,8 @@ export class FrameCodec {
   /** Cluster, group and sender, encoded. */
   readonly #names: Uint8Array;
   readonly #identity: FrameIdentity;
-  readonly #refused = new Map<FrameRefusal, number>();
-  readonly #underSecondSecret = new Map<string, number>();
+  readonly #refusalCounts = new Map<FrameRefusal, number>();
+  readonly #secondSecretCounts = new Map<string, number>();
   /** The latest senders of authentic frames. Their names are recognized by their bytes, and not decoded again. */
   #senders: readonly SenderNames[] = [];
   /** Called after every frame that was refused. */
@@ -225,10 +225,10 @@ export class FrameCodec {
 
   constructor(identity: FrameIdentity) {
     const { secret } = identity;
-    const [signs, also] = secret instanceof Uint8Array ? [secret] : secret;
+    const [signingSecret, secondSecret] = secret instanceof Uint8Array ? [secret] : secret;
     this.#identity = identity;
-    this.#mac = new FrameMac(signs);
-    this.#secondMac = also && new FrameMac(also);
+    this.#mac = new FrameMac(signingSecret);
+    this.#secondMac = secondSecret && new FrameMac(secondSecret);
     this.#names = new ByteWriter()
       .bytes8(encodeUtf8(identity.cluster))
       .bytes8(encodeUtf8(identity.group))
@@ -238,7 +238,7 @@ export class FrameCodec {
 
   /** Frames refused so far, by reason. */
   get refused(): ReadonlyMap<FrameRefusal, number> {
-    return this.#refused;
+    return this.#refusalCounts;
   }
 
   get hasSecondSecret(): boolean {
@@ -247,7 +247,7 @@ export class FrameCodec {
 
   /** Frames accepted so far under the second secret, by their sender (`storage/node-1`), without the archived log. */
   get underSecondSecret(): ReadonlyMap<string, number> {
-    return this.#underSecondSecret;
+    return this.#secondSecretCounts;
   }
 
   seal(kind: FrameKind, atTerm: Term, body: Uint8Array): Uint8Array {
@@ -271,7 +271,7 @@ export class FrameCodec {
   open(payload: Payload, ...kinds: readonly FrameKind[]): Frame | undefined {
     const result = this.#open(payloadBytes(payload), kinds);
     if (typeof result !== 'string') return result;
-    this.#refuse(result);
+    this.#recordRefusal(result);
     return undefined;
   }
 
@@ -290,7 +290,7 @@ export class FrameCodec {
       return { frame, body: decode(frame.body) };
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
-      this.#refuse(FrameRefusal.malformed);
+      this.#recordRefusal(FrameRefusal.malformed);
       return undefined;
     }
   }
@@ -317,11 +317,11 @@ export class FrameCodec {
 
   /** Counts a frame that its receiver refuses for what is in its body. */
   refuse(reason: FrameRefusal): void {
-    this.#refuse(reason);
+    this.#recordRefusal(reason);
   }
 
-  #refuse(reason: FrameRefusal): void {
-    this.#refused.set(reason, (this.#refused.get(reason) ?? 0) + 1);
+  #recordRefusal(reason: FrameRefusal): void {
+    this.#refusalCounts.set(reason, (this.#refusalCounts.get(reason) ?? 0) + 1);
     this.onRefused?.();
   }
 
@@ -341,17 +341,17 @@ export class FrameCodec {
       const body = reader.bytes32();
       if (reader.remaining !== MAC_BYTES) return FrameRefusal.malformed;
       const isLocal = localTag !== undefined && endsWithTag(bytes, localTag);
-      const isUnderFirst = isLocal || this.#mac.verifies(bytes);
+      const isLocalOrFirstSecret = isLocal || this.#mac.verifies(bytes);
       const isArchived = kind === FrameKind.archive || kind === FrameKind.encryptedArchive;
-      if (!isUnderFirst && this.#secondMac?.verifies(bytes) !== true) {
+      if (!isLocalOrFirstSecret && this.#secondMac?.verifies(bytes) !== true) {
         return isArchived ? FrameRefusal.archiveMac : FrameRefusal.mac;
       }
       const { role, name } = from;
       if (role === undefined || !sendersOf[kind].includes(role)) return FrameRefusal.role;
       if (known === undefined) this.#senders = [from, ...this.#senders].slice(0, SENDERS_MAX);
-      if (!isUnderFirst && !isArchived) {
+      if (!isLocalOrFirstSecret && !isArchived) {
         const sender = `${role}/${name}`;
-        this.#underSecondSecret.set(sender, (this.#underSecondSecret.get(sender) ?? 0) + 1);
+        this.#secondSecretCounts.set(sender, (this.#secondSecretCounts.get(sender) ?? 0) + 1);
       }
       return { kind, sender: { role, name, incarnation }, term: atTerm, body };
     } catch (error) {

@@ -19,7 +19,7 @@ export interface StopVerdict {
 type Maybe<Value> = Value | null | undefined;
 
 /** The fields of `Members` that the check reads. */
-interface Listed {
+interface MemberListing {
   readonly leader?: Maybe<string>;
   readonly members?: readonly {
     readonly node?: string;
@@ -50,7 +50,7 @@ interface Status {
 
 export interface StopEvidence {
   /** The leader's list of the members, or undefined if no leader answers. */
-  readonly list: Listed | undefined;
+  readonly list: MemberListing | undefined;
   /** Fetches the members' current status. */
   readonly status: () => Promise<Status>;
   readonly pause: (ms: number) => Promise<unknown>;
@@ -75,7 +75,7 @@ export async function checkStop(
   if (!members.some((each) => each.node === node)) return undefined;
   const targetIndex = Math.max(...members.map((each) => each.match_index ?? 0));
   const isCatchingUp = (report: Report): boolean =>
-    faultLineOf(report) === undefined && reachedBy(report) < targetIndex;
+    faultLineOf(report) === undefined && reachedIndexOf(report) < targetIndex;
   let latestStatus = await status();
   for (const ms of PAUSES_MS) {
     if (!reportsIn(latestStatus).some(isCatchingUp)) break;
@@ -92,7 +92,7 @@ export function ownFaultIn({ warnings }: StopVerdict, node: string): string | un
 
 function decideVerdict(
   node: string,
-  list: Listed,
+  list: MemberListing,
   status: Status,
   targetIndex: number,
 ): StopVerdict {
@@ -125,7 +125,7 @@ function decideVerdict(
 }
 
 function unfitReason(report: Report, targetIndex: number): string | undefined {
-  const reached = reachedBy(report);
+  const reached = reachedIndexOf(report);
   const lag = report.match_index
     ? `lags, at entry ${reached} of ${targetIndex}`
     : 'no leader has confirmed its log yet';
@@ -175,6 +175,6 @@ function reportOf(node: string | undefined, status: Status): Report {
 }
 
 /** The last entry that is both durable in the member's log and applied by its storage. */
-function reachedBy({ match_index: match, storage }: Report): number {
+function reachedIndexOf({ match_index: match, storage }: Report): number {
   return Math.min(match ?? 0, storage?.applied_index ?? 0);
 }

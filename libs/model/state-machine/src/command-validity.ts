@@ -76,7 +76,7 @@ export function invalidContent(content: Content): string | undefined {
   const invalid = invalidTtl(ttlMs) ?? invalidRestored(content);
   if (invalid !== undefined) return invalid;
   if (lease !== undefined && ttlMs !== undefined) return 'a key has a time to live or a lease';
-  if (isLonger(contentType, CONTENT_TYPE_BYTES_MAX)) {
+  if (exceedsBytes(contentType, CONTENT_TYPE_BYTES_MAX)) {
     return 'a content type has at most 255 bytes';
   }
   if (contentEncoding.length > CONTENT_ENCODING_CHARACTERS_MAX) {
@@ -99,11 +99,11 @@ function invalidRestored({ restored, ttlMs, lease }: Content): string | undefine
 
 function isTag(tag: Tag): boolean {
   if (tag.name.length > TAG_NAME_BYTES_MAX || !isName(tag.name)) return false;
-  return !isLonger(tag.value, TAG_VALUE_BYTES_MAX);
+  return !exceedsBytes(tag.value, TAG_VALUE_BYTES_MAX);
 }
 
 /** Measures the UTF-8 length only if the text may be too long. A UTF-16 unit takes up to three bytes. */
-function isLonger(text: string, bytes: number): boolean {
+function exceedsBytes(text: string, bytes: number): boolean {
   return 3 * text.length > bytes && utf8Length(text) > bytes;
 }
 

@@ -34,19 +34,19 @@ export class CompactionMarks {
 
   /** Why the namespace cannot be read at this revision. Undefined if it can. */
   refusalOfRead(namespace: string, at: number): Rejected | undefined {
-    if (at > this.#state.revision) return this.#future(at);
+    if (at > this.#state.revision) return this.#futureRevisionRejection(at);
     // The current revision is always readable.
     return at < Math.min(this.#state.revision, this.oldest(namespace))
-      ? this.#compacted(namespace)
+      ? this.#compactedRejection(namespace)
       : undefined;
   }
 
   /** Moves the mark to `at`, or returns the reason why it cannot move. */
   mark(namespace: string, at: Revision): Rejected | undefined {
     const { revision, watermark } = this.#state;
-    if (at > revision) return this.#future(at);
+    if (at > revision) return this.#futureRevisionRejection(at);
     const isMarked = at <= (this.#markOf(namespace) ?? -1);
-    if (isMarked || (watermark > 0 && at <= watermark)) return this.#compacted(namespace);
+    if (isMarked || (watermark > 0 && at <= watermark)) return this.#compactedRejection(namespace);
     this.#store.put(compactionMarkKey(namespace), u64Bytes(at));
     return undefined;
   }
@@ -58,13 +58,13 @@ export class CompactionMarks {
     return stored && readU64(stored, 0);
   }
 
-  #future(at: number): Rejected {
+  #futureRevisionRejection(at: number): Rejected {
     const { revision } = this.#state;
     const detail = `revision ${at} is above the present one, ${revision}`;
     return rejected(RejectCode.futureRevision, revision, detail);
   }
 
-  #compacted(namespace: string): Rejected {
+  #compactedRejection(namespace: string): Rejected {
     const oldest = this.oldest(namespace);
     const detail = `the namespace ${namespace} is compacted up to revision ${oldest}`;
     // The rejection carries the oldest revision in its `modRevision` field.

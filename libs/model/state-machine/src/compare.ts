@@ -41,7 +41,7 @@ export interface ComparedKey {
  * `valueOf` is called only to compare the value of an existing key. It may return only the beginning
  * of a long value, but at least `length` bytes.
  */
-export function holds(
+export function comparisonHolds(
   compare: Compare,
   subject: ComparedKey | undefined,
   valueOf: (length: number) => Uint8Array | undefined,

@@ -29,7 +29,7 @@ export class EndedChunks {
   readonly #store: OrderedStore;
   readonly #state: SystemState;
   /** Invariant: no entry sorts before this key. */
-  #from = endedChunksKey(0 as Revision, 0);
+  #scanFrom = endedChunksKey(0 as Revision, 0);
   /** The cached first entry. Valid only if `#isFirstKnown`. */
   #first: ReleasedEntry | undefined;
   #isFirstKnown = false;
@@ -48,14 +48,14 @@ export class EndedChunks {
       first === undefined ||
       revision < first.revision ||
       (revision === first.revision && upload < first.upload);
-    if (isFirst) this.#startAt(ended);
+    if (isFirst) this.#setFirst(ended);
   }
 
   /** The chunks that were released earliest, or undefined if none are left. */
   get first(): ReleasedEntry | undefined {
     if (this.#isFirstKnown) return this.#first;
-    const [pair] = this.#store.scan({ from: this.#from, to: ENDED_CHUNKS_END });
-    this.#startAt(pair && decodeEnded(pair.key.slice(), pair.value));
+    const [pair] = this.#store.scan({ from: this.#scanFrom, to: ENDED_CHUNKS_END });
+    this.#setFirst(pair && decodeEnded(pair.key.slice(), pair.value));
     return this.#first;
   }
 
@@ -83,7 +83,7 @@ export class EndedChunks {
     for (let n = chunks - 1; n >= left; n--) this.#store.delete(chunkKey(upload, n));
     if (left === 0) {
       this.#store.delete(key);
-      this.#from = key;
+      this.#scanFrom = key;
       this.#isFirstKnown = false;
     } else {
       this.#first = { ...first, chunks: left };
@@ -99,10 +99,10 @@ export class EndedChunks {
     this.#store.put(key, bytes);
   }
 
-  #startAt(first: ReleasedEntry | undefined): void {
+  #setFirst(first: ReleasedEntry | undefined): void {
     this.#first = first;
     this.#isFirstKnown = true;
-    if (first !== undefined) this.#from = first.key;
+    if (first !== undefined) this.#scanFrom = first.key;
   }
 }
 

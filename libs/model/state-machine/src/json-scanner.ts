@@ -51,7 +51,7 @@ export class JsonScanner {
     this.#bytes = bytes;
     this.starts.fill(-1);
     const hasBom = bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf;
-    let end = this.#value(this.#skipSpace(hasBom ? 3 : 0), 0, (1 << this.#paths.length) - 1);
+    let end = this.#scanValue(this.#skipSpace(hasBom ? 3 : 0), 0, (1 << this.#paths.length) - 1);
     if (end !== FAILED && this.#skipSpace(end) < bytes.length)
       end = this.#invalid(this.#skipSpace(end));
     this.#bytes = NOTHING;
@@ -64,7 +64,7 @@ export class JsonScanner {
     const elements: Uint8Array[] = [];
     let at = this.#skipSpace(1);
     while (at < array.length - 1 && elements.length < limit) {
-      const end = this.#value(at, 1, 0);
+      const end = this.#scanValue(at, 1, 0);
       elements.push(array.subarray(at, end));
       at = this.#skipSpace(this.#skipSpace(end) + 1);
     }
@@ -73,17 +73,17 @@ export class JsonScanner {
   }
 
   /**
-   * Scans one value. Like `#container`, `#string` and `#scalar`, it returns the offset after the
+   * Scans one value. Like `#scanContainer`, `#scanString` and `#scanScalar`, it returns the offset after the
    * value, or `FAILED`. Bit n of `onPath` is set if the first `depth` segments of pointer n lead to
    * this value.
    */
-  #value(at: number, depth: number, onPath: number): number {
+  #scanValue(at: number, depth: number, onPath: number): number {
     const first = this.#bytes[at];
     let end: number;
-    if (first === QUOTE) end = this.#string(at);
-    else if (first !== OPEN_OBJECT && first !== OPEN_ARRAY) end = this.#scalar(at);
+    if (first === QUOTE) end = this.#scanString(at);
+    else if (first !== OPEN_OBJECT && first !== OPEN_ARRAY) end = this.#scanScalar(at);
     else if (depth === DEPTH_MAX) end = this.#fail(`is nested deeper than ${DEPTH_MAX} levels`);
-    else end = this.#container(at, depth, onPath);
+    else end = this.#scanContainer(at, depth, onPath);
     for (let n = 0; onPath >> n !== 0; n++) {
       if ((onPath & (1 << n)) === 0 || this.#paths[n]?.length !== depth) continue;
       this.starts[n] = at;
@@ -92,27 +92,28 @@ export class JsonScanner {
     return end;
   }
 
-  #container(open: number, depth: number, onPath: number): number {
+  #scanContainer(open: number, depth: number, onPath: number): number {
     const bytes = this.#bytes;
     const isObject = bytes[open] === OPEN_OBJECT;
     const close = isObject ? CLOSE_OBJECT : CLOSE_ARRAY;
     let at = this.#skipSpace(open + 1);
     if (bytes[at] === close) return at + 1;
     for (let position = 0, seen = 0; ; position++) {
-      let next: number;
+      let matchedPointers: number;
       if (isObject) {
-        const end = bytes[at] === QUOTE ? this.#string(at) : this.#invalid(at);
+        const end = bytes[at] === QUOTE ? this.#scanString(at) : this.#invalid(at);
         if (end === FAILED) return FAILED;
-        next = this.#matchName(at + 1, end - 1, depth, onPath);
-        if ((next & seen) !== 0) return this.#fail(`has an indexed member twice (at byte ${at})`);
-        seen |= next;
+        matchedPointers = this.#matchName(at + 1, end - 1, depth, onPath);
+        if ((matchedPointers & seen) !== 0)
+          return this.#fail(`has an indexed member twice (at byte ${at})`);
+        seen |= matchedPointers;
         at = this.#skipSpace(end);
         if (bytes[at] !== COLON) return this.#invalid(at);
         at = this.#skipSpace(at + 1);
       } else {
-        next = this.#matchIndex(position, depth, onPath);
+        matchedPointers = this.#matchIndex(position, depth, onPath);
       }
-      at = this.#value(at, depth + 1, next);
+      at = this.#scanValue(at, depth + 1, matchedPointers);
       if (at === FAILED) return FAILED;
       at = this.#skipSpace(at);
       if (bytes[at] === close) return at + 1;
@@ -127,23 +128,23 @@ export class JsonScanner {
     const text = this.#hasEscape ? unescaped(this.#bytes, from, to) : this.#bytes;
     const start = this.#hasEscape ? 0 : from;
     const length = this.#hasEscape ? text.length : to - from;
-    let next = 0;
+    let matchedPointers = 0;
     for (let n = 0; onPath >> n !== 0; n++) {
       const name = this.#paths[n]?.[depth]?.name;
-      if (name?.length === length && isAt(text, start, name)) next |= 1 << n;
+      if (name?.length === length && matchesAt(text, start, name)) matchedPointers |= 1 << n;
     }
-    return next & onPath;
+    return matchedPointers & onPath;
   }
 
   #matchIndex(position: number, depth: number, onPath: number): number {
-    let next = 0;
+    let matchedPointers = 0;
     for (let n = 0; onPath >> n !== 0; n++) {
-      if (this.#paths[n]?.[depth]?.position === position) next |= 1 << n;
+      if (this.#paths[n]?.[depth]?.position === position) matchedPointers |= 1 << n;
     }
-    return next & onPath;
+    return matchedPointers & onPath;
   }
 
-  #string(open: number): number {
+  #scanString(open: number): number {
     const bytes = this.#bytes;
     this.#hasEscape = false;
     let at = open + 1;
@@ -162,10 +163,11 @@ export class JsonScanner {
     return this.#invalid(at);
   }
 
-  #scalar(at: number): number {
+  #scanScalar(at: number): number {
     const end = numberEnd(this.#bytes, at);
     if (end !== FAILED) return end;
-    for (const literal of LITERALS) if (isAt(this.#bytes, at, literal)) return at + literal.length;
+    for (const literal of LITERALS)
+      if (matchesAt(this.#bytes, at, literal)) return at + literal.length;
     return this.#invalid(at);
   }
 
@@ -280,7 +282,7 @@ function isWithin(byte: number | undefined, low: number, high: number): boolean 
   return byte !== undefined && byte >= low && byte <= high;
 }
 
-function isAt(bytes: Uint8Array, at: number, part: Uint8Array): boolean {
+function matchesAt(bytes: Uint8Array, at: number, part: Uint8Array): boolean {
   for (let i = 0; i < part.length; i++) if (bytes[at + i] !== part[i]) return false;
   return true;
 }

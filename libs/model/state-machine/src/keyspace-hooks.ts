@@ -34,17 +34,20 @@ export interface KeyspaceHooks extends RetentionHooks {
   ) => object | undefined;
   /** Called when a key with derived data gets a new value or is removed. */
   readonly updateDerived: (
-    at: LoadedKey,
+    loadedKey: LoadedKey,
     revision: Revision,
     content: NewValue | undefined,
   ) => void;
   /** Predicts the work of `updateDerived` with this content. */
-  readonly derivedWork: (at: LoadedKey, content: NewValue | undefined) => number | undefined;
+  readonly derivedWork: (loadedKey: LoadedKey, content: NewValue | undefined) => number | undefined;
   /**
    * Predicts the work of removing the derived data of this content, or of the current value if
    * `content` is undefined.
    */
-  readonly derivedRemovalWork: (at: LoadedKey, content: NewValue | undefined) => number | undefined;
+  readonly derivedRemovalWork: (
+    loadedKey: LoadedKey,
+    content: NewValue | undefined,
+  ) => number | undefined;
   /** The number of key-value pairs that `keyWritten` stores for one key of this namespace. */
   readonly pairsPerWrite: (namespace: string) => number | undefined;
   /** Called when a command has written or deleted the key. Expiry does not call this. */

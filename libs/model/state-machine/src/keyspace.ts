@@ -142,20 +142,20 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
    * here with its own revision. So no command sees an expired key.
    */
   touch(namespace: string, key: Uint8Array): LoadedKey {
-    const at = this.peek(namespace, key);
-    const { live } = at;
-    if (live?.expiresAt === undefined || live.expiresAt > this.#state.logTime) return at;
+    const keyState = this.peek(namespace, key);
+    const { live } = keyState;
+    if (live?.expiresAt === undefined || live.expiresAt > this.#state.logTime) return keyState;
     const { spent } = this.work;
-    this.#remove(at, live, 'expire');
+    this.#remove(keyState, live, 'expire');
     if (this.#changesInRevision === undefined) this.work.expiredOnLookup(this.work.spent - spent);
     return this.withRecord(namespace, key, undefined);
   }
 
   /** Looks a key up and changes nothing, so an expired key is found as live. */
   peek(namespace: string, key: Uint8Array): LoadedKey {
-    const at = this.withRecord(namespace, key, this.#newest(namespace, key));
-    this.work.spend(PAIR_WORK + readWork(at.recordBytes));
-    return at;
+    const keyState = this.withRecord(namespace, key, this.#newestRecord(namespace, key));
+    this.work.spend(PAIR_WORK + readWork(keyState.recordBytes));
+    return keyState;
   }
 
   /** Like `peek`, for a key whose newest record the caller has read. */
@@ -224,8 +224,8 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
    * The newest version of a key. Undefined if the key does not exist. Must be called before the key
    * is written.
    */
-  recordOf(at: LoadedKey): ValueRecord | undefined {
-    const bytes = this.#storedOf(at);
+  recordOf(keyState: LoadedKey): ValueRecord | undefined {
+    const bytes = this.#storedOf(keyState);
     const record = bytes && decodeRecord(bytes);
     assert(record?.kind !== 'tombstone', 'a live key must have a value');
     return record;
@@ -234,7 +234,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
   /** The stored bytes of the key's live version: a view, valid until the next write. */
   #storedOf({ namespace, key, live }: LoadedKey): Uint8Array | undefined {
     if (live === undefined) return undefined;
-    const bytes = this.#newest(namespace, key);
+    const bytes = this.#newestRecord(namespace, key);
     assert(bytes !== undefined, 'a live key must have a value');
     return bytes;
   }
@@ -243,17 +243,17 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
    * The beginning of a key's value, at least `length` bytes if the value is that long. Small values
    * are returned whole. Undefined if the key does not exist.
    */
-  valueUpTo(at: LoadedKey, length: number): Uint8Array | undefined {
-    const chunks = at.live?.chunks;
-    if (chunks === undefined) return this.recordOf(at)?.value;
+  valueUpTo(keyState: LoadedKey, length: number): Uint8Array | undefined {
+    const chunks = keyState.live?.chunks;
+    if (chunks === undefined) return this.recordOf(keyState)?.value;
     const value = this.uploads.begins(chunks, length);
     this.work.spend(readWork(value.length));
     return value;
   }
 
-  /** Writes a new version of the key. `at` cannot be used afterwards. */
-  put(at: LoadedKey, content: NewValue): PutOutcome {
-    const { live } = at;
+  /** Writes a new version of the key. `keyState` cannot be used afterwards. */
+  put(keyState: LoadedKey, content: NewValue): PutOutcome {
+    const { live } = keyState;
     const { chunks, checksum, restored } = content;
     const now = this.#state.logTime;
     const revision = this.#nextRevision();
@@ -261,8 +261,8 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
       restored?.expiresAt === undefined ? content.ttlMs : Math.max(restored.expiresAt - now, 0);
     const expiresAt = ttlMs === 'keep' ? live?.expiresAt : this.#expiryAfter(now, ttlMs);
     const lease = content.ttlMs === 'keep' ? live?.lease : content.lease;
-    const first = restored?.version ?? 1;
-    const version = live === undefined ? first : Math.max(live.version, first) + 1;
+    const firstVersion = restored?.version ?? 1;
+    const version = live === undefined ? firstVersion : Math.max(live.version, firstVersion) + 1;
     const createRevision = live === undefined ? revision : live.createRevision;
     const createdAt = (restored ?? live)?.createdAt ?? now;
     const updatedAt = restored?.updatedAt ?? now;
@@ -286,24 +286,25 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
       },
       this.#record,
     );
-    const versionKey = this.#versionKeyOf(at, revision);
+    const versionKey = this.#versionKeyOf(keyState, revision);
     const identity = this.#write(versionKey, revision, record);
     if (live?.chunks !== undefined) this.uploads.replaced(live.chunks, revision);
     const valueLength = chunks === undefined ? content.value.length : chunks.bytes;
-    if (live === undefined) this.#count(at, versionKey, 1, at.key.length + valueLength);
-    else this.#count(at, versionKey, 0, valueLength - live.valueLength);
+    if (live === undefined)
+      this.#updateUsage(keyState, versionKey, 1, keyState.key.length + valueLength);
+    else this.#updateUsage(keyState, versionKey, 0, valueLength - live.valueLength);
     this.#moveExpiry(identity, live?.expiresAt, expiresAt);
-    this.leases.move(identity, live?.lease, lease, this.#leasedWork(lease, at, content));
-    if (at.derived !== undefined) this.features.updateDerived(at, revision, content);
-    this.features.keyWritten(at.namespace, at.key);
+    this.leases.move(identity, live?.lease, lease, this.#leasedWork(lease, keyState, content));
+    if (keyState.derived !== undefined) this.features.updateDerived(keyState, revision, content);
+    this.features.keyWritten(keyState.namespace, keyState.key);
     return { kind: 'put', revision, version, createRevision, createdAt, updatedAt, expiresAt };
   }
 
-  /** Writes a tombstone if the key exists. `at` cannot be used afterwards. */
-  delete(at: LoadedKey, cause: TombstoneCause = 'delete'): DeletedOutcome {
-    const existed = at.live !== undefined;
-    if (at.live !== undefined) this.#remove(at, at.live, cause);
-    this.features.keyWritten(at.namespace, at.key);
+  /** Writes a tombstone if the key exists. `keyState` cannot be used afterwards. */
+  delete(keyState: LoadedKey, cause: TombstoneCause = 'delete'): DeletedOutcome {
+    const existed = keyState.live !== undefined;
+    if (keyState.live !== undefined) this.#remove(keyState, keyState.live, cause);
+    this.features.keyWritten(keyState.namespace, keyState.key);
     return { kind: 'deleted', revision: this.#state.revision, existed };
   }
 
@@ -319,7 +320,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
   ): Iterable<StoredKey> {
     const end = to === undefined ? namespaceEnd(namespace) : newestVersionKey(namespace, to);
     const bounds = { from: newestVersionKey(namespace, from), to: end, reverse: false };
-    const keyAt = namespacePrefix(namespace).length;
+    const keyOffset = namespacePrefix(namespace).length;
     // Walk without a limit. Replicas store different amounts of old history, so a limit would stop
     // them at different keys.
     const slice = new Slice(() => false, Infinity);
@@ -334,7 +335,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
           modRevision > this.#state.watermark || (record !== undefined && isValueRecord(record));
         if (!isOnAllReplicas) continue;
         this.work.spend(PAIR_WORK + readWork(versionKey.length + (record?.length ?? 0)));
-        yield { key: userKeyOf(versionKey, keyAt), modRevision, isLive, record };
+        yield { key: userKeyOf(versionKey, keyOffset), modRevision, isLive, record };
       }
     } finally {
       walk.close();
@@ -358,15 +359,15 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
 
   /**
    * Sets the expiry of a key: after a time to live, with a lease, or never. Undefined if the key
-   * does not exist. `at` cannot be used afterwards.
+   * does not exist. `keyState` cannot be used afterwards.
    */
   setExpiry(
-    at: LoadedKey,
+    keyState: LoadedKey,
     ttlMs: number | 'keep' | undefined,
     newLease?: number,
   ): PutOutcome | undefined {
-    const { live } = at;
-    const record = this.#storedOf(at);
+    const { live } = keyState;
+    const record = this.#storedOf(keyState);
     if (live === undefined || record === undefined) return undefined;
     const now = this.#state.logTime;
     const { createRevision, createdAt } = live;
@@ -384,7 +385,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
       leaseAlias,
     };
     const identity = this.#write(
-      this.#versionKeyOf(at, revision),
+      this.#versionKeyOf(keyState, revision),
       revision,
       withExpiry(record, successor),
     );
@@ -393,26 +394,26 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
       identity,
       live.lease,
       lease,
-      this.#leasedWork(ttlMs === 'keep' ? undefined : lease, at),
+      this.#leasedWork(ttlMs === 'keep' ? undefined : lease, keyState),
     );
-    this.features.keyWritten(at.namespace, at.key);
+    this.features.keyWritten(keyState.namespace, keyState.key);
     return { kind: 'put', revision, version, createRevision, createdAt, updatedAt: now, expiresAt };
   }
 
   /** Removes the key that is due at `dueAt` by the expiry index. */
   expire(identity: Uint8Array, dueAt: LogTimeMs): void {
     const { namespace, key } = decodeIdentity(identity);
-    const at = this.peek(namespace, key);
-    assert(at.live?.expiresAt === dueAt, 'the expiry index disagrees with the key');
-    this.#remove(at, at.live, 'expire');
+    const keyState = this.peek(namespace, key);
+    assert(keyState.live?.expiresAt === dueAt, 'the expiry index disagrees with the key');
+    this.#remove(keyState, keyState.live, 'expire');
   }
 
   /** Removes a key whose lease was removed just before. */
   removeWithLease(identity: Uint8Array, lease: number, cause: TombstoneCause): void {
     const { namespace, key } = decodeIdentity(identity);
-    const at = this.peek(namespace, key);
-    assert(at.live?.lease === lease, 'a lease lists a key that is not its own');
-    this.#remove(at, { ...at.live, lease: undefined }, cause);
+    const keyState = this.peek(namespace, key);
+    assert(keyState.live?.lease === lease, 'a lease lists a key that is not its own');
+    this.#remove(keyState, { ...keyState.live, lease: undefined }, cause);
   }
 
   /**
@@ -439,7 +440,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
   }
 
   /** The newest record of a key, which may be a tombstone. A view. */
-  #newest(namespace: string, key: Uint8Array): Uint8Array | undefined {
+  #newestRecord(namespace: string, key: Uint8Array): Uint8Array | undefined {
     const probe = newestVersionKey(namespace, key, this.#versionKey);
     return this.#store.newest(probe, versionPrefixLength(probe));
   }
@@ -448,19 +449,25 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
    * The work that the key adds to its lease. Undefined if it has no lease or the work limit is not
    * enforced.
    */
-  #leasedWork(lease: number | undefined, at: LoadedKey, content?: NewValue): number | undefined {
-    return lease !== undefined && this.work.isEnforced ? leasedWork(this, at, content) : undefined;
+  #leasedWork(
+    lease: number | undefined,
+    keyState: LoadedKey,
+    content?: NewValue,
+  ): number | undefined {
+    return lease !== undefined && this.work.isEnforced
+      ? leasedWork(this, keyState, content)
+      : undefined;
   }
 
-  #remove(at: LoadedKey, live: Version, cause: TombstoneCause): void {
+  #remove(keyState: LoadedKey, live: Version, cause: TombstoneCause): void {
     const revision = this.#nextRevision();
-    const versionKey = this.#versionKeyOf(at, revision);
+    const versionKey = this.#versionKeyOf(keyState, revision);
     const identity = this.#write(
       versionKey,
       revision,
       encodeTombstone(revision, cause, this.#state.logTime),
     );
-    this.#count(at, versionKey, -1, -(at.key.length + live.valueLength));
+    this.#updateUsage(keyState, versionKey, -1, -(keyState.key.length + live.valueLength));
     assert(
       this.#state.keys >= 0 && this.#state.bytes >= 0,
       'the counts of live keys and bytes must not be negative',
@@ -468,10 +475,10 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     this.#moveExpiry(identity, live.expiresAt, undefined);
     this.leases.move(identity, live.lease, undefined);
     if (live.chunks !== undefined) this.uploads.replaced(live.chunks, revision);
-    if (at.derived !== undefined) this.features.updateDerived(at, revision, undefined);
+    if (keyState.derived !== undefined) this.features.updateDerived(keyState, revision, undefined);
   }
 
-  #count({ namespace }: UserKey, versionKey: Uint8Array, keys: number, bytes: number): void {
+  #updateUsage({ namespace }: UserKey, versionKey: Uint8Array, keys: number, bytes: number): void {
     this.#state.keys += keys;
     this.#state.bytes += bytes;
     if (keys !== 0) this.counts.invalidate(versionKey);

@@ -333,7 +333,7 @@ export class LeaseTable {
     return 'extended';
   }
 
-  #changeKeys(id: number, by: number, workBy: number): void {
+  #changeKeys(id: number, by: number, workDelta: number): void {
     const lease = this.find(id);
     assert(lease !== undefined, 'the lease of a key must exist');
     const keys = lease.keys + by;
@@ -341,7 +341,7 @@ export class LeaseTable {
       keys >= 0 && keys <= keysMaxOf(lease),
       "a lease's key count must be between 0 and its maximum",
     );
-    this.#write({ ...lease, keys, work: (lease.work ?? 0) + workBy });
+    this.#write({ ...lease, keys, work: (lease.work ?? 0) + workDelta });
   }
 
   #write(lease: Lease): void {

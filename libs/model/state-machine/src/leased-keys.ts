@@ -21,24 +21,28 @@ export function refusedByLease(
   namespace: string,
   writes: readonly LeasedWrite[],
 ): Rejected | undefined {
-  let keys: Map<number, number> | undefined;
+  let keyCountByLease: Map<number, number> | undefined;
   for (const { at, lease: id } of writes) {
     if (id === undefined || id === at.live?.lease) continue;
     const lease = keyspace.leases.findIn(namespace, id);
     if (lease === undefined) return leaseNotFound(keyspace);
-    keys ??= new Map();
-    const before = keys.get(id) ?? lease.keys;
-    if (before >= keysMaxOf(lease)) {
+    keyCountByLease ??= new Map();
+    const keyCount = keyCountByLease.get(id) ?? lease.keys;
+    if (keyCount >= keysMaxOf(lease)) {
       const detail = `the lease has ${keysMaxOf(lease)} keys, which is the most`;
       return rejected(RejectCode.leaseFull, keyspace.revision, detail);
     }
-    keys.set(id, before + 1);
+    keyCountByLease.set(id, keyCount + 1);
   }
   return undefined;
 }
 
 /** `isWide` is true if the command uses etcd's 64-bit lease ids. */
-export function leased({ revision }: Keyspace, lease: Lease, isWide: boolean): LeasedOutcome {
+export function leasedOutcome(
+  { revision }: Keyspace,
+  lease: Lease,
+  isWide: boolean,
+): LeasedOutcome {
   const { id, ttlMs, expiresAt, wideId } = lease;
   const outcome = { kind: 'leased', lease: id, ttlMs, expiresAt } as const;
   return isWide ? { ...outcome, wide: { id: wideId ?? BigInt(id), revision } } : outcome;

@@ -296,12 +296,12 @@ export function idempotencyTableKey(
   namespace: string,
   idempotencyKey: string,
 ): Uint8Array {
-  const who = encodeUtf8(principal);
-  const what = encodeUtf8(idempotencyKey);
-  const length = 2 + textLength(who) + asciiTextLength(namespace) + textLength(what);
+  const principalBytes = encodeUtf8(principal);
+  const keyBytes = encodeUtf8(idempotencyKey);
+  const length = 2 + textLength(principalBytes) + asciiTextLength(namespace) + textLength(keyBytes);
   const bytes = new Uint8Array(length);
   bytes[1] = System.idempotency;
-  writeText(bytes, writeAsciiText(bytes, writeText(bytes, 2, who), namespace), what);
+  writeText(bytes, writeAsciiText(bytes, writeText(bytes, 2, principalBytes), namespace), keyBytes);
   return bytes;
 }
 

@@ -187,20 +187,20 @@ export class Retention {
 
   /** The revision that was current at `time`, or the watermark if that is newer. */
   #revisionAt(time: number): Revision {
-    let known = this.#state.watermark as number;
-    let later = this.#state.revision + 1;
+    let low = this.#state.watermark as number;
+    let high = this.#state.revision + 1;
     // Search with doubling steps from the watermark, because usually only a little history can be
     // dropped.
-    for (let step = 1; known + step < later; step *= 2) {
-      if (this.timeOf((known + step) as Revision) > time) later = known + step;
-      else known += step;
+    for (let step = 1; low + step < high; step *= 2) {
+      if (this.timeOf((low + step) as Revision) > time) high = low + step;
+      else low += step;
     }
-    while (later - known > 1) {
-      const middle = Math.floor((known + later) / 2);
-      if (this.timeOf(middle as Revision) > time) later = middle;
-      else known = middle;
+    while (high - low > 1) {
+      const middle = Math.floor((low + high) / 2);
+      if (this.timeOf(middle as Revision) > time) high = middle;
+      else low = middle;
     }
-    return known as Revision;
+    return low as Revision;
   }
 
   /** Log time of a revision above the watermark. */

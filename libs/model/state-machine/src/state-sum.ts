@@ -59,7 +59,7 @@ export function hasNoRevision(from: Uint8Array): boolean {
 
 export class StateSum {
   readonly #store: OrderedStore;
-  readonly #at: SumPoint;
+  readonly #point: SumPoint;
   readonly #limits: SumLimits;
   readonly #space: number;
   /** The next key to examine. Earlier pairs are already summed or are excluded. */
@@ -71,7 +71,7 @@ export class StateSum {
 
   constructor(store: OrderedStore, from: Uint8Array, at: SumPoint, limits: SumLimits) {
     this.#store = store;
-    this.#at = at;
+    this.#point = at;
     this.#limits = limits;
     this.#space = from[0] ?? Space.system;
     this.#next = this.#startKey(from);
@@ -109,13 +109,13 @@ export class StateSum {
         isAtEnd = false;
         break;
       }
-      if (isAtEnd) this.#end();
+      if (isAtEnd) this.#finishSpace();
     }
     return true;
   }
 
   #startKey(from: Uint8Array): Uint8Array {
-    const { oldest } = this.#at;
+    const { oldest } = this.#point;
     if (this.#space === Space.changes) {
       const first = changeKey((oldest + 1) as Revision, 0);
       return compareBytes(from, first) < 0 ? first : from;
@@ -129,7 +129,7 @@ export class StateSum {
 
   #bounds(): KeyBounds {
     const from = this.#next;
-    const { revision, oldest } = this.#at;
+    const { revision, oldest } = this.#point;
     if (this.#space === Space.system) return { from, to: VERSIONS_START };
     if (this.#space === Space.changes) {
       return { from, to: changeKey((revision + 1) as Revision, 0) };
@@ -147,7 +147,7 @@ export class StateSum {
       this.#next = successorOf(key);
       return;
     }
-    const { revision, oldest } = this.#at;
+    const { revision, oldest } = this.#point;
     const at = revisionOf(key);
     if (at > revision) {
       this.#next = withRevision(key, revision);
@@ -167,7 +167,7 @@ export class StateSum {
   }
 
   /** Called when the key space has no more pairs. */
-  #end(): void {
+  #finishSpace(): void {
     this.#next = Uint8Array.of(this.#space + 1);
     this.#isDone = true;
   }

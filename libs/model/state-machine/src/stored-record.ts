@@ -419,8 +419,10 @@ export class RecordView {
     this.expiresAt = (this.#u64(from + 41) || undefined) as LogTimeMs | undefined;
     this.contentEncoding = this.lease = this.leaseAlias = this.checksum = this.chunks = undefined;
     this.restoredAt = undefined;
-    const whole = this.#view.getUint32(from + 49);
-    this.#valueAt = this.#take(bytes[from] === RecordKind.more ? this.#readMore(whole) : whole);
+    const wholeLength = this.#view.getUint32(from + 49);
+    this.#valueAt = this.#take(
+      bytes[from] === RecordKind.more ? this.#readMore(wholeLength) : wholeLength,
+    );
     this.#valueEnd = this.#at;
     this.#readContentType();
     const tags = this.#u8();
@@ -457,19 +459,23 @@ export class RecordView {
   }
 
   /**
-   * Reads the optional attributes of a record of kind `more`. `whole` is the length of the whole
+   * Reads the optional attributes of a record of kind `more`. `wholeLength` is the length of the whole
    * value. Returns the number of value bytes in the record itself, which is 0 for a chunked value.
    */
-  #readMore(whole: number): number {
+  #readMore(wholeLength: number): number {
     const bytes = this.#bytes;
     const flags = this.#u8();
     if (flags === 0 || flags > ALL_MORE_FLAGS) throw new DecodeError('unknown flags of a record');
-    if (flags & MoreFlag.contentEncoding) this.contentEncoding = this.#name();
+    if (flags & MoreFlag.contentEncoding) this.contentEncoding = this.#readName();
     if (flags & MoreFlag.lease) this.lease = readU64(bytes, this.#take(8));
     if (flags & MoreFlag.checksum) this.checksum = readU32(bytes, this.#take(4));
     if (flags & MoreFlag.chunks) {
       const at = this.#take(12);
-      this.chunks = { upload: readU64(bytes, at), count: readU32(bytes, at + 8), bytes: whole };
+      this.chunks = {
+        upload: readU64(bytes, at),
+        count: readU32(bytes, at + 8),
+        bytes: wholeLength,
+      };
     }
     if (flags & MoreFlag.leaseAlias) {
       if (this.lease === undefined) throw new DecodeError('an alias without a lease');
@@ -477,14 +483,14 @@ export class RecordView {
     }
     if (flags & MoreFlag.restoredAt) this.restoredAt = this.#u64(this.#take(8)) as LogTimeMs;
     const length = readU32(bytes, this.#take(4));
-    if (length === (this.chunks === undefined ? whole : 0)) return length;
+    if (length === (this.chunks === undefined ? wholeLength : 0)) return length;
     throw new DecodeError('a value of another length than its record says');
   }
 
   #readTags(count: number): readonly Tag[] {
     const tags: Tag[] = [];
     while (tags.length < count) {
-      const name = this.#name();
+      const name = this.#readName();
       const length = (this.#u8() << 8) | this.#u8();
       tags.push({ name, value: decodeName(this.#bytes, this.#take(length), length) });
     }
@@ -519,7 +525,7 @@ export class RecordView {
     return high * 0x1_0000_0000 + this.#view.getUint32(at + 4);
   }
 
-  #name(): string {
+  #readName(): string {
     const length = this.#u8();
     return decodeName(this.#bytes, this.#take(length), length);
   }

@@ -134,7 +134,7 @@ export class UploadTable {
     const id = Math.max(this.#lastId + 1, this.#state.nextId());
     this.#lastId = id;
     const credit = replaces > 0 && this.#hooks().isMetered(namespace) && { replaces };
-    const upload = { id, namespace, chunks: 0, bytes: 0, dueAt: this.#dueAt, ...credit };
+    const upload = { id, namespace, chunks: 0, bytes: 0, dueAt: this.#nextDueAt, ...credit };
     this.#write(upload);
     this.#addToTotals({ uploads: 1 });
     return upload;
@@ -154,7 +154,7 @@ export class UploadTable {
     this.#store.put(chunkKey(id, chunks), chunk.slice());
     this.#expiry.remove(dueAt, ExpiryKind.upload, u64Bytes(id));
     const size = bytes + chunk.length;
-    const grown = { ...upload, chunks: chunks + 1, bytes: size, dueAt: this.#dueAt };
+    const grown = { ...upload, chunks: chunks + 1, bytes: size, dueAt: this.#nextDueAt };
     this.#write(grown);
     this.#addToTotals({ bytes: chunk.length, chunks: 1 });
     this.#hooks().uploadCharged(upload.namespace, chargeOf(grown) - chargeOf(upload));
@@ -163,14 +163,14 @@ export class UploadTable {
 
   /** Completes the upload. From now on its chunks belong to the record that the caller writes. */
   take(upload: Upload): Chunks {
-    this.#forget(upload);
+    this.#unstage(upload);
     const { id, chunks, bytes } = upload;
     return { upload: id, count: chunks, bytes };
   }
 
   /** Drops an upload that will not be completed. */
   discard(upload: Upload): void {
-    this.#forget(upload);
+    this.#unstage(upload);
     if (upload.chunks > 0) this.ended.add(NEVER_READ, upload.id, upload.chunks);
   }
 
@@ -230,7 +230,7 @@ export class UploadTable {
     return stored && decodeUpload(id, stored);
   }
 
-  get #dueAt(): LogTimeMs {
+  get #nextDueAt(): LogTimeMs {
     return after(this.#state.logTime, ABANDONED_MS);
   }
 
@@ -239,7 +239,7 @@ export class UploadTable {
     this.#expiry.insert(upload.dueAt, ExpiryKind.upload, u64Bytes(upload.id));
   }
 
-  #forget(upload: Upload): void {
+  #unstage(upload: Upload): void {
     const { id, bytes, dueAt } = upload;
     this.#hooks().uploadCharged(upload.namespace, -chargeOf(upload));
     this.#store.delete(uploadKey(id));

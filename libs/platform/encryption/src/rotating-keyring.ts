@@ -56,13 +56,13 @@ export class RotatingKeyring implements Keyring {
   private constructor(options: KeyringOptions, first: DataKey) {
     this.#options = options;
     this.#current = first;
-    this.#remember(first);
+    this.#cacheDataKey(first);
     this.#schedule(options.master.checkMs);
   }
 
   /** Rejects with `KeyUnavailableError`. */
   static async open(options: KeyringOptions): Promise<RotatingKeyring> {
-    return new RotatingKeyring(options, await verified(options.master, await newKey(options)));
+    return new RotatingKeyring(options, await verifyUnwrap(options.master, await newKey(options)));
   }
 
   /** Why the master key, or a stored data key, failed its last check. */
@@ -98,7 +98,7 @@ export class RotatingKeyring implements Keyring {
     const { master } = this.#options;
     const { secret } = await from.open(key);
     const wrapped = { ...key, ...(await master.wrap(secret)) };
-    this.#remember(await verified(master, { wrapped, secret }));
+    this.#cacheDataKey(await verifyUnwrap(master, { wrapped, secret }));
     // If the master key's name has changed, the key service has a new version of it. Generate a
     // data key under that version.
     if (!this.isCurrentMaster(wrapped)) await this.#rotate();
@@ -121,11 +121,11 @@ export class RotatingKeyring implements Keyring {
         await this.#rotate();
         await this.#checkAll(data.keys());
         await data.reseal();
-        if (await this.#checkAll(data.keys())) return this.#report(this.#stored.failure());
+        if (await this.#checkAll(data.keys())) return this.#reportFailure(this.#stored.failure());
       }
       throw new Error('some files still have a data key that the current master key does not open');
     } catch (error) {
-      this.#report(error instanceof KeyUnavailableError ? error : this.#stored.failure());
+      this.#reportFailure(error instanceof KeyUnavailableError ? error : this.#stored.failure());
       throw error;
     }
   }
@@ -151,15 +151,15 @@ export class RotatingKeyring implements Keyring {
 
   /** Generates a new data key, under the newest version of the master key. */
   async #rotate(): Promise<void> {
-    await this.#adopt(await newKey(this.#options));
+    await this.#makeCurrent(await newKey(this.#options));
   }
 
-  async #adopt(key: DataKey): Promise<void> {
-    this.#current = await verified(this.#options.master, key);
-    this.#remember(key);
+  async #makeCurrent(key: DataKey): Promise<void> {
+    this.#current = await verifyUnwrap(this.#options.master, key);
+    this.#cacheDataKey(key);
   }
 
-  #remember({ wrapped, secret }: DataKey): void {
+  #cacheDataKey({ wrapped, secret }: DataKey): void {
     this.#cache(wrappingText(wrapped), Promise.resolve(secret)).catch(crash);
   }
 
@@ -188,9 +188,9 @@ export class RotatingKeyring implements Keyring {
 
   async #tick(): Promise<void> {
     this.#trimCache();
-    const outage = await failureOf(this.#check());
+    const outage = await failureOf(this.#checkAndRotate());
     if (this.#timer === undefined) return;
-    this.#report(outage ?? this.#stored.failure());
+    this.#reportFailure(outage ?? this.#stored.failure());
     this.#schedule(outage === undefined ? this.#options.master.checkMs : RETRY_MS);
   }
 
@@ -198,7 +198,7 @@ export class RotatingKeyring implements Keyring {
    * Checks the master key even when no rotation is due: an operator must learn of an outage before
    * the next restart fails.
    */
-  async #check(): Promise<void> {
+  async #checkAndRotate(): Promise<void> {
     const next = await newKey(this.#options);
     const { wrapped: current } = this.#current;
     const others = this.#stored.inCheckOrder().filter((key) => key !== current);
@@ -212,7 +212,8 @@ export class RotatingKeyring implements Keyring {
     if (isCurrentLost && this.#stored.failure() !== undefined) return;
     // Use the absolute difference: a clock that was set back must not postpone the rotation.
     const isDue = Math.abs(next.wrapped.createdAt - current.createdAt) >= this.#options.rotationMs;
-    if (isCurrentLost || isDue || !this.isCurrentMaster(next.wrapped)) await this.#adopt(next);
+    if (isCurrentLost || isDue || !this.isCurrentMaster(next.wrapped))
+      await this.#makeCurrent(next);
   }
 
   /** Whether the current master key unwraps all of `keys`. Previous master keys are not asked: they may be gone. */
@@ -236,12 +237,12 @@ export class RotatingKeyring implements Keyring {
     if ((await failureOf(master.unwrap(key))) === undefined) return undefined;
     // To tell a refusal from an outage, test the service with a fresh key, which throws in an
     // outage. Then try `key` once more.
-    await verified(this.#options.master, await newKey(this.#options));
+    await verifyUnwrap(this.#options.master, await newKey(this.#options));
     const refusal = await failureOf(master.unwrap(key));
     return refusal && keyOnlyInMemoryError(refusal);
   }
 
-  #report(failure: KeyUnavailableError | undefined): void {
+  #reportFailure(failure: KeyUnavailableError | undefined): void {
     const hasChanged = failure?.remedy !== this.#failure?.remedy;
     this.#failure = failure;
     if (hasChanged) this.#options.onFailure(failure);
@@ -274,7 +275,7 @@ async function newKey({ master, clock }: KeyringOptions): Promise<DataKey> {
   return { wrapped: { id, createdAt, ...(await master.wrap(secret)) }, secret };
 }
 
-async function verified(master: MasterKey, key: DataKey): Promise<DataKey> {
+async function verifyUnwrap(master: MasterKey, key: DataKey): Promise<DataKey> {
   if (equalBytes(await master.unwrap(key.wrapped), key.secret)) return key;
   const { masterKey } = key.wrapped;
   throw new KeyUnavailableError(

@@ -25,7 +25,7 @@ export class AtomicFile {
   /** The content is durable when this resolves. Calls must not overlap. */
   async write(bytes: Uint8Array): Promise<void> {
     await this.#reserving;
-    const file = await openOrCreate(this.#disk, this.#next);
+    const file = await openOrCreate(this.#disk, this.#temporaryName);
     try {
       await file.write(0, bytes);
       await file.truncate(bytes.length);
@@ -33,7 +33,7 @@ export class AtomicFile {
     } finally {
       await file.close();
     }
-    await this.#disk.rename(this.#next, this.#name);
+    await this.#disk.rename(this.#temporaryName, this.#name);
     await this.#disk.syncDirectory('');
   }
 
@@ -45,7 +45,7 @@ export class AtomicFile {
   }
 
   async #reserve(): Promise<void> {
-    const file = await openOrCreate(this.#disk, this.#next);
+    const file = await openOrCreate(this.#disk, this.#temporaryName);
     try {
       await file.write(0, new Uint8Array(RESERVED_BYTES).fill(0x20));
       // Why: a file system may delay allocation until the sync.
@@ -55,7 +55,7 @@ export class AtomicFile {
     }
   }
 
-  get #next(): string {
+  get #temporaryName(): string {
     return `${this.#name}.new`;
   }
 }

@@ -82,7 +82,7 @@ export class GatewayThread {
   readonly #peers = new Map<number, Peer>();
   readonly #handlers = new Map<string, Handler<unknown, unknown>>();
   /** Calls that have arrived before `start`. Undefined after `start`. */
-  #early: (readonly [from: number, call: Call])[] | undefined = [];
+  #callsBeforeStart: (readonly [from: number, call: Call])[] | undefined = [];
   #lastId = 0;
 
   constructor({ index, ports, memory }: ThreadLinks) {
@@ -94,7 +94,7 @@ export class GatewayThread {
       port.on('message', (envelopes: readonly Envelope[]) => {
         for (const envelope of envelopes) this.#receive(other, envelope);
       });
-      port.once('close', () => this.#forget(other));
+      port.once('close', () => this.#removePeer(other));
     }
   }
 
@@ -129,8 +129,8 @@ export class GatewayThread {
 
   /** Starts passing messages to the handlers. Replies are delivered even before this call. */
   start(): void {
-    const early = this.#early ?? [];
-    this.#early = undefined;
+    const early = this.#callsBeforeStart ?? [];
+    this.#callsBeforeStart = undefined;
     for (const [from, call] of early) this.#serve(from, call);
   }
 
@@ -139,7 +139,7 @@ export class GatewayThread {
     for (const [other, peer] of this.#peers) {
       flush(peer);
       peer.port.close();
-      this.#forget(other);
+      this.#removePeer(other);
     }
   }
 
@@ -174,8 +174,8 @@ export class GatewayThread {
       const asked = this.#peers.get(from)?.asked;
       asked?.get(envelope.id)?.[envelope.kind](envelope.body);
       asked?.delete(envelope.id);
-    } else if (this.#early === undefined) this.#serve(from, envelope);
-    else this.#early.push([from, envelope]);
+    } else if (this.#callsBeforeStart === undefined) this.#serve(from, envelope);
+    else this.#callsBeforeStart.push([from, envelope]);
   }
 
   #serve(from: number, { id, topic, body }: Call): void {
@@ -196,7 +196,7 @@ export class GatewayThread {
     return handler(body, from);
   }
 
-  #forget(other: number): void {
+  #removePeer(other: number): void {
     for (const { reject } of this.#peers.get(other)?.asked.values() ?? []) {
       reject(closedError(other));
     }

@@ -60,20 +60,23 @@ export async function exchange<Answer>(
   });
   // A destroyed request emits its error only once it has a socket, which a proxy may delay. So
   // while there is no socket, emit the error directly.
-  const stop = (error: unknown): void => void (request.socket ?? request.emit('error', error));
-  const aborting = signal && addAbortListener(signal, () => stop(signal.reason));
+  const failIfNoSocket = (error: unknown): void =>
+    void (request.socket ?? request.emit('error', error));
+  const aborting = signal && addAbortListener(signal, () => failIfNoSocket(signal.reason));
   let expired: LimitError | undefined;
   const expire = (limitMs: number): void => {
     expired = new LimitError('TIMEOUT', `no answer within ${limitMs} ms`);
     request.destroy(expired);
-    stop(expired);
+    failIfNoSocket(expired);
   };
   const timer = timeoutMs === undefined ? undefined : setTimeout(expire, timeoutMs, timeoutMs);
   if (silenceMs !== undefined) {
     // The socket's idle timeout starts only with the socket, so a separate timer covers the wait
     // for it.
-    const waiting = setTimeout(expire, silenceMs, silenceMs).unref();
-    request.on('socket', () => clearTimeout(waiting)).on('timeout', () => expire(silenceMs));
+    const socketWaitTimer = setTimeout(expire, silenceMs, silenceMs).unref();
+    request
+      .on('socket', () => clearTimeout(socketWaitTimer))
+      .on('timeout', () => expire(silenceMs));
   }
   // Ignore errors here, because without a listener an error after the response would end the
   // process.

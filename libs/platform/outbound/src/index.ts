@@ -26,7 +26,7 @@ export { parseNoProxy } from './proxy/no-proxy.ts';
 export { currentProxy, setProxy } from './proxy/proxy-settings.ts';
 export { shouldUseProxy } from './proxy/route.ts';
 export { ProxyError } from './proxy/tunnel.ts';
-export { refusedAddress, refusedHost, refusedResolved, targetOf } from './refused-address.ts';
+export { refusedAddress, refusedHost, refusedIp, targetOf } from './refused-address.ts';
 export { type DialOptions, dialOptions, setDialDefaults } from './resolve-name.ts';
 export type { NameEvent } from './shared-lookups.ts';
 export { connectTls, reloading, tlsOptions } from './tls-files.ts';

@@ -5,7 +5,7 @@
 import type { LookupAddress } from 'node:dns';
 import { isIP } from 'node:net';
 import { isLoopback } from '@kvstore/std';
-import { refusedHost, refusedResolved } from './refused-address.ts';
+import { refusedHost, refusedIp } from './refused-address.ts';
 import { type DialOptions, dialOptions, resolveName } from './resolve-name.ts';
 import type { Addresses } from './shared-lookups.ts';
 
@@ -32,9 +32,9 @@ export async function checkedAddresses(
   const [first, ...others] = await resolve(name);
   if (first === undefined) throw new Error(`${name} has no address`);
   for (const { address } of [first, ...others]) {
-    const refused = refusedResolved(address);
-    if (refused !== undefined)
-      throw new AddressRefused(`${name} resolves to ${address}, which ${refused}`);
+    const refusalReason = refusedIp(address);
+    if (refusalReason !== undefined)
+      throw new AddressRefused(`${name} resolves to ${address}, which ${refusalReason}`);
     if (isLocal && !isLoopback(address)) {
       throw new AddressRefused(
         `${name} resolves to ${address}, but unencrypted traffic may not leave this machine`,
@@ -53,8 +53,8 @@ export async function checkHostAllowed(
   host: string,
   resolve?: JudgedLookup['resolve'],
 ): Promise<void> {
-  const refused = refusedHost(host);
-  if (refused !== undefined) throw new AddressRefused(`${host} ${refused}`);
+  const refusalReason = refusedHost(host);
+  if (refusalReason !== undefined) throw new AddressRefused(`${host} ${refusalReason}`);
   if (isIP(host) !== 0) return;
   await checkedAddresses(host, { isLocal: false, ...(resolve && { resolve }) }).catch(
     (error: unknown) => {

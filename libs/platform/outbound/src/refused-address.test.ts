@@ -1,6 +1,6 @@
 import type { LookupOptions } from 'node:dns';
 import { checkedAddresses, checkedDialOptions } from './judged-lookup.ts';
-import { refusedAddress, refusedResolved } from './refused-address.ts';
+import { refusedAddress, refusedIp } from './refused-address.ts';
 
 const LINK_LOCAL = expect.stringContaining('link-local or metadata');
 const MANY = expect.stringContaining('multicast or broadcast');
@@ -81,7 +81,7 @@ test.each([
   ['239.1.1.1', MANY],
   ['login.example.org', 'is not an IP address'],
 ])('the address %s that a name resolves to: %j', (ip, expected) => {
-  expect(refusedResolved(ip)).toEqual(expected);
+  expect(refusedIp(ip)).toEqual(expected);
 });
 
 test('all addresses of a name are checked each time it is resolved', async () => {

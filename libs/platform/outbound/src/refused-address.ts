@@ -48,7 +48,7 @@ export function refusedAddress(
   if (target.hasCredentials) return 'has a user name or a password in it';
   const kind = kinds.find((one) => one === target.scheme);
   if (kind === undefined) return `does not begin with ${kinds.join(':// or ')}://`;
-  const refused = isIP(target.host) === 0 ? undefined : refusedResolved(target.host);
+  const refused = isIP(target.host) === 0 ? undefined : refusedIp(target.host);
   if (refused !== undefined) return refused;
   if (isEncrypted(kind) || mayBePlain || isLoopback(target.host)) return undefined;
   return `is not encrypted and leaves this machine: use ${kind}s://`;
@@ -62,11 +62,11 @@ export function refusedAddress(
 export function refusedHost(host: string): string | undefined {
   const normalized = targetOf(`tcp://${isIPv6(host) ? `[${host}]` : host}`)?.host ?? host;
   if (isIP(normalized) === 0 || normalized === '0.0.0.0' || normalized === '::') return undefined;
-  return refusedResolved(normalized);
+  return refusedIp(normalized);
 }
 
 /** Like `refusedAddress`, for an IP address that a name resolves to. */
-export function refusedResolved(ip: string): string | undefined {
+export function refusedIp(ip: string): string | undefined {
   const [address = ''] = ip.split('%');
   if (isIP(address) === 0) return 'is not an IP address';
   const plain = embeddedIpv4(address);

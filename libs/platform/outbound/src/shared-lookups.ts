@@ -52,10 +52,10 @@ export class SharedLookups {
     this.#names.delete(name);
     if (this.#names.size >= NAMES_MAX) this.#names.delete(this.#names.keys().next().value ?? '');
     this.#names.set(name, state);
-    return (state.result ??= this.#begin(name, state));
+    return (state.result ??= this.#startLookup(name, state));
   }
 
-  #begin(name: string, state: NameState): Promise<Addresses> {
+  #startLookup(name: string, state: NameState): Promise<Addresses> {
     const query = (): Promise<Addresses> => this.#query(name, state);
     const answer = state.hasTimedOut ? this.#lastRetry.then(query) : query();
     if (state.hasTimedOut) this.#lastRetry = answer.catch(() => undefined);
@@ -72,7 +72,7 @@ export class SharedLookups {
     try {
       state.addresses = await this.#lookUp(name);
       state.result = undefined;
-      this.#record(name, state, false);
+      this.#recordOutcome(name, state, false);
     } catch (error) {
       const isUnknown = systemCodeOf(error) === 'ENOTFOUND';
       // Drop the cached addresses of a deleted name, because they may belong to another server by
@@ -80,7 +80,7 @@ export class SharedLookups {
       if (isUnknown) state.addresses = undefined;
       // "No such name" counts as an answer. Any other failure counts as a timeout if it was slow.
       if (isUnknown || performance.now() - beganMs > CACHE_FALLBACK_MS) {
-        this.#record(name, state, !isUnknown);
+        this.#recordOutcome(name, state, !isUnknown);
       }
       const pauseMs = state.hasTimedOut ? PAUSE_AFTER_TIMEOUT_MS : PAUSE_MS;
       setTimeout(() => (state.result = undefined), pauseMs).unref();
@@ -89,7 +89,7 @@ export class SharedLookups {
     return state.addresses;
   }
 
-  #record(name: string, state: NameState, hasTimedOut: boolean): void {
+  #recordOutcome(name: string, state: NameState, hasTimedOut: boolean): void {
     if (hasTimedOut || state.hasTimedOut) this.#onEvent?.({ name, isAnswered: !hasTimedOut });
     state.hasTimedOut = hasTimedOut;
   }

@@ -24,7 +24,9 @@ export function trustAnchors(certificates: readonly X509Certificate[]): string {
     certificate.ca &&
     Date.parse(certificate.validTo) > Date.now() &&
     !certificates.some((issuer) => certificate.checkIssued(issuer));
-  return certificates.map((each) => (needsMark(each) ? trusted(each) : String(each))).join('');
+  return certificates
+    .map((each) => (needsMark(each) ? markedAsTrusted(each) : String(each)))
+    .join('');
 }
 
 /**
@@ -41,7 +43,7 @@ export function trustAnchorsIn(pem: string): string {
   }
 }
 
-function trusted(certificate: X509Certificate): string {
+function markedAsTrusted(certificate: X509Certificate): string {
   // The trust mark overrides the certificate's extended key usage, so list only the purposes that
   // the certificate already has.
   const usage = certificate.keyUsage as readonly string[] | undefined;

@@ -34,15 +34,15 @@ const WORDS = [3, 4, 5, 6].map(local);
 
 /**
  * Builds a function that continues a CRC over the bytes between two addresses, without the initial
- * and final inversion. `first` is the standard lookup table for single bytes.
+ * and final inversion. `byteTable` is the standard lookup table for single bytes.
  */
-export function crc32cModule(first: Int32Array): WasmFunction {
+export function crc32cModule(byteTable: Int32Array): WasmFunction {
   const module = wasmFunction(PAGES, WORDS.length, LOOPS);
   const table = new Int32Array(module.memory.buffer, 0, SLICES * 256);
-  table.set(first);
+  table.set(byteTable);
   for (let at = 256; at < table.length; at++) {
     const before = table[at - 256] as number;
-    table[at] = (first[before & 0xff] as number) ^ (before >>> 8);
+    table[at] = (byteTable[before & 0xff] as number) ^ (before >>> 8);
   }
   return module;
 }

@@ -59,7 +59,7 @@ export {
   COMPOSE_CLUSTER,
   isCalledByKvstore,
   isInCompose,
-  isStarted,
+  isLaunchedByStart,
   programLine,
   STARTED_VARIABLES,
 } from './program-line.ts';

@@ -49,13 +49,13 @@ export function parseJsonText(text: string): unknown {
 export function parseExactJson(text: string, within = WHOLE_TEXT): unknown {
   const mayHaveMember =
     within === WHOLE_TEXT || text.includes(`"${within}"`) || text.includes('\\u00');
-  const mayChange = mayHaveMember && (hasChangingNumber(text) || INTEGER_NAME.test(text));
+  const mayChange = mayHaveMember && (hasLossyNumber(text) || INTEGER_NAME.test(text));
   if (!mayChange) return parseJsonText(text);
   JSON.parse(text);
   return build(text, within === WHOLE_TEXT, within);
 }
 
-function hasChangingNumber(text: string): boolean {
+function hasLossyNumber(text: string): boolean {
   // Search first, because `matchAll` copies its pattern and most texts have no match.
   if (text.search(LONG_NUMBER) === -1) return false;
   for (const [, number] of text.matchAll(LONG_NUMBER)) {

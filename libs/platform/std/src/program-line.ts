@@ -43,7 +43,7 @@ const STARTED = 'KV_STARTED';
 export const STARTED_VARIABLES: Readonly<Record<string, string>> = { [STARTED]: '1' };
 
 /** Whether a user launched this process with `start`. */
-export function isStarted(environment: Readonly<Environment>): boolean {
+export function isLaunchedByStart(environment: Readonly<Environment>): boolean {
   return environment[STARTED] !== undefined;
 }
 

@@ -87,9 +87,9 @@ export function local(number: number) {
 /** A loop in a block: the first branch leaves the block, the second begins the loop again. */
 export function whileTrue(condition: Code, ...steps: readonly Code[]): Code {
   const NO_RESULT = 0x40;
-  const leaves = [...condition, Op.isZero, Op.brIf, 1];
-  const again = [Op.br, 0, Op.end, Op.end];
-  return [Op.block, NO_RESULT, Op.loop, NO_RESULT, ...leaves, ...steps.flat(), ...again];
+  const exitIfFalse = [...condition, Op.isZero, Op.brIf, 1];
+  const repeatLoop = [Op.br, 0, Op.end, Op.end];
+  return [Op.block, NO_RESULT, Op.loop, NO_RESULT, ...exitIfFalse, ...steps.flat(), ...repeatLoop];
 }
 
 function section(id: number, ...entries: readonly Code[]): Code {

@@ -17,7 +17,7 @@ const PAGES = 7;
 export const DATA_BYTES = PAGES * WASM_PAGE_BYTES;
 export const STRIPE_BYTES = 16;
 
-const AT = local(0);
+const ADDRESS = local(0);
 const END = local(1);
 const SEED = local(2);
 const LANES = [3, 4, 5, 6].map(local);
@@ -30,17 +30,19 @@ const ROTATIONS = [1, 7, 12, 18];
  * ("lanes"). The caller mixes in the length and the remaining bytes.
  */
 export function xxh32Module(p1: number, p2: number): WasmFunction {
-  const begin = [p1 + p2, p2, 0, -p1];
+  const seedOffsets = [p1 + p2, p2, 0, -p1];
   const round = (lane: Code, input: Code): Code => {
     const sum = binary(Op.add, lane, binary(Op.multiply, input, constant(p2)));
     return binary(Op.multiply, binary(Op.rotateLeft, sum, constant(13)), constant(p1));
   };
   return wasmFunction(PAGES, LANES.length, [
-    ...LANES.flatMap((lane, n) => lane.set(binary(Op.add, SEED.get, constant(begin[n] as number)))),
+    ...LANES.flatMap((lane, n) =>
+      lane.set(binary(Op.add, SEED.get, constant(seedOffsets[n] as number))),
+    ),
     ...whileTrue(
-      binary(Op.isLess, AT.get, END.get),
-      ...LANES.map((lane, n) => lane.set(round(lane.get, load(AT.get, 4 * n)))),
-      AT.set(binary(Op.add, AT.get, constant(STRIPE_BYTES))),
+      binary(Op.isLess, ADDRESS.get, END.get),
+      ...LANES.map((lane, n) => lane.set(round(lane.get, load(ADDRESS.get, 4 * n)))),
+      ADDRESS.set(binary(Op.add, ADDRESS.get, constant(STRIPE_BYTES))),
     ),
     ...LANES.map((lane, n) =>
       binary(Op.rotateLeft, lane.get, constant(ROTATIONS[n] as number)),

@@ -3,19 +3,19 @@
  * an error, and some of its versions mistake a truncated frame for a complete one.
  */
 
-const FRAME = 0xfd2f_b528;
+const FRAME_MAGIC = 0xfd2f_b528;
 /** The magic number of a skippable frame. The low four bits may have any value. */
-const SKIPPABLE = 0x184d_2a50;
+const SKIPPABLE_MAGIC = 0x184d_2a50;
 const RUN_LENGTH_BLOCK = 1;
 
 /** Throws if the data is not a sequence of whole frames. */
 export function* zstdFrames(data: Uint8Array): Generator<Uint8Array> {
-  const numberAt = (at: number, length: number): number => {
+  const readLittleEndian = (at: number, length: number): number => {
     if (at + length > data.length) throw new Error('unexpected end of file');
     return data.subarray(at, at + length).reduceRight((sum, byte) => sum * 256 + byte, 0);
   };
   const endOfFrame = (start: number): number => {
-    const flags = numberAt(start + 4, 1);
+    const flags = readLittleEndian(start + 4, 1);
     const isSingleSegment = (flags & 0x20) !== 0;
     const sizeBytes = flags >> 6 === 0 ? Number(isSingleSegment) : 1 << (flags >> 6);
     const dictionaryBytes = (1 << (flags & 3)) >> 1;
@@ -25,7 +25,7 @@ export function* zstdFrames(data: Uint8Array): Generator<Uint8Array> {
     for (let isLast = false; !isLast;) {
       // A block header has a last-block bit, two bits of type, and the size. A run-length block
       // stores only one byte.
-      const header = numberAt(at, 3);
+      const header = readLittleEndian(at, 3);
       isLast = (header & 1) === 1;
       at += 3 + (((header >> 1) & 3) === RUN_LENGTH_BLOCK ? 1 : header >> 3);
     }
@@ -35,11 +35,12 @@ export function* zstdFrames(data: Uint8Array): Generator<Uint8Array> {
   };
   let at = 0;
   do {
-    const magic = numberAt(at, 4);
-    if (magic !== FRAME && (magic & ~15) !== SKIPPABLE) throw new Error('unknown frame');
-    const end = magic === FRAME ? endOfFrame(at) : at + 8 + numberAt(at + 4, 4);
+    const magic = readLittleEndian(at, 4);
+    if (magic !== FRAME_MAGIC && (magic & ~15) !== SKIPPABLE_MAGIC)
+      throw new Error('unknown frame');
+    const end = magic === FRAME_MAGIC ? endOfFrame(at) : at + 8 + readLittleEndian(at + 4, 4);
     if (end > data.length) throw new Error('unexpected end of file');
-    if (magic === FRAME) yield data.subarray(at, end);
+    if (magic === FRAME_MAGIC) yield data.subarray(at, end);
     at = end;
   } while (at < data.length);
 }

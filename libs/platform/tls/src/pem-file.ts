@@ -35,7 +35,7 @@ export function readCertificatesSync(
   try {
     bytes = bytesOf(file.path);
   } catch (error) {
-    throw unreadable(file, error);
+    throw unreadableFileError(file, error);
   }
   return certificatesIn(file, bytes);
 }
@@ -85,11 +85,11 @@ async function read(file: NamedFile): Promise<Buffer> {
   try {
     return await readFile(file.path);
   } catch (error) {
-    throw unreadable(file, error);
+    throw unreadableFileError(file, error);
   }
 }
 
-function unreadable(file: NamedFile, error: unknown): StartError {
+function unreadableFileError(file: NamedFile, error: unknown): StartError {
   const code = errorCode(error) ?? 'unknown error';
   if (code === 'ENOENT') return fault(file, 'does not exist', 'Correct the path.', error);
   return fault(

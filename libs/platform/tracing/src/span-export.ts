@@ -32,14 +32,14 @@ export class SpanExport {
     const env = { ...Object.fromEntries(inherited), ...sdkVariables };
     this.#thread = new Worker(program, { workerData: settings, env });
     monitorCertificates(sdkVariables, log);
-    let last: Loss | undefined;
+    let lastLoss: Loss | undefined;
     // Drop the query string, because it may contain an API key for the receiver.
     const [receiver = ''] = settings.endpoint.split('?');
     const logLoss = rarely(() => {
       log.event('warn', `spans do not reach ${receiver}`, {
-        cause: last?.cause,
+        cause: lastLoss?.cause,
         consequence: 'traces are incomplete; requests are served normally',
-        remedy: last?.isNotFound === true ? pathHint(receiver) : REMEDY,
+        remedy: lastLoss?.isNotFound === true ? pathHint(receiver) : REMEDY,
       });
     });
     let warning = '';
@@ -54,7 +54,7 @@ export class SpanExport {
         return;
       }
       this.lost += message.lost;
-      last = message;
+      lastLoss = message;
       logLoss();
     });
     this.#thread.on('error', (err) => log.event('error', 'traces are no longer exported', { err }));

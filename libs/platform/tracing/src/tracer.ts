@@ -94,7 +94,7 @@ export class Tracer {
   readonly #context = new AsyncLocalStorage<Trace | undefined>();
   readonly #perSecondMax: number;
   #second = 0;
-  #inSecond = 0;
+  #countThisSecond = 0;
 
   /**
    * `sampleRate`: the fraction of requests that is traced. With `isParentBased`, a caller's
@@ -144,8 +144,8 @@ export class Tracer {
 
   #isWithinRateLimit(): boolean {
     const second = Math.floor(performance.now() / 1_000);
-    if (second !== this.#second) [this.#second, this.#inSecond] = [second, 0];
-    return ++this.#inSecond <= this.#perSecondMax;
+    if (second !== this.#second) [this.#second, this.#countThisSecond] = [second, 0];
+    return ++this.#countThisSecond <= this.#perSecondMax;
   }
 }
 

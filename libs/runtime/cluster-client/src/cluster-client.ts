@@ -197,7 +197,7 @@ export class ClusterClient implements KvClient, FeedSource {
       askLeader: async (wallMs, timeoutMs) => {
         const { leader } = this.#routing;
         const request = { clock: { name: gateway, wallMs } };
-        return leader && this.#ask(SenderRole.consensus, leader, request, timeoutMs);
+        return leader && this.#requestStatus(SenderRole.consensus, leader, request, timeoutMs);
       },
       lastStamp: (timeoutMs) => lastStamp(this, timeoutMs),
       clock,
@@ -210,7 +210,7 @@ export class ClusterClient implements KvClient, FeedSource {
       isAlone: options.isAlone ?? false,
       own: () => this.#claim,
       ask: (timeoutMs) => this.#nodeStatuses(timeoutMs),
-      raise: (level, sessions) => this.#raise(level, sessions),
+      raise: (level, sessions) => this.#proposeLevel(level, sessions),
       onRisen: () => {
         this.#workLimit?.changed();
         this.onLevel?.(this.#features.level);
@@ -253,7 +253,7 @@ export class ClusterClient implements KvClient, FeedSource {
       },
     });
     this.#timings = new WriteTimings({
-      ask: (...question) => this.#ask(...question),
+      ask: (...question) => this.#requestStatus(...question),
       clock,
       timers,
       onFatal,
@@ -277,7 +277,8 @@ export class ClusterClient implements KvClient, FeedSource {
     this.#members = new MemberClient({ ...shared, bus: lanes.control });
     this.#init = new InitClient({
       process: `${gateway}/${options.incarnation}`,
-      ask: (node, request, timeoutMs) => this.#ask(SenderRole.consensus, node, request, timeoutMs),
+      ask: (node, request, timeoutMs) =>
+        this.#requestStatus(SenderRole.consensus, node, request, timeoutMs),
       clock,
       timers,
     });
@@ -421,7 +422,7 @@ export class ClusterClient implements KvClient, FeedSource {
     const deadlineMs = sentMs + timeoutMs;
     for (let leftMs = timeoutMs; ;) {
       const revision = allowedBy ?? this.#access.revision;
-      const result = await this.#atLevel(levelOf(request), leftMs, (ms) =>
+      const result = await this.#sendAtLevel(levelOf(request), leftMs, (ms) =>
         this.#writer.write(request, ms, revision, route),
       );
       if (isFailure(result)) return result;
@@ -468,7 +469,7 @@ export class ClusterClient implements KvClient, FeedSource {
     // downgrade, although a query writes nothing.
     const level = this.#options.isAlone === true ? 0 : levelOfQuery(query);
     const ask = (leftMs: number) => this.#reader.query(query, options, leftMs);
-    return this.#traced(options, this.#atLevel(level, timeoutMs, ask));
+    return this.#traced(options, this.#sendAtLevel(level, timeoutMs, ask));
   }
 
   watch(request: WatchRequest, sink: WatchSink): Watch {
@@ -492,7 +493,7 @@ export class ClusterClient implements KvClient, FeedSource {
     timeoutMs: number,
   ): Promise<readonly NodeStatus[] | Failure> {
     const level = request === 'reseal' ? ENCRYPTION_LEVEL : 0;
-    return this.#atLevel(level, timeoutMs, () =>
+    return this.#sendAtLevel(level, timeoutMs, () =>
       this.#nodeStatuses(timeoutMs, { encryption: request }),
     );
   }
@@ -507,7 +508,7 @@ export class ClusterClient implements KvClient, FeedSource {
   ): Promise<readonly ReportedProtection[]> {
     const request = { protection, featureLevel: this.#features.level };
     const asked = this.#routing.members.map((node) =>
-      this.#ask<ConsensusStatus>(SenderRole.consensus, node, request, timeoutMs),
+      this.#requestStatus<ConsensusStatus>(SenderRole.consensus, node, request, timeoutMs),
     );
     return (await Promise.all(asked)).flatMap((status) => status?.protections ?? []);
   }
@@ -545,7 +546,7 @@ export class ClusterClient implements KvClient, FeedSource {
   }
 
   /** Sends nothing above the level of the cluster's state: old processes would halt on such a request. */
-  #atLevel<Answer>(
+  #sendAtLevel<Answer>(
     level: number,
     timeoutMs: number,
     send: (leftMs: number) => Promise<Answer>,
@@ -558,7 +559,7 @@ export class ClusterClient implements KvClient, FeedSource {
       .then<Answer | Failure>((why) => why ?? send(Math.max(deadlineMs - clock.monotonicMs(), 0)));
   }
 
-  async #raise(level: number, sessions: readonly number[] | 'any'): Promise<boolean> {
+  async #proposeLevel(level: number, sessions: readonly number[] | 'any'): Promise<boolean> {
     const command = { kind: 'raise-level', level, sessions } as const;
     const setsLimit = this.#workLimit !== undefined && level >= WORK_LIMIT_LEVEL;
     const view = setsLimit ? workLimitView(await this.#nodeStatuses(RAISE_TIMEOUT_MS)) : undefined;
@@ -583,15 +584,15 @@ export class ClusterClient implements KvClient, FeedSource {
 
   async #nodeStatus(node: NodeId, request: StatusRequest, timeoutMs: number): Promise<NodeStatus> {
     const [consensus, storage] = await Promise.all([
-      this.#ask<ConsensusStatus>(SenderRole.consensus, node, request, timeoutMs),
-      this.#ask<StorageStatus>(SenderRole.storage, node, request, timeoutMs),
+      this.#requestStatus<ConsensusStatus>(SenderRole.consensus, node, request, timeoutMs),
+      this.#requestStatus<StorageStatus>(SenderRole.storage, node, request, timeoutMs),
     ]);
     this.#writer.recognize(storage?.sessions ?? []);
     if (consensus?.host !== undefined) this.#hosts.set(node, consensus.host);
     return { node, host: this.#hosts.get(node), consensus, storage };
   }
 
-  #ask<Status>(
+  #requestStatus<Status>(
     role: SenderRole,
     node: NodeId,
     request: StatusRequest,

@@ -20,7 +20,7 @@ import { assert } from '@kvstore/std';
 import { type KvClient, LINEARIZABLE, type QueryOptions } from './kv-client.ts';
 
 /** A failed comparison or claim gives CONDITION_FAILED, with the current version in `extra.version`. */
-type Changed = Promise<DefinitionChangedOutcome | Failure>;
+type ChangeResult = Promise<DefinitionChangedOutcome | Failure>;
 
 export type DefinitionsClient = Pick<KvClient, 'write' | 'query' | 'definitionKinds'>;
 
@@ -72,11 +72,11 @@ export class Definitions {
     body: Uint8Array,
     ifVersion: number | undefined,
     timeoutMs: number,
-  ): Changed {
+  ): ChangeResult {
     return this.#change(id, { kind: 'set', body }, ifVersion, timeoutMs);
   }
 
-  delete(id: DefinitionId, ifVersion: number | undefined, timeoutMs: number): Changed {
+  delete(id: DefinitionId, ifVersion: number | undefined, timeoutMs: number): ChangeResult {
     return this.#change(id, { kind: 'delete' }, ifVersion, timeoutMs);
   }
 
@@ -91,7 +91,7 @@ export class Definitions {
     ttlMs: number,
     timeoutMs: number,
     ifVersion?: number,
-  ): Changed {
+  ): ChangeResult {
     return this.#change(id, { kind: 'claim', holder, ttlMs }, ifVersion, timeoutMs);
   }
 
@@ -117,7 +117,7 @@ export class Definitions {
     change: DefinitionChange,
     ifVersion: number | undefined,
     timeoutMs: number,
-  ): Changed {
+  ): ChangeResult {
     const kinds = this.#client.definitionKinds;
     const invalid = invalidDefinitionChange(kinds, { id, change });
     if (invalid !== undefined) return failure('INVALID_ARGUMENT', invalid);

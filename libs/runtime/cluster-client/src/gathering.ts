@@ -13,14 +13,14 @@ const TURNS_MAX = 4;
 
 export class Gathering {
   readonly #timers: Timers;
-  readonly #queued: () => number;
+  readonly #countQueued: () => number;
   readonly #onGathered: () => void;
   #isInProgress = false;
 
   /** `queued` returns the number of waiting requests. */
   constructor(timers: Timers, queued: () => number, onGathered: () => void) {
     this.#timers = timers;
-    this.#queued = queued;
+    this.#countQueued = queued;
     this.#onGathered = onGathered;
   }
 
@@ -31,9 +31,9 @@ export class Gathering {
     this.#wait(TURNS_MAX, 0);
   }
 
-  #wait(turnsLeft: number, before: number): void {
-    const queued = this.#queued();
-    if (turnsLeft > 0 && queued > before) {
+  #wait(turnsLeft: number, queuedBefore: number): void {
+    const queued = this.#countQueued();
+    if (turnsLeft > 0 && queued > queuedBefore) {
       this.#timers.endOfTurn(() => this.#wait(turnsLeft - 1, queued));
       return;
     }

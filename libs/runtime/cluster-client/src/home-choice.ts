@@ -45,14 +45,14 @@ export class HomeChoice {
    * while there are no requests.
    */
   heard(storage: NodeId, members: readonly NodeId[], good: readonly NodeId[]): void {
-    this.#findBest(members, good);
+    this.#updateBest(members, good);
     if (storage === this.#best) this.#hasBeaconFromBest = true;
   }
 
   /** Undefined if no storage is good. `good` is a subset of `members`. */
   choose(members: readonly NodeId[], good: readonly NodeId[]): NodeId | undefined {
     this.#home ??= bestHome(this.#preferred, members, members);
-    this.#findBest(members, good);
+    this.#updateBest(members, good);
     if (this.#best === undefined || this.#best === this.#home) return this.#best;
     const nowMs = this.#clock.monotonicMs();
     if (good.some((node) => node === this.#home)) {
@@ -68,7 +68,7 @@ export class HomeChoice {
     return this.#home;
   }
 
-  #findBest(members: readonly NodeId[], good: readonly NodeId[]): void {
+  #updateBest(members: readonly NodeId[], good: readonly NodeId[]): void {
     const best = bestHome(this.#preferred, members, good);
     if (best === this.#best) return;
     this.#best = best;

@@ -27,8 +27,8 @@ export interface LogClockOptions {
   readonly onFatal: (error: unknown) => void;
 }
 
-const SYNC_MS = 10_000;
-const ANSWER_MS = 2_000;
+const SYNC_INTERVAL_MS = 10_000;
+const ANSWER_TIMEOUT_MS = 2_000;
 /**
  * Clocks that differ by less than this count as agreeing. Gateways write a keep-alive every 20 s,
  * so the last entry's timestamp is normally within this tolerance too.
@@ -76,7 +76,7 @@ export class LogClock implements Clock {
   }
 
   start(): void {
-    this.#timer = this.#options.timers.every(SYNC_MS, () => this.refresh());
+    this.#timer = this.#options.timers.every(SYNC_INTERVAL_MS, () => this.refresh());
   }
 
   stop(): void {
@@ -92,7 +92,7 @@ export class LogClock implements Clock {
   /** Resolves with whether the leader has answered. */
   async sync(): Promise<boolean> {
     const { askLeader, clock } = this.#options;
-    const status = await askLeader(clock.wallMs(), ANSWER_MS);
+    const status = await askLeader(clock.wallMs(), ANSWER_TIMEOUT_MS);
     if (status?.role !== 'leader') return false;
     const time = status.time ?? (await this.#estimate());
     if (time === undefined) return false;
@@ -106,7 +106,7 @@ export class LogClock implements Clock {
    * only slightly ahead of the last entry's timestamp, and otherwise the timestamp.
    */
   async #estimate(): Promise<ClusterTime | undefined> {
-    const stamp = await this.#options.lastStamp(ANSWER_MS);
+    const stamp = await this.#options.lastStamp(ANSWER_TIMEOUT_MS);
     if (stamp === undefined) return undefined;
     const wallMs = this.#options.clock.wallMs();
     return {

@@ -22,11 +22,11 @@ export function getResultOf(answer: ReadAnswer, request: GetRequest, at: Revisio
     case AnswerKind.notFound:
       return { kind: 'not-found', revision: at };
     case AnswerKind.compacted:
-      return compacted(new ByteReader(answer.bytes).u64());
+      return compactedFailure(new ByteReader(answer.bytes).u64());
     case AnswerKind.failed:
       return readFailed();
     case AnswerKind.future:
-      return future(request.atRevision, at);
+      return futureRevisionFailure(request.atRevision, at);
     default:
       return assertNever(answer.kind);
   }
@@ -39,17 +39,17 @@ export function queryAnswerOf<Asked extends Query>(
 ): QueryAnswer<Asked> {
   const result = decodeResult<Asked>(query.kind, bytes);
   if (!('kind' in result)) return { kind: 'answered', result, revision };
-  if (result.kind === 'compacted') return compacted(result.oldest);
-  return future(revisionNeededBy(query), revision);
+  if (result.kind === 'compacted') return compactedFailure(result.oldest);
+  return futureRevisionFailure(revisionNeededBy(query), revision);
 }
 
-function compacted(oldest: number): Failure {
+function compactedFailure(oldest: number): Failure {
   return failure('REVISION_COMPACTED', `the oldest revision kept is ${oldest}`, {
     extra: { oldest },
   });
 }
 
-function future(requested: Revision | undefined, current: Revision): Failure {
+function futureRevisionFailure(requested: Revision | undefined, current: Revision): Failure {
   const detail = `revision ${requested} is above the store's revision ${current}: it does not exist yet, or belongs to another history`;
   return failure('INVALID_ARGUMENT', detail);
 }

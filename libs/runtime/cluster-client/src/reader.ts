@@ -56,7 +56,7 @@ export class Reader {
     this.#stopped = true;
     this.#rounds.stop();
     this.#sweeper.stop();
-    for (const read of this.#pending) fail(read, stopping());
+    for (const read of this.#pending) fail(read, stoppingFailure());
     this.#pending.clear();
   }
 
@@ -97,7 +97,7 @@ export class Reader {
   }
 
   #refusal(): Failure | undefined {
-    if (this.#stopped) return stopping();
+    if (this.#stopped) return stoppingFailure();
     return this.#pending.size >= this.#options.waitingReadsMax ? overloaded() : undefined;
   }
 
@@ -133,6 +133,6 @@ export class Reader {
   }
 }
 
-function stopping(): Failure {
+function stoppingFailure(): Failure {
   return failure('UNAVAILABLE', 'the gateway is stopping');
 }

@@ -8,7 +8,7 @@ import { backoffMs } from '@kvstore/std';
 import type { OutstandingBatch } from './outstanding-batch.ts';
 import { mayShareKey } from './deferrals/flows.ts';
 
-const ROOM_WAIT = { pauseMsMin: 10, pauseMsMax: 250 };
+const RETRY_BACKOFF = { pauseMsMin: 10, pauseMsMax: 250 };
 
 export class RefusedBatches {
   /** All batches of the writer that are in flight, in order. */
@@ -28,7 +28,7 @@ export class RefusedBatches {
    * might come too late, which would turn a definite refusal into an unknown outcome.
    */
   add(batch: OutstandingBatch, nowMs: number): void {
-    const pauseMs = backoffMs(ROOM_WAIT, batch.refusals++);
+    const pauseMs = backoffMs(RETRY_BACKOFF, batch.refusals++);
     const nextMs = nowMs + pauseMs;
     this.#refused.add(batch);
     batch.attempts = 0;

@@ -104,9 +104,9 @@ export class Registration {
     }
     // Retries reuse the batch number, so that the outcome of any attempt completes the
     // registration. The surplus sessions expire.
-    const batchNo = (this.#batchNo ??= this.#remember(1 + random.below(0x7fff_ffff)));
+    const batchNo = (this.#batchNo ??= this.#rememberBatchNo(1 + random.below(0x7fff_ffff)));
     this.#sentAtMs = clock.monotonicMs();
-    const body = encodePropose({ route: { home, gateway }, batch: this.#batch(batchNo) });
+    const body = encodePropose({ route: { home, gateway }, batch: this.#encodeBatch(batchNo) });
     const frame = frames.seal(FrameKind.propose, routing.term, body);
     bus
       .request(subjects.consensus(leader, ConsensusOperation.propose), frame, ANSWER_MS)
@@ -122,7 +122,7 @@ export class Registration {
       const decided = decodeOutcomes(bytes);
       const outcome = decided.kind === 'applied' ? decided.outcomes[0] : undefined;
       if (outcome?.kind === 'session-registered') {
-        this.#claim(outcome.session);
+        this.#claimSession(outcome.session);
         if (batchNo !== this.#batchNo) continue;
         this.#batchNo = undefined;
         this.refusal = undefined;
@@ -138,16 +138,17 @@ export class Registration {
   /** Claims the sessions of this gateway's registrations whose outcomes were lost. */
   recognize(sessions: readonly LiveSession[]): void {
     for (const { id, registration } of sessions) {
-      if (registration !== undefined && this.#batchNos.includes(registration)) this.#claim(id);
+      if (registration !== undefined && this.#batchNos.includes(registration))
+        this.#claimSession(id);
     }
   }
 
-  #claim(session: number): void {
+  #claimSession(session: number): void {
     if (this.#sessions.includes(session)) return;
     this.#sessions = [session, ...this.#sessions].slice(0, REMEMBERED_MAX);
   }
 
-  #remember(batchNo: number): number {
+  #rememberBatchNo(batchNo: number): number {
     this.#batchNos = [batchNo, ...this.#batchNos].slice(0, REMEMBERED_MAX);
     this.#isLegacyForm = false;
     return batchNo;
@@ -167,7 +168,7 @@ export class Registration {
     this.request();
   }
 
-  #batch(batchNo: number): Uint8Array {
+  #encodeBatch(batchNo: number): Uint8Array {
     const writer = new ByteWriter(64);
     beginBatch(writer, { session: 0, batchNo, doneBelow: 0, commands: 1 });
     const { sessionTtlMs: ttlMs, featureLevel, knows } = this.#options;

@@ -110,8 +110,8 @@ export class StorageReads {
   /** The newest revision that a storage has answered with. */
   #seenRevision: Revision = revision(0);
   /** The queued range queries, in order. `Reader` limits their number and times them out. */
-  #ranges: { readonly read: WaitingQuery; readonly minIndex: LogIndex }[] = [];
-  #rangesSent = 0;
+  #queuedRanges: { readonly read: WaitingQuery; readonly minIndex: LogIndex }[] = [];
+  #rangesInFlight = 0;
 
   constructor(options: StorageReadsOptions, source: ReadSource) {
     this.#options = options;
@@ -133,7 +133,7 @@ export class StorageReads {
     for (const read of reads) {
       if (read.settled) continue;
       if (read.kind === 'query') {
-        if (this.#isLimited(read)) this.#ranges.push({ read, minIndex });
+        if (this.#isLimited(read)) this.#queuedRanges.push({ read, minIndex });
         else this.#sendQuery(read, minIndex, false);
         continue;
       }
@@ -150,8 +150,8 @@ export class StorageReads {
       }
     }
     if (batch.length > 0) this.#sendGets(batch, minIndex);
-    if (this.#ranges[0]?.read.settled)
-      this.#ranges = this.#ranges.filter(({ read }) => !read.settled);
+    if (this.#queuedRanges[0]?.read.settled)
+      this.#queuedRanges = this.#queuedRanges.filter(({ read }) => !read.settled);
     this.#sendRanges();
   }
 
@@ -160,7 +160,7 @@ export class StorageReads {
    * Other queued queries do not count: they may keep arriving, and would postpone it forever.
    */
   get #hasBacklog(): boolean {
-    return this.#ranges.some(({ read }) => read.isLinearizable && !read.mayUseLease);
+    return this.#queuedRanges.some(({ read }) => read.isLinearizable && !read.mayUseLease);
   }
 
   /**
@@ -173,8 +173,8 @@ export class StorageReads {
   }
 
   #sendRanges(): void {
-    while (this.#rangesSent < RANGES_SENT_MAX) {
-      const next = this.#ranges.shift();
+    while (this.#rangesInFlight < RANGES_SENT_MAX) {
+      const next = this.#queuedRanges.shift();
       if (next === undefined) return;
       if (next.read.settled) continue;
       this.#sendQuery(next.read, next.minIndex, true);
@@ -235,7 +235,7 @@ export class StorageReads {
       this.#source.retryLater(reads, minIndex);
       return;
     }
-    if (exchange.isLimited) this.#rangesSent += 1;
+    if (exchange.isLimited) this.#rangesInFlight += 1;
     this.#request(storage, this.#waitConditionOf(reads, minIndex), exchange).then((answer) => {
       // The local storage shares this thread, so a range query that times out there means that the
       // thread is busy. That does not count as a failure, because switching to a remote storage
@@ -246,7 +246,7 @@ export class StorageReads {
       if (answer === undefined || answer.status === ReadStatus.behind) {
         // The queued range queries would fare no better at this storage, so mark it as tried for
         // them too.
-        const waiting = exchange.isLimited ? this.#ranges.map(({ read }) => read) : [];
+        const waiting = exchange.isLimited ? this.#queuedRanges.map(({ read }) => read) : [];
         const notYetTried = waiting.filter(({ tried }) => !tried.includes(storage));
         recordTried([...reads, ...notYetTried], storage, storages.length);
         this.#source.retryLater(reads, minIndex);
@@ -259,8 +259,8 @@ export class StorageReads {
         exchange.resolve(answer);
       }
       if (!exchange.isLimited) return;
-      this.#rangesSent -= 1;
-      if (this.#ranges.length === 0) return;
+      this.#rangesInFlight -= 1;
+      if (this.#queuedRanges.length === 0) return;
       this.#sendRanges();
       if (!this.#hasBacklog) this.#source.onBacklogSent();
     }, onFatal);
@@ -291,8 +291,8 @@ export class StorageReads {
       if (answer === undefined) return undefined;
       // `answer.access` is the revision of the storage's access rules. Hold the reply until this
       // gateway has them.
-      const isNew = answer.access > access.revision && exchange.isAboutRules !== true;
-      if (isNew) await access.reach(answer.access);
+      const hasNewerRules = answer.access > access.revision && exchange.isAboutRules !== true;
+      if (hasNewerRules) await access.reach(answer.access);
       return answer.body;
     } catch (error) {
       if (error instanceof BusError || error instanceof DecodeError) return undefined;

@@ -16,7 +16,7 @@ import {
 import { Backoff, type Timer, type Timers } from '@kvstore/std';
 import type { KvClient, NodeStatus } from './kv-client.ts';
 
-const ANSWER_MS = 2_000;
+const REQUEST_TIMEOUT_MS = 2_000;
 const RETRY = { pauseMsMin: 200, pauseMsMax: 30_000 };
 
 /** The work limit and the memory that it is based on, as the storages report them. */
@@ -110,12 +110,12 @@ export class WorkLimitTracker {
    * the limit is checked again: another gateway may have changed it concurrently.
    */
   async #adjust(): Promise<boolean> {
-    const view = workLimitView(await this.#options.ask(ANSWER_MS));
+    const view = workLimitView(await this.#options.ask(REQUEST_TIMEOUT_MS));
     if (view?.limit === undefined) return false;
     const { limit, safeBytes, silent } = view;
     if (!limit.isAutomatic) return true;
     const isChangeDue = silent.length === 0 ? safeBytes !== limit.bytes : safeBytes < limit.bytes;
-    if (isChangeDue) await this.#options.client.write(automaticLimit(view), ANSWER_MS);
+    if (isChangeDue) await this.#options.client.write(automaticLimit(view), REQUEST_TIMEOUT_MS);
     return !isChangeDue && silent.length === 0;
   }
 }

@@ -12,7 +12,7 @@ export function bytesOf(requests: readonly PendingWrite[]): number {
 }
 
 /** Returns how many requests from `start` fit in the next batch, at least one. */
-export function cutBatch(
+export function nextBatchSize(
   queue: readonly PendingWrite[],
   start: number,
   limits: BatchLimits,

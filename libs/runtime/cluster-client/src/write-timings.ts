@@ -35,7 +35,7 @@ interface TracedWrite {
 }
 
 const GATHER_MS = 100;
-const ANSWER_MS = 1_000;
+const REQUEST_TIMEOUT_MS = 1_000;
 
 export class WriteTimings {
   readonly #options: WriteTimingsOptions;
@@ -63,7 +63,7 @@ export class WriteTimings {
     const answered = { route, queuedMs, answeredMs: clock.monotonicMs(), report };
     if (this.#newer.length < TIMES_ASKED_MAX) this.#newer.push(answered);
     else report(timingOf(answered));
-    this.#wake();
+    this.#scheduleFetch();
     return result;
   }
 
@@ -74,11 +74,11 @@ export class WriteTimings {
       each.report(timingOf(each));
   }
 
-  #wake(): void {
+  #scheduleFetch(): void {
     this.#timer ??= this.#options.timers.after(GATHER_MS, () => {
       const due = this.#older;
       [this.#older, this.#newer, this.#timer] = [this.#newer, [], undefined];
-      if (this.#older.length > 0) this.#wake();
+      if (this.#older.length > 0) this.#scheduleFetch();
       this.#fetchAndReport(due).catch(this.#options.onFatal);
     });
   }
@@ -111,7 +111,10 @@ export class WriteTimings {
     }
     const answers = Array.from(indexes, async ([node, asked]) => {
       const request = { timesOf: [...asked] };
-      return [node, await this.#options.ask<Status>(role, node, request, ANSWER_MS)] as const;
+      return [
+        node,
+        await this.#options.ask<Status>(role, node, request, REQUEST_TIMEOUT_MS),
+      ] as const;
     });
     return new Map(await Promise.all(answers));
   }

@@ -75,7 +75,7 @@ import { Registration } from './registration.ts';
 import type { Routing } from './routing.ts';
 import { Session } from './session.ts';
 import { Sweeper } from './sweeper.ts';
-import { bytesOf, cutBatch, encodeBatch } from './write-batch.ts';
+import { bytesOf, nextBatchSize, encodeBatch } from './write-batch.ts';
 
 export interface WriterOptions {
   readonly gateway: string;
@@ -234,13 +234,13 @@ export class Writer {
 
   /** Drops the session, because in another cluster its id is unknown or belongs to another gateway. */
   onNewCluster(): void {
-    this.#sessionLost();
+    this.#onSessionLost();
   }
 
   // --- from requests to batches -----------------------------------------------------------------
 
   #flush(): void {
-    if (this.#mayHaveExpired) this.#sessionLost();
+    if (this.#mayHaveExpired) this.#onSessionLost();
     if (this.#session === undefined) return;
     if (this.#options.routing.leader === undefined) {
       this.#options.routing.callForLeader();
@@ -251,7 +251,7 @@ export class Writer {
     let taken = 0;
     while (taken < this.#queue.length && !this.#session.full) {
       if (!this.#deferrals.allowsBatch(this.#outstanding.size)) break;
-      const count = cutBatch(this.#queue, taken, this.#options.batchLimits);
+      const count = nextBatchSize(this.#queue, taken, this.#options.batchLimits);
       const requests = this.#queue.slice(taken, taken + count);
       const sentBytes = this.#sentBytes + bytesOf(requests);
       // Always allow one batch. Otherwise a value above `sentBytesMax` could never be sent.
@@ -304,7 +304,7 @@ export class Writer {
     batch.attempts += 1;
     batch.copies += 1;
     batch.home = home;
-    batch.nextActionMs = now + this.#backOff(batch.attempts);
+    batch.nextActionMs = now + this.#retryDelayMs(batch.attempts);
     recordAttempt(batch, home, now);
     this.#recordSent();
     this.#requestProposal(leader, home, batch).then(
@@ -314,7 +314,7 @@ export class Writer {
   }
 
   /** Exponential backoff from 250 ms, with up to 25% jitter. */
-  #backOff(attempts: number): number {
+  #retryDelayMs(attempts: number): number {
     const base = backoffMs(REPROPOSE, attempts - 1);
     return base + this.#options.random.below(Math.floor(base / 4));
   }
@@ -419,7 +419,7 @@ export class Writer {
   #onOutcome({ batchNo, status, bytes }: BatchOutcomeBytes): void {
     const batch = this.#outstanding.get(batchNo);
     if (batch === undefined) return;
-    if (status === OutcomeStatus.unknownSession) this.#sessionLost();
+    if (status === OutcomeStatus.unknownSession) this.#onSessionLost();
     if (status !== OutcomeStatus.decided) return;
     const decided = decodeOutcomes(bytes);
     switch (decided.kind) {
@@ -432,7 +432,7 @@ export class Writer {
         this.#finish(batch, (place) => decided.outcomes[place] as Outcome);
         return;
       case 'session-expired':
-        this.#sessionLost();
+        this.#onSessionLost();
         return;
       case 'stale':
         this.#finish(batch, commitUnknown);
@@ -460,7 +460,7 @@ export class Writer {
   }
 
   /** The session has expired. The fate of batches that were outstanding under it will never be known. */
-  #sessionLost(): void {
+  #onSessionLost(): void {
     this.#session = undefined;
     const lost = [...this.#outstanding.values()];
     this.#outstanding.clear();
@@ -482,7 +482,7 @@ export class Writer {
     const storages = routing.storages().filter((storage) => storage !== batch.home);
     if (batch.home !== undefined) storages.push(batch.home);
     const storage = storages[batch.queries % storages.length];
-    batch.nextActionMs = clock.monotonicMs() + this.#backOff(1);
+    batch.nextActionMs = clock.monotonicMs() + this.#retryDelayMs(1);
     if (storage === undefined || batch.committedAt === undefined) return;
     batch.queries += 1;
     batch.querying = true;
@@ -586,7 +586,7 @@ export class Writer {
       return true;
     }
     const unusedMs = now - this.#lastSent.atMs;
-    if (this.#mayHaveExpired) this.#sessionLost();
+    if (this.#mayHaveExpired) this.#onSessionLost();
     else if (this.#isKeepAliveDue || unusedMs > this.#options.sessionTtlMs / 3) {
       this.#keepAlive(this.#session);
     }
@@ -600,7 +600,7 @@ export class Writer {
     this.#queue = this.#queue.filter((queued) => queued.deadlineMs > now);
     for (const queued of late) {
       this.#heldBytes -= queued.bytesMax;
-      queued.settle(this.#notSent());
+      queued.settle(this.#notSentFailure());
     }
   }
 
@@ -637,7 +637,7 @@ export class Writer {
     for (const waiting of batch.waiting) {
       if (waiting === undefined) continue;
       if (waiting.deadlineMs > now) alive.push(waiting);
-      else waiting.settle(this.#notSent());
+      else waiting.settle(this.#notSentFailure());
     }
     this.#requeue(alive);
   }
@@ -649,7 +649,7 @@ export class Writer {
   }
 
   /** The failure for a write that timed out and is certainly not in the log. */
-  #notSent(): Failure {
+  #notSentFailure(): Failure {
     if (!this.#refusedBatches.isEmpty) return overloaded();
     // Check this before blaming a missing leader, because a heavy entry also delays the leader's
     // announcements.

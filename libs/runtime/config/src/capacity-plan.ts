@@ -27,13 +27,13 @@ function field(example: string, parse: (text: string) => number | undefined): Op
   return optionType('', `something like "${example}"`, parse);
 }
 
-function numberIn(text: string, after: string): number | undefined {
-  const number = new RegExp(`^${NUMBER} ?${after}$`, 'i').exec(text)?.[1];
+function numberIn(text: string, suffixPattern: string): number | undefined {
+  const number = new RegExp(`^${NUMBER} ?${suffixPattern}$`, 'i').exec(text)?.[1];
   return number === undefined ? undefined : Number(number);
 }
 
-function scaled(number: number | undefined, by: number): number | undefined {
-  return number === undefined ? undefined : number * by;
+function scaled(number: number | undefined, factor: number): number | undefined {
+  return number === undefined ? undefined : number * factor;
 }
 
 const bytesOf = (text: string): number | undefined =>

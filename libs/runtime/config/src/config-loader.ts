@@ -134,8 +134,10 @@ export async function loadConfig<Values>(
  */
 function nodeAtOwnAddress({ nodeId, peers, linkAddress }: Config): string {
   if (peers === undefined || linkAddress === undefined) return nodeId;
-  const places = peers.map((each) => each.split('='));
-  const own = places.filter(([, place = '']) => parseHostPort(place)?.host === linkAddress);
+  const namesAndAddresses = peers.map((each) => each.split('='));
+  const own = namesAndAddresses.filter(
+    ([, place = '']) => parseHostPort(place)?.host === linkAddress,
+  );
   const name = own[0]?.[0];
   if (name !== undefined && own.length === 1) return name;
   throw new StartError(

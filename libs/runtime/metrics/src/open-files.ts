@@ -39,15 +39,15 @@ export function monitorOpenFiles({
       remedy: 'raise it: ulimit -n 65536 before starting, or LimitNOFILE in the systemd unit',
     });
   });
-  const accepted = (message: unknown): void => {
-    const number = descriptorOf(message);
-    if (max === undefined || number < max - MARGIN) return;
+  const onAccepted = (message: unknown): void => {
+    const descriptor = descriptorOf(message);
+    if (max === undefined || descriptor < max - MARGIN) return;
     // Read the limit again, because it can be raised while the process runs.
     max = limit();
-    if (max !== undefined && number >= max - MARGIN) warn();
+    if (max !== undefined && descriptor >= max - MARGIN) warn();
   };
-  diagnostics.subscribe(ACCEPTED, accepted);
-  return () => diagnostics.unsubscribe(ACCEPTED, accepted);
+  diagnostics.subscribe(ACCEPTED, onAccepted);
+  return () => diagnostics.unsubscribe(ACCEPTED, onAccepted);
 }
 
 /** Node has no public API for a socket's file descriptor. */

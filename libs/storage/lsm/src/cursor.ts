@@ -11,11 +11,11 @@ export interface Cursor {
   /** The current entry. Valid until `done` is true. */
   readonly entry: CursorEntry;
   /**
-   * Moves to the next entry. An ascending cursor can skip a prefix: if `sharing` is above 0, it
-   * passes all keys that begin with the first `sharing` bytes of the current key. `sharing` must
+   * Moves to the next entry. An ascending cursor can skip a prefix: if `skipPrefixLength` is above 0, it
+   * passes all keys that begin with the first `skipPrefixLength` bytes of the current key. `skipPrefixLength` must
    * not exceed that key's length.
    */
-  next(sharing?: number): void;
+  next(skipPrefixLength?: number): void;
 }
 
 /** Sorted entries: a memtable or a segment. */

@@ -68,27 +68,36 @@ export const DEFAULT_LSM_CONFIG: LsmConfig = {
 /** The defaults with `overrides`. Throws `InvariantError` if a value is out of range. */
 export function lsmConfig(overrides: Partial<LsmConfig> = {}): LsmConfig {
   const config = { ...DEFAULT_LSM_CONFIG, ...overrides };
-  const integer = (value: number, min: number, max: number): boolean =>
+  const isIntegerBetween = (value: number, min: number, max: number): boolean =>
     Number.isSafeInteger(value) && value >= min && value <= max;
-  assert(integer(config.memtableBytes, 1, 1024 * MIB), 'memtable_size out of range');
-  assert(integer(config.memtableLogBytes, 1, 1024 * MIB), 'memtable log bytes out of range');
-  assert(integer(config.memtableAgeMs, 1, 24 * 3_600_000), 'memtable age out of range');
-  assert(integer(config.numMemtables, 1, 64), 'num_memtables out of range');
-  assert(integer(config.blockBytes, 1, 16 * MIB), 'block_size out of range');
+  assert(isIntegerBetween(config.memtableBytes, 1, 1024 * MIB), 'memtable_size out of range');
   assert(
-    integer(config.blockCacheBytes, 0, Number.MAX_SAFE_INTEGER),
+    isIntegerBetween(config.memtableLogBytes, 1, 1024 * MIB),
+    'memtable log bytes out of range',
+  );
+  assert(isIntegerBetween(config.memtableAgeMs, 1, 24 * 3_600_000), 'memtable age out of range');
+  assert(isIntegerBetween(config.numMemtables, 1, 64), 'num_memtables out of range');
+  assert(isIntegerBetween(config.blockBytes, 1, 16 * MIB), 'block_size out of range');
+  assert(
+    isIntegerBetween(config.blockCacheBytes, 0, Number.MAX_SAFE_INTEGER),
     'block_cache_size out of range',
   );
-  assert(integer(config.poolBytes, 0, Number.MAX_SAFE_INTEGER), 'pool size out of range');
+  assert(isIntegerBetween(config.poolBytes, 0, Number.MAX_SAFE_INTEGER), 'pool size out of range');
   assert(
-    integer(config.indexCacheBytes, 0, Number.MAX_SAFE_INTEGER),
+    isIntegerBetween(config.indexCacheBytes, 0, Number.MAX_SAFE_INTEGER),
     'index_cache_size out of range',
   );
-  assert(integer(config.levelZeroSegments, 1, 64), 'num_level_zero_tables out of range');
-  assert(integer(config.levelSizeMultiplier, 2, 100), 'level_size_multiplier out of range');
-  assert(integer(config.compactors, 1, 16), 'num_compactors out of range');
-  assert(integer(config.segmentBytes, 1, 1024 * MIB), 'segment size out of range');
-  assert(integer(config.valueThreshold, 1, 2 ** 31), 'value_threshold out of range');
-  assert(integer(config.valueFileBytes, 1, 1024 * MIB), 'value_log_file_size out of range');
+  assert(isIntegerBetween(config.levelZeroSegments, 1, 64), 'num_level_zero_tables out of range');
+  assert(
+    isIntegerBetween(config.levelSizeMultiplier, 2, 100),
+    'level_size_multiplier out of range',
+  );
+  assert(isIntegerBetween(config.compactors, 1, 16), 'num_compactors out of range');
+  assert(isIntegerBetween(config.segmentBytes, 1, 1024 * MIB), 'segment size out of range');
+  assert(isIntegerBetween(config.valueThreshold, 1, 2 ** 31), 'value_threshold out of range');
+  assert(
+    isIntegerBetween(config.valueFileBytes, 1, 1024 * MIB),
+    'value_log_file_size out of range',
+  );
   return config;
 }

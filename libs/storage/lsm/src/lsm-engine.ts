@@ -114,7 +114,7 @@ export class LsmEngine {
     });
     this.#applyOwnerState(this.#ownerState());
     live.onRemoved = () => this.#settleWaiters();
-    live.onCompacted = () => this.#compacted();
+    live.onCompacted = () => this.#onCompacted();
     live.onIdle = () => this.#resizeCache();
     live.start();
     this.#resizeCache();
@@ -447,7 +447,7 @@ export class LsmEngine {
     this.#live.mayEncrypt = durable.mayEncrypt;
   }
 
-  #compacted(): void {
+  #onCompacted(): void {
     this.#version = this.#version.withLevels(this.#live.levels);
     if (this.#sealWanted) this.#sealWhenPossible();
     this.#settleWaiters();

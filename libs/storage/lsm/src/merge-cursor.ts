@@ -30,7 +30,7 @@ export class MergeCursor implements Cursor {
   /** The bound towards which the cursors move. */
   readonly #end: Uint8Array | undefined;
   /** Length of the common prefix of the bounds. */
-  readonly #common: number;
+  readonly #commonPrefixLength: number;
 
   /**
    * `cursors` are ordered from the newest layer to the oldest. Each must already be positioned at
@@ -41,11 +41,11 @@ export class MergeCursor implements Cursor {
     this.#end = reverse ? from : to;
     let common = 0;
     while (common < from.length && from[common] === to?.[common]) common++;
-    this.#common = common;
+    this.#commonPrefixLength = common;
     for (let age = 0; age < cursors.length; age++) {
       const cursor = cursors[age] as Cursor;
       const run = { cursor, entry: cursor.entry, age };
-      if (this.#isWithin(run)) this.#heap.push(run);
+      if (this.#isInBounds(run)) this.#heap.push(run);
     }
     for (let i = (this.#heap.length >>> 1) - 1; i >= 0; i--) this.#siftDown(i);
   }
@@ -91,7 +91,7 @@ export class MergeCursor implements Cursor {
     const heap = this.#heap;
     const run = heap[heapIndex] as Run;
     run.cursor.next(sharing);
-    if (!this.#isWithin(run)) {
+    if (!this.#isInBounds(run)) {
       const last = heap.pop() as Run;
       if (heapIndex === heap.length) return;
       heap[heapIndex] = last;
@@ -100,7 +100,7 @@ export class MergeCursor implements Cursor {
   }
 
   /** Whether the run is still in bounds: below `#end` when ascending, at or above it when descending. */
-  #isWithin({ cursor, entry }: Run): boolean {
+  #isInBounds({ cursor, entry }: Run): boolean {
     if (cursor.done) return false;
     const end = this.#end;
     return end === undefined || entry.compareKey(end, end.length) < 0 !== this.#reverse;
@@ -113,17 +113,17 @@ export class MergeCursor implements Cursor {
     for (;;) {
       let child = 2 * at + 1;
       if (child >= heap.length) break;
-      if (child + 1 < heap.length && this.#before(heap[child + 1] as Run, heap[child] as Run))
+      if (child + 1 < heap.length && this.#sortsBefore(heap[child + 1] as Run, heap[child] as Run))
         child++;
-      if (!this.#before(heap[child] as Run, run)) break;
+      if (!this.#sortsBefore(heap[child] as Run, run)) break;
       heap[at] = heap[child] as Run;
       at = child;
     }
     heap[at] = run;
   }
 
-  #before(a: Run, b: Run): boolean {
-    const order = a.entry.compareKey(b.entry.key, b.entry.keyLength, this.#common);
+  #sortsBefore(a: Run, b: Run): boolean {
+    const order = a.entry.compareKey(b.entry.key, b.entry.keyLength, this.#commonPrefixLength);
     return order === 0 ? a.age < b.age : order < 0 !== this.#reverse;
   }
 }

@@ -49,14 +49,15 @@ export class PairCursor {
 
   /**
    * Returns the next pair, valid until the next call, and skips tombstones. When ascending, a
-   * positive `sharing` also skips all keys that begin with that many bytes of the current key. At
+   * positive `skippedPrefixBytes` also skips all keys that begin with that many bytes of the current key. At
    * the end, closes the cursor and returns undefined.
    */
-  next(sharing: number): CursorEntry | undefined {
+  next(skippedPrefixBytes: number): CursorEntry | undefined {
     if (this.#isClosed) return undefined;
     assert(this.#lease.isCurrent(), 'a scan must not continue after a write');
     const merged = this.#merged;
-    if (this.#hasBegun) merged.next(sharing > merged.entry.keyLength ? 0 : sharing);
+    if (this.#hasBegun)
+      merged.next(skippedPrefixBytes > merged.entry.keyLength ? 0 : skippedPrefixBytes);
     this.#hasBegun = true;
     for (; !merged.done; merged.next()) {
       const { entry } = merged;

@@ -14,10 +14,10 @@ const HISTORY_VALUE_BYTES = 64;
 /** The amount of data that justifies a value file, as a fraction of a full memtable. */
 const VALUE_FILE_FRACTION_MIN = 1 / 16;
 
-/** `id` is the id of the value file. `bytes` is an upper estimate of the superseded versions in the input. */
-export function valueOptions(config: LsmConfig, id: number, bytes: number): ValueOptions {
+/** `id` is the id of the value file. `supersededBytes` is an upper estimate of the superseded versions in the input. */
+export function valueOptions(config: LsmConfig, id: number, supersededBytes: number): ValueOptions {
   const { valueThreshold: threshold, compression } = config;
-  const historyThreshold = justifiesValueFile(config, bytes)
+  const historyThreshold = justifiesValueFile(config, supersededBytes)
     ? Math.min(threshold, HISTORY_VALUE_BYTES)
     : threshold;
   return { id, threshold, historyThreshold, compression };

@@ -28,19 +28,19 @@ export interface BeaconsOptions {
 }
 
 /** The minimum interval between two beacons with changes. */
-const CHANGED_MS = 250;
+const CHANGED_INTERVAL_MS = 250;
 /**
- * Replaces `CHANGED_MS` while expiry is behind: more keys have expired than one entry can remove,
+ * Replaces `CHANGED_INTERVAL_MS` while expiry is behind: more keys have expired than one entry can remove,
  * and each beacon prompts the leader to append another entry.
  */
-const BEHIND_MS = 20;
+const EXPIRY_BEHIND_INTERVAL_MS = 20;
 /**
  * The interval between two unchanged beacons. They are repeated for processes that missed one or
  * have just started.
  */
-const UNCHANGED_MS = 750;
+const UNCHANGED_INTERVAL_MS = 750;
 /** The interval between unchanged beacons while the leader rests: every third mark. */
-const RESTING_MS = 2_800;
+const RESTING_INTERVAL_MS = 2_800;
 
 export class Beacons {
   readonly #options: BeaconsOptions;
@@ -55,7 +55,9 @@ export class Beacons {
 
   constructor(options: BeaconsOptions) {
     this.#options = options;
-    this.#alarm = new Alarm(options.clock, options.timers, () => this.#publishIfDue(UNCHANGED_MS));
+    this.#alarm = new Alarm(options.clock, options.timers, () =>
+      this.#publishIfDue(UNCHANGED_INTERVAL_MS),
+    );
   }
 
   start(): void {
@@ -70,17 +72,17 @@ export class Beacons {
   /** Called for each mark. `restMs` is how long the leader will rest, or 0. */
   answerMark(restMs: number): void {
     this.#restsUntilMs = this.#options.clock.monotonicMs() + restMs;
-    this.#publishIfDue(restMs > 0 ? RESTING_MS : UNCHANGED_MS);
+    this.#publishIfDue(restMs > 0 ? RESTING_INTERVAL_MS : UNCHANGED_INTERVAL_MS);
   }
 
   /** Called when another storage looks for a snapshot and may not know the state of this one. */
   asked(): void {
-    this.#publishIfDue(CHANGED_MS);
+    this.#publishIfDue(CHANGED_INTERVAL_MS);
   }
 
   /** Called when the state may have changed between marks. */
   changed(): void {
-    this.#publishIfDue(UNCHANGED_MS);
+    this.#publishIfDue(UNCHANGED_INTERVAL_MS);
   }
 
   /**
@@ -89,7 +91,7 @@ export class Beacons {
    */
   behind(): void {
     this.#isExpiryBehind = true;
-    this.#publishIfDue(UNCHANGED_MS);
+    this.#publishIfDue(UNCHANGED_INTERVAL_MS);
   }
 
   publish(): void {
@@ -126,16 +128,18 @@ export class Beacons {
   }
 
   get #changeDueMs(): number {
-    return this.#sentAtMs + (this.#isExpiryBehind ? BEHIND_MS : CHANGED_MS);
+    return (
+      this.#sentAtMs + (this.#isExpiryBehind ? EXPIRY_BEHIND_INTERVAL_MS : CHANGED_INTERVAL_MS)
+    );
   }
 
   /** Sets the timer for the next beacon, in case no mark arrives first. */
   #arm(): void {
     if (this.#stopped) return;
     const nowMs = this.#options.clock.monotonicMs();
-    const repeatAtMs = Math.max(this.#sentAtMs, this.#restsUntilMs) + UNCHANGED_MS;
+    const repeatAtMs = Math.max(this.#sentAtMs, this.#restsUntilMs) + UNCHANGED_INTERVAL_MS;
     const dueMs = this.#summary() === this.#lastSummary ? repeatAtMs : this.#changeDueMs;
     // An overdue beacon is one that could not be sent, so it is retried after a pause.
-    this.#alarm.set(dueMs > nowMs ? dueMs : nowMs + CHANGED_MS);
+    this.#alarm.set(dueMs > nowMs ? dueMs : nowMs + CHANGED_INTERVAL_MS);
   }
 }

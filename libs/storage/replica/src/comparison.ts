@@ -146,7 +146,7 @@ export class Comparison {
     this.#isOnLeaderNode = isOnLeaderNode;
     if (this.#isRunningPasses || !this.#shouldCompare) return;
     this.#isRunningPasses = true;
-    this.#passes()
+    this.#runPasses()
       .catch((error: unknown) => this.#options.served.failed(error))
       .finally(() => (this.#isRunningPasses = false));
   }
@@ -186,15 +186,15 @@ export class Comparison {
     return served.serves() && served.stateMachine().featureLevel >= COMPARING_LEVEL;
   }
 
-  async #passes(): Promise<void> {
+  async #runPasses(): Promise<void> {
     while (this.#shouldCompare) {
-      if (await this.#pass()) this.counters.passedAtMs = this.#options.clock.wallMs();
+      if (await this.#runPass()) this.counters.passedAtMs = this.#options.clock.wallMs();
       await this.#pause(this.#options.restMs);
     }
   }
 
   /** Returns whether every slice was compared. */
-  async #pass(): Promise<boolean> {
+  async #runPass(): Promise<boolean> {
     let from: Uint8Array | undefined = STATE_START;
     let isWhole = true;
     while (from !== undefined) {
@@ -222,18 +222,23 @@ export class Comparison {
     return this.#shouldCompare ? last : undefined;
   }
 
-  async #notifyAll(from: Uint8Array, at: Revision): Promise<void> {
+  async #notifyAll(from: Uint8Array, atRevision: Revision): Promise<void> {
     this.counters.differences += 1;
     this.#options.onNotice?.({ kind: 'differing' });
-    this.#notifyPeers(from, at);
-    await this.#recheck(from, at);
+    this.#notifyPeers(from, atRevision);
+    await this.#recheck(from, atRevision);
   }
 
-  #notifyPeers(from: Uint8Array, at: Revision): void {
+  #notifyPeers(from: Uint8Array, atRevision: Revision): void {
     const { bus, frames, subjects, clusterTag, peers } = this.#options;
     const tag = clusterTag();
     if (tag === undefined) return;
-    const body = encodeCompareRequest({ kind: 'look', clusterTag: tag, revision: at, from });
+    const body = encodeCompareRequest({
+      kind: 'look',
+      clusterTag: tag,
+      revision: atRevision,
+      from,
+    });
     for (const node of peers()) {
       const frame = frames.seal(FrameKind.compareRequest, term(0), body);
       bus.publish(subjects.storage(node, StorageOperation.snapshot), frame);
@@ -242,19 +247,19 @@ export class Comparison {
 
   // --- rechecks ---------------------------------------------------------------------------------
 
-  /** The slice differed between storages at revision `at`. Finds out whether the data here is wrong. */
-  async #recheck(from: Uint8Array, at: Revision): Promise<void> {
+  /** The slice differed between storages at revision `atRevision`. Finds out whether the data here is wrong. */
+  async #recheck(from: Uint8Array, atRevision: Revision): Promise<void> {
     if (this.#isRechecking) return;
     this.#isRechecking = true;
     try {
-      const standing = await this.#confirmedStanding(from, at);
+      const standing = await this.#confirmedStanding(from, atRevision);
       const { onWrong } = this.#options;
       if (standing === 'minority') {
         onWrong(new DifferingError('the data here is not that of a majority of the storages'));
       } else if (standing === 'no-majority') {
         this.#noMajoritySinceMs = this.#options.clock.monotonicMs();
         onWrong(new NoMajorityError('no majority of the storages has the same data'));
-        await this.#remind(from, at);
+        await this.#remind(from, atRevision);
       }
     } finally {
       this.#isRechecking = false;
@@ -265,17 +270,17 @@ export class Comparison {
    * Repeats the notification: a storage may have missed it, and no more passes run once the storage
    * on the leader's node has stopped.
    */
-  async #remind(from: Uint8Array, at: Revision): Promise<void> {
+  async #remind(from: Uint8Array, atRevision: Revision): Promise<void> {
     for (let times = 0; times < REMINDERS && this.#options.hasNoMajority(); times++) {
-      this.#notifyPeers(from, at);
+      this.#notifyPeers(from, atRevision);
       await this.#pause(REMINDER_MS);
       if (this.#stopped) return;
     }
   }
 
-  async #confirmedStanding(from: Uint8Array, at: Revision): Promise<Standing> {
+  async #confirmedStanding(from: Uint8Array, atRevision: Revision): Promise<Standing> {
     let standing: Standing = 'undecided';
-    let seenAt = at;
+    let seenAt = atRevision;
     for (let rechecks = 0; rechecks < RECHECKS; rechecks++) {
       await this.#waitForRevisionAfter(seenAt);
       const result = await this.#compare(from);

@@ -46,7 +46,7 @@ export class EntryPace {
   readonly #store: Pick<ReplicaStore, 'fileReads'>;
   readonly #turn: TurnTime;
   /** How many more entries to read ahead. */
-  #toReadAhead = 0;
+  #entriesToReadAhead = 0;
   /** `fileReads` of the store after the previous entry. */
   #earlierFileReads = 0;
   /**
@@ -76,7 +76,7 @@ export class EntryPace {
   /** Whether the next entry may be applied now. If not, `onRenewed` will be called. */
   hasTimeFor(entry: LogEntry, machine: StateMachine): boolean {
     if (this.#turn.isUp) return false;
-    if (this.#toReadAhead === 0 && entry.body.length < MANY_KEYS_BYTES) return true;
+    if (this.#entriesToReadAhead === 0 && entry.body.length < MANY_KEYS_BYTES) return true;
     return this.#turn.spend((startMs) => this.#readAhead(entry, machine, startMs));
   }
 
@@ -90,11 +90,11 @@ export class EntryPace {
       const applied = apply(content);
       const tookMs = this.#clock.monotonicMs() - startMs;
       if (isSlow(tookMs, applied) && this.#hasReadFiles(fileReads)) {
-        this.#toReadAhead = READ_AHEAD_ENTRIES;
-      } else if (this.#toReadAhead > 0) {
+        this.#entriesToReadAhead = READ_AHEAD_ENTRIES;
+      } else if (this.#entriesToReadAhead > 0) {
         const wasCached = !this.#hasReadFiles(this.#earlierFileReads);
-        const weight = wasCached ? Math.max(1, commandsOf(applied)) : 1;
-        this.#toReadAhead = Math.max(0, this.#toReadAhead - weight);
+        const weight = wasCached ? Math.max(1, commandCountOf(applied)) : 1;
+        this.#entriesToReadAhead = Math.max(0, this.#entriesToReadAhead - weight);
       }
       this.#earlierFileReads = this.#store.fileReads;
       return applied;
@@ -111,7 +111,7 @@ export class EntryPace {
         const content = contentOf(entry);
         this.#decoded = { entry, content };
         const keys = keysOf(content);
-        const shouldReadAhead = this.#toReadAhead > 0 || this.#isSlowToRead(keys, machine);
+        const shouldReadAhead = this.#entriesToReadAhead > 0 || this.#isSlowToRead(keys, machine);
         this.#reading = { chain, keys: shouldReadAhead ? keys : [] };
       }
       const { keys } = this.#reading;
@@ -119,7 +119,7 @@ export class EntryPace {
       for (let next = keys.pop(); next !== undefined; next = keys.pop()) {
         machine.get(next.namespace, next.key);
         if (this.#clock.monotonicMs() - startMs < SLICE_MS) continue;
-        if (this.#hasReadFiles(fileReads)) this.#toReadAhead = READ_AHEAD_ENTRIES;
+        if (this.#hasReadFiles(fileReads)) this.#entriesToReadAhead = READ_AHEAD_ENTRIES;
         return keys.length === 0;
       }
       return true;
@@ -149,10 +149,10 @@ export class EntryPace {
 }
 
 function isSlow(tookMs: number, applied: Applied): boolean {
-  return tookMs >= SLOW_ENTRY_MS && tookMs >= commandsOf(applied) * SLOW_COMMAND_MS;
+  return tookMs >= SLOW_ENTRY_MS && tookMs >= commandCountOf(applied) * SLOW_COMMAND_MS;
 }
 
-function commandsOf({ batches }: Applied): number {
+function commandCountOf({ batches }: Applied): number {
   return batches.reduce((sum, batch) => sum + batch.commands.length, 0);
 }
 

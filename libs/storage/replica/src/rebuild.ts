@@ -40,8 +40,8 @@ export class Rebuild {
   waits = 0;
   readonly #options: RebuildOptions;
   readonly #failedAtMs = new Map<NodeId, number>();
-  #last: Promise<unknown> = Promise.resolve();
-  #runs = 0;
+  #lastAttempt: Promise<unknown> = Promise.resolve();
+  #pendingAttempts = 0;
   #stopped = false;
 
   constructor(options: RebuildOptions) {
@@ -50,12 +50,12 @@ export class Rebuild {
 
   /** Whether an attempt is in progress. */
   get isRunning(): boolean {
-    return this.#runs > 0;
+    return this.#pendingAttempts > 0;
   }
 
   /** Resolves when no attempt runs. */
   async idle(): Promise<void> {
-    await this.#last;
+    await this.#lastAttempt;
   }
 
   stop(): void {
@@ -75,13 +75,13 @@ export class Rebuild {
    */
   attempt(minIndex: LogIndex): Promise<boolean> {
     this.#options.receiver.giveUp();
-    this.#runs += 1;
-    const attempt = this.#last
+    this.#pendingAttempts += 1;
+    const attempt = this.#lastAttempt
       .then(() => this.#attempt(minIndex))
       .finally(() => {
-        this.#runs -= 1;
+        this.#pendingAttempts -= 1;
       });
-    this.#last = attempt.catch(() => undefined);
+    this.#lastAttempt = attempt.catch(() => undefined);
     return attempt;
   }
 

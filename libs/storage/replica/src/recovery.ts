@@ -64,7 +64,7 @@ export class Recovery {
   readonly #rebuild: Rebuild;
   /** The master keys that were reported as missing since the last installed snapshot. */
   readonly #missingKeys = new Set<string>();
-  #needs: LogIndex | undefined;
+  #neededIndex: LogIndex | undefined;
   /** Whether files of an unfinished transfer may be left over, possibly from an earlier process. */
   #mayHaveLeftovers = true;
   #isRunning = false;
@@ -79,7 +79,7 @@ export class Recovery {
     this.#receiver = new SnapshotReceiver({
       ...options,
       applied,
-      needs: (from) => this.#need(from),
+      needs: (from) => this.#setNeededIndex(from),
       replace: (install) => this.#replace('snapshot', install),
       onMissingKey: (source, { masterKey, message: reason, remedy }) => {
         if (this.#missingKeys.has(masterKey)) return;
@@ -111,7 +111,7 @@ export class Recovery {
    * once the replica has caught up.
    */
   get needs(): LogIndex | undefined {
-    return this.#needs;
+    return this.#neededIndex;
   }
 
   heard(node: NodeId, beacon: Beacon): void {
@@ -158,7 +158,7 @@ export class Recovery {
   caughtUp(): void {
     if (!this.fence.pulls || this.#rebuild.isRunning) return;
     if (this.fence.caughtUp()) this.#onRebuilt();
-    this.#needs = undefined;
+    this.#neededIndex = undefined;
     if (!this.#mayHaveLeftovers) return;
     this.#mayHaveLeftovers = false;
     const { store, failed } = this.#options;
@@ -176,7 +176,7 @@ export class Recovery {
       while (this.fence.state.kind === 'found' && !this.#stopped) {
         const why = this.fence.attend();
         await store.fence(why);
-        await this.#pause();
+        await this.#pauseBetweenRecoveries();
         await this.#rebuild.idle();
         await this.#replaceAll(why);
       }
@@ -193,11 +193,11 @@ export class Recovery {
    */
   async #replaceAll(why: Error): Promise<void> {
     const { store, firstIndex, failed } = this.#options;
-    for (let tries = 0; this.#isAsking; tries++) {
+    for (let tries = 0; this.#isAskingForSnapshot; tries++) {
       const first = await firstIndex();
       // Check again: the replica may have been fenced meanwhile, or an earlier attempt may have
       // succeeded.
-      if (!this.#isAsking) return;
+      if (!this.#isAskingForSnapshot) return;
       // Pulling starts from an empty store. That is safe if the log is complete from entry 1, or if
       // there is no data to lose.
       const shouldPullLog = tries >= FENCED_TRIES && (first === 1 || !this.fence.keeps);
@@ -210,7 +210,7 @@ export class Recovery {
     }
   }
 
-  get #isAsking(): boolean {
+  get #isAskingForSnapshot(): boolean {
     return this.fence.state.kind === 'asking' && !this.#stopped;
   }
 
@@ -224,7 +224,7 @@ export class Recovery {
     return logIndex(this.fence.keeps ? Number.MAX_SAFE_INTEGER : 0);
   }
 
-  async #pause(): Promise<void> {
+  async #pauseBetweenRecoveries(): Promise<void> {
     const { clock, timers } = this.#options;
     const before = this.#lastRecoveryAtMs;
     this.#lastRecoveryAtMs = clock.monotonicMs();
@@ -259,8 +259,8 @@ export class Recovery {
     changed();
   }
 
-  #need(from: LogIndex | undefined): void {
-    this.#needs = from;
+  #setNeededIndex(from: LogIndex | undefined): void {
+    this.#neededIndex = from;
     if (from !== undefined) this.#mayHaveLeftovers = true;
     this.#options.changed();
   }

@@ -105,7 +105,7 @@ export class Replica {
   readonly #waiters: Waiters;
   readonly #buffer: EntryBuffer;
   readonly #pace: EntryPace;
-  #pulled = new PulledOutcomes();
+  #pulledOutcomes = new PulledOutcomes();
   readonly #mismatches = new Accusers();
   readonly #sessionNames = new SessionNames();
   readonly #pulls: ConsensusPulls;
@@ -114,14 +114,14 @@ export class Replica {
   readonly #reads: ReadServer;
   readonly #readers: Readers;
   readonly #beacons: Beacons;
-  readonly #sender: SnapshotSender;
+  readonly #snapshotSender: SnapshotSender;
   readonly #recovery: Recovery;
   readonly #fence: Fence;
   readonly #comparison: Comparison;
   readonly #subscriptions: BusSubscription[] = [];
   #clusterTag: number | undefined;
   /** When the last mark from this replica's cluster was received. */
-  #markedAtMs = Number.NEGATIVE_INFINITY;
+  #lastMarkAtMs = Number.NEGATIVE_INFINITY;
   #mark: Mark | undefined;
   #hasForeignData = false;
   #resuming = false;
@@ -173,13 +173,13 @@ export class Replica {
       options.entryMonitor?.durable(store.durable.index);
       this.#beacons.changed();
     };
-    this.#sender = new SnapshotSender({
+    this.#snapshotSender = new SnapshotSender({
       store,
       frames: this.#frames,
       incarnation,
       clock,
       timers,
-      serves: (clusterTag) => this.#serves && clusterTag === this.#clusterTag,
+      serves: (clusterTag) => this.#isServing && clusterTag === this.#clusterTag,
       onFailure: (error) => this.#readFailed(error),
     });
     this.#recovery = this.#createRecovery();
@@ -214,7 +214,7 @@ export class Replica {
 
   /** Snapshots that others read from this storage. */
   get sent(): SnapshotSender['counters'] {
-    return this.#sender.counters;
+    return this.#snapshotSender.counters;
   }
 
   /** Snapshots that this storage asked others for. */
@@ -256,7 +256,7 @@ export class Replica {
     this.#catchUp.stop();
     this.#comparison.stop();
     this.#recovery.stop();
-    this.#sender.close();
+    this.#snapshotSender.close();
     for (const subscription of this.#subscriptions) subscription.unsubscribe();
     this.#waiters.close();
     const { store } = this.#options;
@@ -303,7 +303,7 @@ export class Replica {
       segments,
       segmentBytes,
       memtableBytes,
-      healthy: this.#serves && flushError === undefined,
+      healthy: this.#isServing && flushError === undefined,
       flushError,
     };
   }
@@ -328,7 +328,7 @@ export class Replica {
 
   /** Whether the store may be read. While false, do not call table methods that read from the store. */
   get isReadable(): boolean {
-    return this.#serves;
+    return this.#isServing;
   }
 
   /** Totals for values that are stored in chunks. */
@@ -342,7 +342,7 @@ export class Replica {
    */
   statusWithSessions(): StorageStatus {
     const status = this.status();
-    if (!this.#serves || this.#stateMachine.featureLevel >= FEATURE_LEVEL) return status;
+    if (!this.#isServing || this.#stateMachine.featureLevel >= FEATURE_LEVEL) return status;
     try {
       const sessions = this.#stateMachine.liveSessions(SESSIONS_MAX);
       return { ...status, sessions: this.#sessionNames.of(sessions) };
@@ -374,7 +374,7 @@ export class Replica {
     if (!this.#hasOwnTag(live.clusterTag)) return;
     const { applied } = this.#options.store;
     if (live.entry.index <= applied.index) {
-      const pulled = this.#pulled.take(live.entry);
+      const pulled = this.#pulledOutcomes.take(live.entry);
       if (pulled !== undefined) this.#sendOutcomes(live.routes, pulled);
       return;
     }
@@ -433,7 +433,7 @@ export class Replica {
     // Another storage that is unhealthy is looking for a snapshot source, so answer it with a
     // beacon. This storage also receives its own beacons, and ignores them.
     const isOther = node !== this.#options.node;
-    if (isOther && !received.body.healthy && this.#serves) this.#beacons.asked();
+    if (isOther && !received.body.healthy && this.#isServing) this.#beacons.asked();
   }
 
   /** Whether the store may be read and written: only while this storage follows its own cluster. */
@@ -445,7 +445,7 @@ export class Replica {
   /** Makes entries up to `index` durable: a change of members waits for them. */
   #flushTo(index: LogIndex): void {
     const { applied, durable } = this.#options.store;
-    if (!this.#serves || this.#flushing) return;
+    if (!this.#isServing || this.#flushing) return;
     if (index <= durable.index || applied.index < index) return;
     this.#flushing = true;
     this.#options.store
@@ -455,7 +455,7 @@ export class Replica {
       .finally(() => (this.#flushing = false));
   }
 
-  get #serves(): boolean {
+  get #isServing(): boolean {
     return this.#takes && this.#fence.serves;
   }
 
@@ -464,7 +464,7 @@ export class Replica {
    * sent even when no request can arrive.
    */
   get #isAvailable(): boolean {
-    return this.#serves && this.#options.lanes.data.status === 'connected';
+    return this.#isServing && this.#options.lanes.data.status === 'connected';
   }
 
   /**
@@ -480,7 +480,7 @@ export class Replica {
     const nowMs = this.#options.clock.monotonicMs();
     if (this.#clusterTag === clusterTag) {
       this.#hasForeignData = false;
-      this.#markedAtMs = nowMs;
+      this.#lastMarkAtMs = nowMs;
       return true;
     }
     this.#frames.refuse(FrameRefusal.foreign);
@@ -488,7 +488,7 @@ export class Replica {
     // will send reads here, and must not get this data. So stop serving, unless this storage's own
     // cluster has sent a mark recently.
     if (!members.includes(this.#options.node)) return false;
-    if (nowMs - this.#markedAtMs < CLUSTER_FORGOTTEN_MS) return false;
+    if (nowMs - this.#lastMarkAtMs < CLUSTER_FORGOTTEN_MS) return false;
     if (!this.#hasForeignData) this.#options.onNotice?.({ kind: 'foreign-data', leader });
     this.#hasForeignData = true;
     return false;
@@ -503,7 +503,7 @@ export class Replica {
       while (this.#isNext(entry) && !this.#isReadyFor(entry)) await this.#pause();
       // Check again: buffered entries may have been applied during the wait.
       const applied = this.#isNext(entry) ? this.#apply({ entry, routes: [] }, node) : undefined;
-      if (applied !== undefined) this.#pulled.keep(entry, applied);
+      if (applied !== undefined) this.#pulledOutcomes.keep(entry, applied);
     }
     this.#applyBuffered();
   }
@@ -562,7 +562,7 @@ export class Replica {
     try {
       applied = this.#pace.apply(entry, (content) => this.#applier.apply(entry, content));
     } catch (error) {
-      if (error instanceof DivergedError) this.#refuse(entry.index, error, node);
+      if (error instanceof DivergedError) this.#refuseEntry(entry.index, error, node);
       else this.failed(error);
       return undefined;
     }
@@ -605,7 +605,7 @@ export class Replica {
    * The entry is suspected first, because a wrong live entry reaches every storage, and all of them
    * would discard their data.
    */
-  #refuse(index: LogIndex, why: DivergedError, node: NodeId | undefined): void {
+  #refuseEntry(index: LogIndex, why: DivergedError, node: NodeId | undefined): void {
     this.counters.entriesRefused += 1;
     this.#buffer.clear();
     const { chain } = this.#options.store.applied;
@@ -648,12 +648,12 @@ export class Replica {
       firstIndex: () => this.#catchUp.firstIndex(),
       withdraw: () => {
         this.#waiters.close();
-        this.#sender.close();
+        this.#snapshotSender.close();
       },
       renew: () => {
         this.#stateMachine = new StateMachine(store, this.#options.features);
         this.#applier = new Applier(store, this.#stateMachine, this.#options.entryMonitor);
-        this.#pulled = new PulledOutcomes();
+        this.#pulledOutcomes = new PulledOutcomes();
       },
       changed: () => this.#beacons.publish(),
       resume: () => {
@@ -688,7 +688,7 @@ export class Replica {
 
   #createServed(): Served {
     return {
-      serves: () => this.#serves,
+      serves: () => this.#isServing,
       stateMachine: () => this.#stateMachine,
       reached: () => this.#reached(),
       need: (index: LogIndex) => this.#catchUp.need(index),
@@ -709,7 +709,7 @@ export class Replica {
   #onStorageRequest(message: BusMessage): void {
     const isComparison = claimedKind(message.payload) === FrameKind.compareRequest;
     if (isComparison) this.#comparison.onRequest(message);
-    else this.#sender.onRequest(message);
+    else this.#snapshotSender.onRequest(message);
   }
 
   #createComparison(): Comparison {

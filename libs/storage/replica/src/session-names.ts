@@ -23,7 +23,7 @@ export class SessionNames {
       const gateway = routes[batchIndex]?.gateway;
       // A batch with session 0 registers a new session. Its batch number identifies the
       // registration.
-      if (session === 0) this.#registered(result.encoded[batchIndex], batchNo);
+      if (session === 0) this.#recordRegistration(result.encoded[batchIndex], batchNo);
       else if (gateway !== undefined) this.#add({ id: session, gateway });
     }
   }
@@ -32,7 +32,7 @@ export class SessionNames {
     return sessions.map((id) => this.#known.get(id) ?? { id });
   }
 
-  #registered(outcomes: Uint8Array | undefined, registration: number): void {
+  #recordRegistration(outcomes: Uint8Array | undefined, registration: number): void {
     const decided = outcomes && decodeOutcomes(outcomes);
     const outcome = decided?.kind === 'applied' ? decided.outcomes[0] : undefined;
     if (outcome?.kind === 'session-registered') this.#add({ id: outcome.session, registration });

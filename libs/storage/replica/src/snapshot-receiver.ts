@@ -205,16 +205,17 @@ export class SnapshotReceiver {
   ): Promise<IncomingSnapshot> {
     const { store, needs } = this.#options;
     const fetch: Fetch = async (file, offset, length) => {
-      const piece = await this.#piece(source, transfer, file, offset, length);
+      const piece = await this.#fetchPiece(source, transfer, file, offset, length);
       this.#abortIfObsolete(position, generation);
       return piece;
     };
     this.#abortIfObsolete(position, generation);
     needs(logIndex(position.index + 1));
-    await this.#confirm(position);
+    await this.#confirmChain(position);
     if (manifestBytes > MANIFEST_BYTES_MAX) throw new AttemptAborted(ReceiveOutcome.damaged);
-    const incoming = await store.receive(await manifestOf(manifestBytes, fetch));
-    if (!isSame(incoming.position, position)) throw new AttemptAborted(ReceiveOutcome.damaged);
+    const incoming = await store.receive(await fetchManifest(manifestBytes, fetch));
+    if (!isSamePosition(incoming.position, position))
+      throw new AttemptAborted(ReceiveOutcome.damaged);
     for (const file of incoming.files.keys()) await this.#receiveFile(incoming, file, fetch);
     return incoming;
   }
@@ -236,36 +237,36 @@ export class SnapshotReceiver {
   }
 
   /** Checks the chain against the newest mark, or against the log of any consensus process at that index or the next. */
-  async #confirm(position: LogPosition): Promise<void> {
+  async #confirmChain(position: LogPosition): Promise<void> {
     const { pulls, marked } = this.#options;
     const mark = marked();
     if (mark?.commitIndex === position.index) {
-      expectSame(mark.chain, position.chain);
+      requireSameChain(mark.chain, position.chain);
       return;
     }
     for (const node of pulls.nodes) {
       const at = (await pulls.pull(node, position.index, 1))?.entries[0];
       if (at?.index === position.index) {
-        expectSame(at.chain, position.chain);
+        requireSameChain(at.chain, position.chain);
         return;
       }
       const next = (await pulls.pull(node, logIndex(position.index + 1), 1))?.entries[0];
       if (next?.index !== position.index + 1) continue;
       const { index, term: entryTerm, kind, body, chain } = next;
-      expectSame(chain, nextChain(position.chain, index, entryTerm, kind, body));
+      requireSameChain(chain, nextChain(position.chain, index, entryTerm, kind, body));
       return;
     }
     throw new AttemptAborted(ReceiveOutcome.unconfirmed);
   }
 
-  async #piece(
+  async #fetchPiece(
     source: NodeId,
     transfer: number,
     file: number,
     offset: number,
-    missing: number,
+    remainingBytes: number,
   ): Promise<Uint8Array> {
-    const length = Math.min(missing, Limits.snapshotPieceBytesMax);
+    const length = Math.min(remainingBytes, Limits.snapshotPieceBytesMax);
     const request = { kind: 'read', transfer, file, offset, length } as const;
     for (let tries = 1; ; tries++) {
       try {
@@ -302,7 +303,7 @@ export class SnapshotReceiver {
   }
 }
 
-async function manifestOf(bytes: number, fetch: Fetch): Promise<Uint8Array> {
+async function fetchManifest(bytes: number, fetch: Fetch): Promise<Uint8Array> {
   const manifest = new Uint8Array(bytes);
   for (let at = 0; at < bytes;) {
     const piece = await fetch(0, at, bytes - at);
@@ -312,11 +313,11 @@ async function manifestOf(bytes: number, fetch: Fetch): Promise<Uint8Array> {
   return manifest;
 }
 
-function expectSame(leaderChain: Chain, snapshotChain: Chain): void {
+function requireSameChain(leaderChain: Chain, snapshotChain: Chain): void {
   if (leaderChain !== snapshotChain) throw new AttemptAborted(ReceiveOutcome.diverged);
 }
 
-function isSame(a: LogPosition, b: LogPosition): boolean {
+function isSamePosition(a: LogPosition, b: LogPosition): boolean {
   return a.index === b.index && a.term === b.term && a.chain === b.chain;
 }
 

@@ -164,10 +164,10 @@ export class SnapshotSender {
     if (this.#reads >= READS_MAX) return refused(SnapshotRefusal.busy);
     transfer.usedAtMs = this.#options.clock.monotonicMs();
     const { file, offset, length } = request;
-    if (file === 0) return this.#piece(snapshot.manifest.slice(offset, offset + length));
+    if (file === 0) return this.#pieceReply(snapshot.manifest.slice(offset, offset + length));
     this.#reads += 1;
     try {
-      return this.#piece(await snapshot.read(file - 1, offset, length));
+      return this.#pieceReply(await snapshot.read(file - 1, offset, length));
     } catch (error) {
       // The store was replaced during the read, which is not a failure of this storage.
       if (snapshot.isReleased) return refused(SnapshotRefusal.unknown);
@@ -177,7 +177,7 @@ export class SnapshotSender {
     }
   }
 
-  #piece(bytes: Uint8Array): SnapshotReply {
+  #pieceReply(bytes: Uint8Array): SnapshotReply {
     this.counters.bytes += bytes.length;
     return { kind: 'piece', bytes };
   }

@@ -44,10 +44,10 @@ export class Waiters {
   }
 
   /** Called when the replica's applied index or revision has advanced. */
-  reached(at: Awaited): void {
+  reached(position: Awaited): void {
     if (this.#waiting.length === 0) return;
     this.#settle(
-      ({ awaited }) => awaited.index <= at.index && awaited.revision <= at.revision,
+      ({ awaited }) => awaited.index <= position.index && awaited.revision <= position.revision,
       true,
     );
   }

@@ -106,10 +106,10 @@ function decode(compression: Compression, bytes: Uint8Array, rawLength: number):
 const CHUNK_BYTES_MIN = 64;
 
 /** Without `chunkSize`, each call would allocate and fill its output in several steps. */
-const chunk = (length: number) => ({ chunkSize: Math.max(CHUNK_BYTES_MIN, length) });
+const chunkSizeOption = (length: number) => ({ chunkSize: Math.max(CHUNK_BYTES_MIN, length) });
 
 const compressOptions = (length: number) => ({
-  ...chunk(length),
+  ...chunkSizeOption(length),
   params: { [constants.ZSTD_c_compressionLevel]: 1 },
 });
 
@@ -120,7 +120,7 @@ const compressOptions = (length: number) => ({
 const ZSTD_WINDOW_LOG_MAX = 20;
 
 const decompressOptions = (rawLength: number) => ({
-  ...chunk(rawLength),
+  ...chunkSizeOption(rawLength),
   maxOutputLength: Math.max(1, rawLength),
   // By default, Node.js 24.23 ignores bytes after the frame.
   rejectGarbageAfterEnd: true,

@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import type { IncomingFiles, SegmentMetadata, SnapshotSegment } from '@kvstore/lsm';
 import { DiskError, type Disk, type DiskFile } from '@kvstore/std';
 import type { DataKeys } from './data-keys.ts';
-import { SEGMENT_SUFFIX, segmentName, syncing } from './segment-names.ts';
+import { SEGMENT_SUFFIX, segmentName, runSync } from './segment-names.ts';
 import type { SegmentThread } from './segment-thread.ts';
 
 const PARTIAL = '.partial';
@@ -69,7 +69,7 @@ export class IncomingDirectory implements IncomingFiles {
     if ((await this.#size(whole)) === segment.bytes) return true;
     const file = await disk.open(this.#path(partial));
     try {
-      await syncing(partial, () => file.sync());
+      await runSync(partial, () => file.sync());
     } catch (error) {
       // Delete the file after a failed sync. Its data may be only in the page cache, and a second
       // sync could report success without writing it.
@@ -83,7 +83,7 @@ export class IncomingDirectory implements IncomingFiles {
       return false;
     }
     await disk.rename(this.#path(partial), this.#path(whole));
-    await syncing(whole, () => disk.syncDirectory(directory));
+    await runSync(whole, () => disk.syncDirectory(directory));
     return true;
   }
 
@@ -97,8 +97,8 @@ export class IncomingDirectory implements IncomingFiles {
       await disk.rename(this.#path(segment.sha256 + WHOLE), `${target}/${file}`);
       adopted.push({ ...segment, file });
     }
-    await syncing(target, () => disk.syncDirectory(target));
-    await syncing(directory, () => disk.syncDirectory(directory));
+    await runSync(target, () => disk.syncDirectory(target));
+    await runSync(directory, () => disk.syncDirectory(directory));
     this.#adopted = new Set(adopted.map(({ file }) => file));
     return adopted;
   }

@@ -20,16 +20,16 @@ import { SEGMENT_SCHEMA } from './segment-schema.ts';
 const PIECE_BYTES = 1024 * 1024;
 
 /**
- * `hurry` is the shared memory of a `WorkControl`, through which the main thread can turn off the
+ * `workControlMemory` is the shared memory of a `WorkControl`, through which the main thread can turn off the
  * pauses or cancel the work. With `secret`, the files are encrypted.
  */
 export function buildSegment(
   memtable: SharedMemtable,
   options: SegmentOptions,
-  hurry: SharedArrayBuffer,
+  workControlMemory: SharedArrayBuffer,
   secret: Uint8Array | undefined,
 ): readonly BuiltSegment[] {
-  const duty = new DutyCycle(hurry);
+  const duty = new DutyCycle(workControlMemory);
   if (options.formatVersion === 1) {
     assert(secret === undefined, 'a format 1 segment must not be encrypted');
     const { properties, file } = buildDatabase(memtable, options, duty);

@@ -22,7 +22,7 @@ import { WorkControl } from './duty-cycle.ts';
 import { OpenSegments } from './open-segments.ts';
 import { isLost } from './read-with-retries.ts';
 import type { BuiltSegment } from './segment-files.ts';
-import { SEGMENT_SUFFIX, segmentName, syncing } from './segment-names.ts';
+import { SEGMENT_SUFFIX, segmentName, runSync } from './segment-names.ts';
 import { openSegment } from './segment-source.ts';
 import { SegmentThreadError, type SegmentThread } from './segment-thread.ts';
 
@@ -257,16 +257,16 @@ export class SegmentDirectory implements SegmentStore {
           await handle.write(bytes, piece);
           bytes += piece.length;
           if (bytes - synced < SYNC_BYTES) continue;
-          await syncing(file, () => handle.sync());
+          await runSync(file, () => handle.sync());
           synced = bytes;
         }
-        if (synced < bytes) await syncing(file, () => handle.sync());
+        if (synced < bytes) await runSync(file, () => handle.sync());
       } finally {
         await handle.close();
       }
       await this.#disk.rename(path, this.#path(file));
       currentPath = this.#path(file);
-      await syncing(file, () => this.#disk.syncDirectory(this.#directory));
+      await runSync(file, () => this.#disk.syncDirectory(this.#directory));
       return { ...properties, file, bytes, sha256 };
     } catch (error) {
       // Why: on a full disk, the unfinished file would take the space that the next attempt needs.

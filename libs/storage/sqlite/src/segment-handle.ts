@@ -21,7 +21,7 @@ export class SegmentHandle<Opened> implements OpenSegment {
   readonly #open: () => Opened;
   readonly #close: (opened: Opened) => void;
   #opened: Opened | undefined;
-  #end: 'closed' | 'removed' | undefined;
+  #endReason: 'closed' | 'removed' | undefined;
 
   /** Opens the file. `open` may fail, and is then retried. */
   constructor(
@@ -43,8 +43,12 @@ export class SegmentHandle<Opened> implements OpenSegment {
 
   /** Returns the open file, reopening it if needed, and marks it as recently used. */
   use(): Opened {
-    if (this.#end !== undefined) {
-      throw new SegmentError('SEGMENT_CLOSED', this.file, `was read after it was ${this.#end}`);
+    if (this.#endReason !== undefined) {
+      throw new SegmentError(
+        'SEGMENT_CLOSED',
+        this.file,
+        `was read after it was ${this.#endReason}`,
+      );
     }
     this.#opened ??= this.reading('the file', () => this.#openOrRelease());
     this.#openSegments.used(this);
@@ -57,13 +61,13 @@ export class SegmentHandle<Opened> implements OpenSegment {
   }
 
   close(): void {
-    this.#end ??= 'closed';
+    this.#endReason ??= 'closed';
     this.#openSegments.closed(this);
     this.release();
   }
 
   removed(): void {
-    this.#end ??= 'removed';
+    this.#endReason ??= 'removed';
     this.close();
   }
 

@@ -24,17 +24,17 @@ export interface MergeSecrets {
 }
 
 /**
- * `directory` is the absolute path of the segments. `hurry` is the shared memory of a
+ * `directory` is the absolute path of the segments. `controlMemory` is the shared memory of a
  * `WorkControl`, through which the main thread can turn off the pauses or cancel the merge.
  */
 export function mergeSegments(
   task: MergeTask,
   directory: string,
-  hurry: SharedArrayBuffer,
+  controlMemory: SharedArrayBuffer,
   secrets: MergeSecrets | undefined,
 ): BuiltMerge {
   assert(task.options.formatVersion === 2, 'only format 2 has levels');
-  const duty = new DutyCycle(hurry);
+  const duty = new DutyCycle(controlMemory);
   const openSegments = new OpenSegments(OPEN_SEGMENTS_MAX);
   const sourceOf = (segment: SegmentMetadata): SegmentSource =>
     lazySource(

@@ -12,7 +12,7 @@ export function segmentName(id: number): string {
  * Runs `sync`. After an I/O error it is unknown what is on the disk, so the result is SYNC_FAILED,
  * which ends the process.
  */
-export async function syncing(file: string, sync: () => Promise<void>): Promise<void> {
+export async function runSync(file: string, sync: () => Promise<void>): Promise<void> {
   try {
     await sync();
   } catch (error) {

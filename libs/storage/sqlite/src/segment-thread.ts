@@ -133,11 +133,11 @@ export class SegmentThread {
     this.#closed = true;
     const worker = this.#worker;
     if (worker === undefined) return;
-    const ended = new Promise((resolve) => worker.once('exit', resolve));
+    const onExit = new Promise((resolve) => worker.once('exit', resolve));
     // Why: otherwise the process could end while this waits.
     worker.ref();
     worker.postMessage({ kind: 'end' } satisfies SegmentTask, []);
-    await ended;
+    await onExit;
   }
 
   #enqueue(task: Task): Promise<SegmentTaskResult> {
@@ -172,22 +172,22 @@ export class SegmentThread {
     if (this.#closed) return Promise.reject(new SegmentThreadError('the thread is closed'));
     const worker = (this.#worker ??= this.#start());
     return new Promise((resolve, reject) => {
-      const settle = (): void => {
-        worker.off('message', onMessage).off('error', onError).off('exit', ended);
+      const detachListeners = (): void => {
+        worker.off('message', onMessage).off('error', onError).off('exit', onExit);
         if (!this.#closed) worker.unref();
       };
       const onMessage = (result: SegmentTaskResult): void => {
-        settle();
+        detachListeners();
         resolve(result);
       };
-      const lost = (reason: string, cause?: unknown): void => {
-        settle();
+      const onWorkerLost = (reason: string, cause?: unknown): void => {
+        detachListeners();
         if (this.#worker === worker) this.#worker = undefined;
         reject(new SegmentThreadError(`the segment worker ${reason}`, { cause }));
       };
-      const onError = (error: unknown): void => lost(`failed: ${String(error)}`, error);
-      const ended = (code: number): void => lost(`exited with code ${code}`);
-      worker.on('message', onMessage).on('error', onError).on('exit', ended);
+      const onError = (error: unknown): void => onWorkerLost(`failed: ${String(error)}`, error);
+      const onExit = (code: number): void => onWorkerLost(`exited with code ${code}`);
+      worker.on('message', onMessage).on('error', onError).on('exit', onExit);
       worker.ref();
       worker.postMessage(task, []);
     });

@@ -69,7 +69,7 @@ export function diskErrorOf(
   const mapping = ERROR_MAPPINGS.find(({ pattern }) => pattern.test(sqlite));
   if (mapping === undefined) return undefined;
   const message = `${what}: ${sqlite}`;
-  const reason = mapping.asks ? reasonOf(access, path) : undefined;
+  const reason = mapping.asks ? probeForCause(access, path) : undefined;
   if (reason instanceof DiskError) {
     return new DiskError(reason.code, `${message}, ${reason.message}`, reason);
   }
@@ -77,7 +77,7 @@ export function diskErrorOf(
   return new DiskError(code, message, error);
 }
 
-function reasonOf(access: 'read' | 'write', path: string): unknown {
+function probeForCause(access: 'read' | 'write', path: string): unknown {
   return access === 'read' ? probeReading(path) : probeWriting(path);
 }
 

@@ -53,7 +53,7 @@ const list: ClientCommand = {
   },
 };
 
-const now: ClientCommand = {
+const backupNow: ClientCommand = {
   name: 'backup now',
   usage: '',
   operations: ['Backup'],
@@ -105,7 +105,7 @@ const verify: ClientCommand = {
   },
 };
 
-export const backupCommands: readonly ClientCommand[] = [list, now, verify];
+export const backupCommands: readonly ClientCommand[] = [list, backupNow, verify];
 
 /**
  * Prints the restorable time ranges. Fails if the ranges of a destination are unknown, because

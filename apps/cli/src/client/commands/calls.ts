@@ -4,7 +4,12 @@ import { CommandError } from '../../command-error.ts';
 import { nearestName } from '@kvstore/std';
 import { decodeJson, FieldError, type MessageSchema, operationOf, streamOf } from '@kvstore/api';
 import { notice } from '../../terminal.ts';
-import { type ClientCommand, DECLARED, type Declared, takesNamespace } from '../client-command.ts';
+import {
+  type ClientCommand,
+  API_OPERATIONS,
+  type ApiOperation,
+  takesNamespace,
+} from '../client-command.ts';
 import { ExitCode } from '../exit-codes.ts';
 import { readObject } from '../values.ts';
 
@@ -31,12 +36,12 @@ const call: ClientCommand = {
   operations: [],
   summary: 'Runs any operation of the API, with its fields as JSON',
   printsTables: false,
-  details: `The reply is printed as JSON. Operations: ${DECLARED.join(', ')}.`,
+  details: `The reply is printed as JSON. Operations: ${API_OPERATIONS.join(', ')}.`,
   async run({ kv, output }, line) {
     const [given = '', text = '{}'] = line.words;
-    const name = DECLARED.find((each) => each.toLowerCase() === given.toLowerCase());
+    const name = API_OPERATIONS.find((each) => each.toLowerCase() === given.toLowerCase());
     if (name === undefined) {
-      const nearest = nearestName(given, DECLARED);
+      const nearest = nearestName(given, API_OPERATIONS);
       throw new UsageError(
         `there is no operation ${given}${nearest === undefined ? '' : `; the nearest is ${nearest}`}`,
       );
@@ -105,7 +110,7 @@ function warnOfEmptyPuts(request: object): void {
  * body (`body` is `*`, and the path has no parameters) is left for the store to validate. Other
  * requests are validated here, because invalid fields cannot be encoded in a URL.
  */
-function checkRequest(name: Declared, request: object, given: Arguments): void {
+function checkRequest(name: ApiOperation, request: object, given: Arguments): void {
   const namespace = given.text('namespace');
   if (namespace !== undefined && (!takesNamespace(name) || name === 'Restore')) {
     throw new UsageError(`--namespace has no effect: ${name} has no namespace field`);

@@ -22,7 +22,10 @@ export const canStop: ClientCommand = {
   async run({ kv, output }, given) {
     const [node = ''] = given.words;
     const waitMs = millisecondsOf(durationOf(given.text('wait') ?? '0'));
-    const verdict = await untilYes(() => fetchVerdict(kv, node), performance.now() + waitMs);
+    const verdict = await pollUntilCanStop(
+      () => fetchVerdict(kv, node),
+      performance.now() + waitMs,
+    );
     if (!verdict.can_stop) process.exitCode = ExitCode.unmet;
     if (output.isJson) return output.json(verdict);
     const lines = [
@@ -34,7 +37,10 @@ export const canStop: ClientCommand = {
   },
 };
 
-async function untilYes(ask: () => Promise<StopVerdict>, deadlineMs: number): Promise<StopVerdict> {
+async function pollUntilCanStop(
+  ask: () => Promise<StopVerdict>,
+  deadlineMs: number,
+): Promise<StopVerdict> {
   while (performance.now() < deadlineMs) {
     try {
       const verdict = await ask();

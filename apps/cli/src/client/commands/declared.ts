@@ -7,20 +7,20 @@ import { enumChoices, type FieldSchema, type Operation, operationOf } from '@kvs
 import type { OperationName } from '@kvstore/client';
 import { type Option, UsageError, wholeNumber } from '@kvstore/config';
 import { notice } from '../../terminal.ts';
-import { type ClientCommand, commentOf, type Declared } from '../client-command.ts';
+import { type ClientCommand, commentOf, type ApiOperation } from '../client-command.ts';
 import type { Row } from '../output.ts';
 import { secondsOf } from '../session.ts';
 import { readObject, readValue } from '../values.ts';
 
 /** Exceptions to the naming rule below. */
-const NAMES: Partial<Record<Declared, string>> = {
+const NAMES: Partial<Record<ApiOperation, string>> = {
   LeaseKeepAlive: 'lease keep-alive',
   SetRetention: 'retention set',
   WhoAmI: 'whoami',
 };
 
 /** The last word of the operation is the verb: `ApiKeyCreate` is `api-key create`. */
-export function nameOf(operation: Declared): string {
+export function nameOf(operation: ApiOperation): string {
   const words = operation.split(/(?=[A-Z])/).map((word) => word.toLowerCase());
   const verb = words.length > 1 ? words.pop() : undefined;
   return NAMES[operation] ?? [words.join('-'), verb].filter(Boolean).join(' ');

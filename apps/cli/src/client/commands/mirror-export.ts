@@ -33,13 +33,13 @@ async function withValue(kv: KvClient, change: Change, after: string): Promise<R
   if (!omitted) return others;
   // Prefer a listing, because older gateways cannot serve large values from the change feed. A
   // binary key cannot be named in a listing, so it needs the feed.
-  const whole = await (change.key_base64 ? fromFeed(kv, change, after) : fromListing(kv, change));
-  if (whole === undefined) {
+  const fetched = await (change.key_base64 ? fromFeed(kv, change, after) : fromListing(kv, change));
+  if (fetched === undefined) {
     throw new CommandError(
       `the value of ${JSON.stringify(change.key)} at revision ${change.mod_revision} cannot be read`,
     );
   }
-  const { value, encoding, content_encoding } = whole;
+  const { value, encoding, content_encoding } = fetched;
   return { ...others, value, encoding, content_encoding };
 }
 

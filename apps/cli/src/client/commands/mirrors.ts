@@ -84,7 +84,7 @@ const promote: ClientCommand = {
       ...(given.has('dry-run') && { dry_run: true }),
     };
     const call = () => session.kv.call('MirrorPromote', request).catch(explainOldGateway);
-    await show(session, await afterIndexBuilds(call));
+    await show(session, await retryDuringIndexBuilds(call));
   },
 };
 
@@ -150,7 +150,7 @@ export function mirrorLine({ role, state, lag, age_ms: ageMs, detail }: Mirror):
  * A promotion is refused while indexes are being built, which may take longer than one request. So
  * this function retries the call until the builds are done. The primary accepts writes meanwhile.
  */
-async function afterIndexBuilds<Reply>(call: () => Promise<Reply>): Promise<Reply> {
+async function retryDuringIndexBuilds<Reply>(call: () => Promise<Reply>): Promise<Reply> {
   for (let tries = 1; ; tries++) {
     try {
       return await call();

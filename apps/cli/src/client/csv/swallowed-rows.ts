@@ -14,17 +14,17 @@ export class SwallowedRows {
   readonly #separator: string;
   readonly #widthMin: number;
   readonly #widthMax: number;
-  readonly #isStyleGiven: boolean;
+  readonly #isQuoteStyleGiven: boolean;
 
-  constructor(first: Row, separator: string, { quote }: CsvOptions) {
+  constructor(firstRow: Row, separator: string, { quote }: CsvOptions) {
     this.#separator = separator;
-    this.#widthMin = widthOf(first);
-    this.#widthMax = first.cells.length;
-    this.#isStyleGiven = quote !== undefined;
+    this.#widthMin = widthOf(firstRow);
+    this.#widthMax = firstRow.cells.length;
+    this.#isQuoteStyleGiven = quote !== undefined;
   }
 
   note({ cells, line }: Row): void {
-    if (this.#isStyleGiven || this.warning !== undefined) return;
+    if (this.#isQuoteStyleGiven || this.warning !== undefined) return;
     if (!cells.some((cell) => /[\r\n]/.test(cell))) return;
     const widthMax = Math.max(this.#widthMax, cells.length);
     const rows = cells

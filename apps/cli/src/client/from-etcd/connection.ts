@@ -113,7 +113,7 @@ export class Connection {
       try {
         for await (const response of stream as AsyncIterable<ResponseOf<'Watch'>>) {
           clearTimeout(timer);
-          if (response.compact_revision) throw this.#compacted();
+          if (response.compact_revision) throw this.#compactedError();
           if (response.canceled) throw statusError(status.ABORTED, response.cancel_reason);
           if ((await consume(response)) === 'done') return;
           if (response.events?.length) onProgress();
@@ -159,7 +159,7 @@ export class Connection {
           ? performance.now() - progressAt < this.#options.timeoutMs
           : failures < this.#clients.length;
         const isTransient = TRANSIENT.has(error.code) || TRANSIENT_TEXT.test(error.details);
-        if (!isTransient || !mayRetry) throw this.#failure(error);
+        if (!isTransient || !mayRetry) throw this.#toCommandError(error);
       }
       this.#current = (endpoint + 1) % this.#clients.length;
       this.#metadata = undefined;
@@ -192,8 +192,8 @@ export class Connection {
     });
   }
 
-  #failure({ code, details, metadata }: ServiceError): CommandError {
-    if (details.endsWith('revision has been compacted')) return this.#compacted();
+  #toCommandError({ code, details, metadata }: ServiceError): CommandError {
+    if (details.endsWith('revision has been compacted')) return this.#compactedError();
     const { name, urls, remedy } = this.#options;
     const [detail = details] = metadata.get('kv-detail');
     const cause = String(detail)
@@ -215,7 +215,7 @@ export class Connection {
     return new CommandError(message, exitCode, status[code]);
   }
 
-  #compacted(): CompactedError {
+  #compactedError(): CompactedError {
     const message = `${this.#options.name} has compacted a revision that the import needs`;
     return new CompactedError(message, ExitCode.failed, 'REVISION_COMPACTED');
   }

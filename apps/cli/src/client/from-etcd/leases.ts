@@ -26,7 +26,7 @@ export class LeaseCopies {
   /** Creates the copies that do not exist. The id 0 stands for no lease. */
   async hold(ids: readonly bigint[]): Promise<void> {
     const missing = new Set(ids.filter((id) => id !== 0n && !this.#held.has(id)));
-    await forEach(missing, async (ID) => {
+    await forEachInBatches(missing, async (ID) => {
       await this.#target.call('LeaseImport', { ID, TTL: HELD_SECONDS, grantedTTL: HELD_SECONDS });
       this.#held.add(ID);
     });
@@ -36,7 +36,7 @@ export class LeaseCopies {
   async prune(): Promise<void> {
     const live = new Set(await listLeases(this.#source));
     const ended = [...this.#held].filter((id) => !live.has(id));
-    await forEach(ended, async (ID) => {
+    await forEachInBatches(ended, async (ID) => {
       const { keys = [] } = await this.#target.call('LeaseTimeToLive', { ID, keys: true });
       if (keys.length === 0) await this.#revoke(ID);
     });
@@ -48,13 +48,16 @@ export class LeaseCopies {
    */
   async handOver(): Promise<number> {
     let alive = 0;
-    await forEach(new Set([...this.#held, ...(await listLeases(this.#source))]), async (ID) => {
-      const times = await timesOf(this.#source, ID);
-      if (times === undefined) return this.#revoke(ID);
-      this.#held.delete(ID);
-      await this.#target.call('LeaseImport', { ID, ...times });
-      alive++;
-    });
+    await forEachInBatches(
+      new Set([...this.#held, ...(await listLeases(this.#source))]),
+      async (ID) => {
+        const times = await timesOf(this.#source, ID);
+        if (times === undefined) return this.#revoke(ID);
+        this.#held.delete(ID);
+        await this.#target.call('LeaseImport', { ID, ...times });
+        alive++;
+      },
+    );
     return alive;
   }
 
@@ -83,7 +86,10 @@ export async function timesOf(source: Connection, ID: bigint) {
   return { TTL: Math.min(Math.max(TTL, 0) + 1, grantedTTL), grantedTTL };
 }
 
-async function forEach(ids: Iterable<bigint>, work: (id: bigint) => Promise<void>): Promise<void> {
+async function forEachInBatches(
+  ids: Iterable<bigint>,
+  work: (id: bigint) => Promise<void>,
+): Promise<void> {
   const all = [...ids];
   for (let at = 0; at < all.length; at += CONCURRENCY) {
     await Promise.all(all.slice(at, at + CONCURRENCY).map(work));

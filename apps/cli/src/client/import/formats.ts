@@ -58,20 +58,24 @@ export class ImportFile {
       const first = await this.#input.peek();
       if (first === '') return;
       if (format === 'env' || (format === undefined && first !== '{' && first !== '[')) {
-        return yield* await this.#dotenv();
+        return yield* await this.#readDotenv();
       }
       const isList = first === '[' && format !== 'etcd' && format !== 'object';
       if (!isList && (first !== '{' || format === 'consul')) {
         throw new Unreadable(`line ${this.#input.line}`, `this is not the format ${format}`);
       }
-      yield* isList ? this.#list() : format === 'export' ? this.#lines() : this.#object();
+      yield* isList
+        ? this.#readArray()
+        : format === 'export'
+          ? this.#readExportLines()
+          : this.#readObject();
       await this.#input.expect('');
     } finally {
       await this.#input.close();
     }
   }
 
-  async #dotenv(): Promise<Iterable<Imported, void>> {
+  async #readDotenv(): Promise<Iterable<Imported, void>> {
     const { format, isNamedEnv = false, warn } = this.#options;
     const { line: firstLine } = this.#input;
     const max = Limits.valueBytesMax;
@@ -83,27 +87,27 @@ export class ImportFile {
     throw new Unreadable(`line ${firstLine}`, cause);
   }
 
-  async *#lines(): AsyncGenerator<Imported, void> {
+  async *#readExportLines(): AsyncGenerator<Imported, void> {
     this.hasLines = true;
     while ((await this.#input.peek()) !== '') {
       const place = `line ${this.#input.line}`;
-      yield kvstoreRecord(await this.#record(place), place);
+      yield kvstoreRecord(await this.#readRecord(place), place);
     }
   }
 
   /** Reads an array: a Consul export, or export lines joined by `jq --slurp`. */
-  async *#list(): AsyncGenerator<Imported, void> {
+  async *#readArray(): AsyncGenerator<Imported, void> {
     let { format } = this.#options;
     for await (const item of this.#input.elements(ARRAY)) {
       const place = `line ${this.#input.line}, item ${item}`;
-      const members = await this.#record(place);
+      const members = await this.#readRecord(place);
       format ??= members.some(([name]) => name.toLowerCase() === 'flags') ? 'consul' : 'export';
       if (item === 1) refuseWithoutKey(members, place);
       yield (format === 'consul' ? consulRecord : kvstoreRecord)(members, place);
     }
   }
 
-  async #record(place: string): Promise<readonly Member[]> {
+  async #readRecord(place: string): Promise<readonly Member[]> {
     const source = await this.#input.value();
     if (!source.startsWith('{')) throw new Unreadable(place, 'this is not an object with a key');
     const members: Member[] = [];
@@ -117,7 +121,7 @@ export class ImportFile {
    * Reads a top-level object. Its first members determine whether it is the first line of an
    * export, an etcd dump, or an object of keys.
    */
-  async *#object(): AsyncGenerator<Imported, void> {
+  async *#readObject(): AsyncGenerator<Imported, void> {
     const { format } = this.#options;
     const { line } = this.#input;
     const rest = this.#topMembers();
@@ -131,18 +135,18 @@ export class ImportFile {
       if (member.source === undefined) break;
       chars += member.source.length;
     }
-    const all = joined(head, rest);
+    const allMembers = concatenate(head, rest);
     const members = head.map(({ name, source = '[]' }): Member => [name, source]);
     const hasKvs = head.some(({ source }) => source === undefined);
     if (format === 'etcd' || (format === undefined && (hasKvs || isEmptyEtcd(members)))) {
-      return yield* this.#etcd(all, line);
+      return yield* this.#readEtcdDump(allMembers, line);
     }
     if (format === undefined && (await this.#isExport(members, line, isComplete))) {
       if (chars > RECORD_CHARS_MAX) throw tooLarge(line);
       yield kvstoreRecord(members, `line ${line}`);
-      return yield* this.#lines();
+      return yield* this.#readExportLines();
     }
-    yield* objectRecords(all);
+    yield* objectRecords(allMembers);
   }
 
   async *#topMembers(): AsyncGenerator<TopMember, void> {
@@ -180,11 +184,14 @@ export class ImportFile {
     );
   }
 
-  async *#etcd(all: AsyncIterable<TopMember>, line: number): AsyncGenerator<Imported, void> {
+  async *#readEtcdDump(
+    allMembers: AsyncIterable<TopMember>,
+    line: number,
+  ): AsyncGenerator<Imported, void> {
     const members: Member[] = [];
     const fieldsSoFar = () => new Fields(members, ETCD_FIELDS, `line ${line}`);
-    let found = 0;
-    for await (const { name, source } of all) {
+    let keyCount = 0;
+    for await (const { name, source } of allMembers) {
       members.push([name, source ?? '[]']);
       if (!ETCD_FIELDS.some((each) => each === name)) {
         const cause = `an etcd dump has no field ${quoted(name)}; --format object reads an object of keys`;
@@ -193,14 +200,14 @@ export class ImportFile {
       if (!/^(\[\])?$/.test(fieldsSoFar().source('kvs') ?? '')) {
         fieldsSoFar().wrong('kvs', 'a list');
       }
-      if (source === undefined) found = yield* this.#etcdRecords();
+      if (source === undefined) keyCount = yield* this.#etcdRecords();
     }
     const fields = fieldsSoFar();
     const [more = 'false', count = 0n] = [fields.source('more'), fields.integer('count')];
     if (more !== 'true' && more !== 'false') fields.wrong('more', 'true or false');
-    if (more === 'true' || count > found) {
+    if (more === 'true' || count > keyCount) {
       fields.refuse(
-        `the dump has only ${found} of ${count > found ? count : 'more'} keys: create it without --limit and --count-only, or remove "more" and "count" to import this part`,
+        `the dump has only ${keyCount} of ${count > keyCount ? count : 'more'} keys: create it without --limit and --count-only, or remove "more" and "count" to import this part`,
       );
     }
   }
@@ -216,7 +223,7 @@ export class ImportFile {
     let [count, hasValues] = [0, this.#options.format === 'etcd'];
     for await (count of this.#input.elements(ARRAY)) {
       const place = `line ${this.#input.line}, item ${count} of kvs`;
-      const record = etcdRecord(await this.#record(place), place);
+      const record = etcdRecord(await this.#readRecord(place), place);
       hasValues ||= record.value.length > 0;
       if (buffered.push(record) > EMPTY_VALUES_MAX) break;
       if (hasValues) yield* buffered.splice(0);
@@ -272,7 +279,7 @@ async function* objectRecords(members: AsyncIterable<TopMember>): AsyncGenerator
   }
 }
 
-async function* joined<Item>(head: Iterable<Item>, rest: AsyncIterable<Item>) {
+async function* concatenate<Item>(head: Iterable<Item>, rest: AsyncIterable<Item>) {
   yield* head;
   yield* rest;
 }

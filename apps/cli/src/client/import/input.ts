@@ -80,7 +80,7 @@ export class Input {
   /** The source text of the next JSON value. */
   async value(): Promise<string> {
     for (;;) {
-      const { end, error } = scanned(this.#text);
+      const { end, error } = scanValue(this.#text);
       const rest = this.#text.slice(end, end + PARTIAL_TOKEN_MAX + 1);
       // The buffer may end in the middle of the value: a number may have more digits, and an error
       // near the end may be only a cut-off token. In both cases, read more and scan again.
@@ -159,7 +159,7 @@ function contentChars(text: string): number {
   return Math.max(chars, text.length / 6);
 }
 
-function scanned(text: string): { readonly end: number; readonly error?: JsonError } {
+function scanValue(text: string): { readonly end: number; readonly error?: JsonError } {
   const scanner = new JsonScanner(text);
   try {
     scanner.value();
@@ -216,7 +216,7 @@ class Decoder {
       this.#trailing.decode(chunk, { stream });
     } catch {
       isValid = false;
-      text = this.#validStart(chunk);
+      text = this.#decodeValidPrefix(chunk);
     }
     const nul = text.indexOf('\0');
     yield nul === -1 ? text : text.slice(0, nul);
@@ -225,7 +225,7 @@ class Decoder {
     if (!isValid) throw new InvalidTextError(`it is not ${this.#encoding}`);
   }
 
-  #validStart(chunk: Uint8Array = new Uint8Array()): string {
+  #decodeValidPrefix(chunk: Uint8Array = new Uint8Array()): string {
     let text = '';
     try {
       for (const byte of chunk)

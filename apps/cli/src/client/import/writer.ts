@@ -14,7 +14,7 @@ const BATCH_BYTES = 8_388_608;
 const RETRY_DIVISOR = 16;
 const LISTED_FAILURES_MAX = 10;
 
-type Written = PromiseSettledResult<void>;
+type WriteResult = PromiseSettledResult<void>;
 
 export class ImportWriter {
   readonly #kv: KvClient;
@@ -67,8 +67,8 @@ export class ImportWriter {
    * Returns one result per record. A large batch can time out if its keys update many indexes, so
    * writes that time out are retried in smaller batches.
    */
-  async #writeAll(records: readonly Imported[]): Promise<readonly Written[]> {
-    const results: Written[] = [];
+  async #writeAll(records: readonly Imported[]): Promise<readonly WriteResult[]> {
+    const results: WriteResult[] = [];
     const waiting = [...records.keys()];
     let size = records.length;
     while (waiting.length > 0) {
@@ -76,8 +76,8 @@ export class ImportWriter {
       const settled = await Promise.allSettled(
         recordIndexes.map((n) => this.#write(records[n] as Imported)),
       );
-      for (const [at, n] of recordIndexes.entries()) results[n] = settled[at] as Written;
-      const timedOut = recordIndexes.filter((n) => hasTimedOut(results[n] as Written));
+      for (const [at, n] of recordIndexes.entries()) results[n] = settled[at] as WriteResult;
+      const timedOut = recordIndexes.filter((n) => hasTimedOut(results[n] as WriteResult));
       if (timedOut.length === 0) continue;
       if (size <= RETRY_DIVISOR) break;
       size = Math.ceil(size / RETRY_DIVISOR);
@@ -120,7 +120,7 @@ export class ImportWriter {
   }
 }
 
-function hasTimedOut(result: Written): boolean {
+function hasTimedOut(result: WriteResult): boolean {
   return (
     result.status === 'rejected' && KvError.is(result.reason, 'DEADLINE_EXCEEDED', 'COMMIT_UNKNOWN')
   );

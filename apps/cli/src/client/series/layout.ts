@@ -61,7 +61,8 @@ export function layoutOf(all: readonly Preview[], options: LayoutOptions): Layou
     previews.find(({ rows }) => rows.some((row) => row.cells.length > 1 && hasData(row))) ??
     previews.at(-1);
   const table =
-    preview && tableOf(preview.rows.filter((row) => !isBorder(row)).map(splitPair), options);
+    preview &&
+    tableOf(preview.rows.filter((row) => !isBorder(row)).map(splitTimeAndValue), options);
   if (preview === undefined || table === undefined) return undefined;
   const { first, hasHeader } = table;
   warnOfTitle(preview, first, options);
@@ -114,7 +115,7 @@ export function joinWeekday(row: Row, header: Row): Row {
  * Splits a single-cell row into time and value: at the first comma, or else at the last space.
  * `series get` prints such lines.
  */
-export function splitPair(row: Row): Row {
+export function splitTimeAndValue(row: Row): Row {
   if (row.cells.length > 1) return row;
   const text = (row.cells[0] ?? '').replaceAll('\t', ' ');
   const at = text.includes(',') ? text.indexOf(',') : text.lastIndexOf(' ');
@@ -123,7 +124,7 @@ export function splitPair(row: Row): Row {
     : { line: row.line, cells: [text.slice(0, at).trim(), text.slice(at + 1).trim()] };
 }
 
-/** Detects pairs aligned with a varying number of tabs, which `splitPair` handles. */
+/** Detects pairs aligned with a varying number of tabs, which `splitTimeAndValue` handles. */
 function isAlignedByTabs({ separator, rows }: Preview): boolean {
   const isPair = ({ cells }: Row): boolean => cells.filter(Boolean).length === 2;
   const shapeOf = (row: Row): string => row.cells.slice(0, widthOf(row)).map(Boolean).join();

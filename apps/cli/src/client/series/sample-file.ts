@@ -89,7 +89,7 @@ class SampleFile {
   readonly #repeatedHours = new RepeatedHours();
   readonly #repeats = new Repeats<number>();
   /** The first line whose ambiguous time was resolved by the order of the rows. */
-  #orderedLine: number | undefined;
+  #firstLineResolvedByOrder: number | undefined;
 
   constructor(table: SampleRows, options: SampleOptions) {
     this.#table = table;
@@ -180,9 +180,9 @@ class SampleFile {
     const { warn } = this.#options;
     const { unused } = this.#times;
     if (unused !== undefined) warn(unused);
-    if (this.#orderedLine !== undefined) {
+    if (this.#firstLineResolvedByOrder !== undefined) {
       warn(
-        `the clocks repeat the hour of line ${this.#orderedLine}: the order of the rows decides which of its samples are summer time`,
+        `the clocks repeat the hour of line ${this.#firstLineResolvedByOrder}: the order of the rows decides which of its samples are summer time`,
       );
     }
   }
@@ -228,7 +228,7 @@ class SampleFile {
     const time = this.#repeatedHours.instantOf(series, instants, position);
     if (time === undefined)
       return this.#times.choose(instants, this.#timeText(row), `line ${row.line}: the time`);
-    this.#orderedLine ??= row.line;
+    this.#firstLineResolvedByOrder ??= row.line;
     return time;
   }
 

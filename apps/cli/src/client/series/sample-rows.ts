@@ -22,7 +22,7 @@ import {
   layoutOf,
   layoutOfTable,
   type LayoutOptions,
-  splitPair,
+  splitTimeAndValue,
 } from './layout.ts';
 
 export interface SampleRows {
@@ -63,7 +63,7 @@ async function csvRows(source: Source, options: LayoutOptions): Promise<SampleRo
   const { separator, first, hasHeader, time, value } = layout;
   const names = [...time, value].map((column) => first.cells[column] ?? '');
   function* checked(rows: readonly Row[]): Generator<Row> {
-    for (const written of rows.map(splitPair)) {
+    for (const written of rows.map(splitTimeAndValue)) {
       if (hasHeader && isHeader(written, first)) continue;
       if (hasHeader && isAnnotation(written, first)) continue;
       if (hasHeader && names.every((name) => name !== '' && written.cells.includes(name))) {

@@ -138,7 +138,7 @@ export class TimeReader {
       const days = Number(`${whole}.${fraction}`) - EXCEL_EPOCH_DAYS;
       return this.#resolveLocal(Math.round(days * DAY_MS));
     }
-    if (unit !== 'date') return [this.#shifted(whole, fraction, SHIFTS[unit])];
+    if (unit !== 'date') return [this.#shiftDecimal(whole, fraction, SHIFTS[unit])];
     const [, year, month, day, hour = '00', minute = '00', second = '00'] =
       COMPACT_DATE.exec(whole) ?? [];
     if (year === undefined || fraction !== '')
@@ -150,7 +150,7 @@ export class TimeReader {
    * Multiplies `whole.fraction` by 10 to the power of `shift`, and truncates. Works on the digits
    * as text, because a float cannot hold a nanosecond timestamp exactly.
    */
-  #shifted(whole: string, fraction: string, shift: number): number {
+  #shiftDecimal(whole: string, fraction: string, shift: number): number {
     const digits = whole + fraction.padEnd(shift, '0');
     const end = Math.max(whole.length + shift, 0);
     this.hasTruncated ||= Number(digits.slice(end)) > 0;
@@ -164,7 +164,7 @@ export class TimeReader {
     const [, hour = '', minute, second = '00', fraction = '', meridiem, offset = ''] = clock;
     if (minute === undefined && meridiem === undefined)
       throw new BadTime('write the time of day with a colon, as in 13:00');
-    const day = this.#day(date.groups ?? {});
+    const day = this.#formatDay(date.groups ?? {});
     const whole = parseTime(
       `${day}T${padded(hourOf(Number(hour), meridiem))}:${minute ?? '00'}:${second}Z`,
     );
@@ -174,7 +174,7 @@ export class TimeReader {
         isDay ? 'there is no such time of day' : `the calendar has no day ${day} (year-month-day)`,
       );
     }
-    const local = whole + this.#shifted('0', fraction, SHIFTS.s);
+    const local = whole + this.#shiftDecimal('0', fraction, SHIFTS.s);
     if (offset === '') return this.#resolveLocal(local);
     if (OFFSET.test(offset)) return [local - offsetMs(offset)];
     throw new BadTime(
@@ -186,7 +186,7 @@ export class TimeReader {
    * Returns the date as YYYY-MM-DD. `mark` is the separator, and is set only for dates such as
    * 01/02/2026, in which `day` and `month` may be swapped. With dots, the day is first by default.
    */
-  #day({ year = '', month = '', day = '', mark }: Readonly<Record<string, string>>): string {
+  #formatDay({ year = '', month = '', day = '', mark }: Readonly<Record<string, string>>): string {
     if (mark !== undefined) {
       const order = this.#useOption('dateOrder') ?? (mark === '.' ? 'dmy' : undefined);
       if (order === undefined)

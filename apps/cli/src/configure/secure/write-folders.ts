@@ -30,8 +30,8 @@ const PASSWORD = 'admin-password';
 const COMMON_NAME_LENGTH_MAX = 64;
 
 /** Returns the text to print. Throws `CommandError`. */
-export function writeFolders(to: string, plan: SecurePlan, isNew: boolean): string {
-  const secrets = join(to, 'secrets');
+export function writeFolders(outputFolder: string, plan: SecurePlan, isNew: boolean): string {
+  const secrets = join(outputFolder, 'secrets');
   if (!isNew) requireSecrets(secrets);
   const passwordHash = passwordHashOf(join(secrets, PASSWORD));
   const shared = Object.entries(SHARED_SECRETS).map(
@@ -45,11 +45,11 @@ export function writeFolders(to: string, plan: SecurePlan, isNew: boolean): stri
       ['kvstore.yaml', nodeOptions(host, plan, passwordHash)],
       ['systemd.conf', serviceDropIn(plan)],
     ] as const;
-    for (const [name, content] of files) replace(join(to, host, name), content);
+    for (const [name, content] of files) replace(join(outputFolder, host, name), content);
   }
-  replace(join(to, 'admin.env'), adminVariables(resolve(secrets), plan));
-  replace(join(to, 'cluster.json'), `${JSON.stringify(plan, undefined, 2)}\n`);
-  return report(to, plan, isNew);
+  replace(join(outputFolder, 'admin.env'), adminVariables(resolve(secrets), plan));
+  replace(join(outputFolder, 'cluster.json'), `${JSON.stringify(plan, undefined, 2)}\n`);
+  return instructionsText(outputFolder, plan, isNew);
 }
 
 function requireSecrets(folder: string): void {
@@ -80,8 +80,12 @@ function adminVariables(secrets: string, plan: SecurePlan): string {
     .join('');
 }
 
-function report(to: string, { hosts, storage }: SecurePlan, isNew: boolean): string {
-  const path = (name: string): string => shellWord(join(to, name));
+function instructionsText(
+  outputFolder: string,
+  { hosts, storage }: SecurePlan,
+  isNew: boolean,
+): string {
+  const path = (name: string): string => shellWord(join(outputFolder, name));
   const firstSteps = [
     storage.folder === undefined
       ? `Give every machine credentials for the bucket ${storage.bucket}.`
@@ -97,11 +101,11 @@ function report(to: string, { hosts, storage }: SecurePlan, isNew: boolean): str
     'A running node loads its certificate at once, and changed options at its next start.',
   ];
   return [
-    ...hosts.map((host) => join(to, host)),
+    ...hosts.map((host) => join(outputFolder, host)),
     '',
     ...(isNew ? firstSteps : laterSteps),
     '',
-    `Keep ${shellWord(to)} private, and store a copy of it separately from the machines and the backups. A restore needs:`,
+    `Keep ${shellWord(outputFolder)} private, and store a copy of it separately from the machines and the backups. A restore needs:`,
     `  ${path('secrets/backup-key')}      to read the backups; nothing can replace it`,
     `  ${path(`secrets/${PASSWORD}`)}  to log in as ${ADMIN}; not on any node`,
     `  ${path('secrets/tls/ca.key')}      for new certificates that your clients trust; not on any node`,

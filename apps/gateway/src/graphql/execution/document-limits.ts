@@ -80,7 +80,7 @@ export function parseWithinLimits(text: string): ParsedDocument {
   checkNesting(source);
   const syntax = parse(source);
   checkDefinitions(syntax);
-  const operations = new Walk(syntax).check();
+  const operations = new DocumentMeasurer(syntax).check();
   return {
     syntax,
     checkComplexity(variables) {
@@ -93,7 +93,7 @@ function checkComplexity(operation: MeasuredOperation, given: Variables): void {
   const variables = { ...operation.defaults, ...given };
   let complexity = operation.fields;
   for (const [root, fields] of operation.fieldsPerEntry) {
-    const extraEntries = entriesOf(root, variables) - 1;
+    const extraEntries = maxEntriesOf(root, variables) - 1;
     if (extraEntries > 0) complexity += extraEntries * fields;
   }
   if (complexity > DocumentLimits.complexity) {
@@ -146,7 +146,7 @@ function checkDefinitions({ definitions }: DocumentNode): void {
   }
 }
 
-class Walk {
+class DocumentMeasurer {
   readonly #operations: readonly OperationDefinitionNode[];
   readonly #fragments: ReadonlyMap<string, FragmentDefinitionNode>;
   readonly #measured = new Map<string, Measure>();
@@ -161,9 +161,9 @@ class Walk {
 
   check(): readonly MeasuredOperation[] {
     // Check unused fragments too, because validation would follow a cycle in them.
-    for (const name of this.#fragments.keys()) this.#fragment(name);
+    for (const name of this.#fragments.keys()) this.#measureFragment(name);
     return this.#operations.map((operation) => {
-      const measure = this.#selections(operation.selectionSet, true);
+      const measure = this.#measureSelections(operation.selectionSet, true);
       const { depth, aliases } = measure;
       const name = operation.name === undefined ? 'operation' : `operation ${operation.name.value}`;
       const what = `${name} has`;
@@ -176,15 +176,15 @@ class Walk {
   }
 
   /** `isRoot` is true for the selections of the operation itself, whose fields are the store's operations. */
-  #selections({ selections }: SelectionSetNode, isRoot: boolean): Measure {
+  #measureSelections({ selections }: SelectionSetNode, isRoot: boolean): Measure {
     let { depth, aliases, fields } = EMPTY_MEASURE;
     const fieldsPerEntry = new Map<FieldNode, number>();
     for (const selection of selections) {
       let inner: Measure;
-      if (selection.kind === Kind.FIELD) inner = this.#field(selection, isRoot);
+      if (selection.kind === Kind.FIELD) inner = this.#measureField(selection, isRoot);
       else if (selection.kind === Kind.FRAGMENT_SPREAD)
-        inner = this.#fragment(selection.name.value);
-      else inner = this.#selections(selection.selectionSet, isRoot);
+        inner = this.#measureFragment(selection.name.value);
+      else inner = this.#measureSelections(selection.selectionSet, isRoot);
       depth = Math.max(depth, inner.depth);
       aliases += inner.aliases;
       fields += inner.fields;
@@ -195,8 +195,10 @@ class Walk {
     return { depth, aliases, fields, fieldsPerEntry };
   }
 
-  #field(field: FieldNode, isRoot: boolean): Measure {
-    const below = field.selectionSet ? this.#selections(field.selectionSet, false) : EMPTY_MEASURE;
+  #measureField(field: FieldNode, isRoot: boolean): Measure {
+    const below = field.selectionSet
+      ? this.#measureSelections(field.selectionSet, false)
+      : EMPTY_MEASURE;
     const hasEntries = isRoot && below.fields > 0;
     return {
       depth: below.depth + 1,
@@ -206,7 +208,7 @@ class Walk {
     };
   }
 
-  #fragment(name: string): Measure {
+  #measureFragment(name: string): Measure {
     const known = this.#measured.get(name);
     if (known !== undefined) return known;
     const fragment = this.#fragments.get(name);
@@ -219,7 +221,7 @@ class Walk {
     }
     this.#path.push(name);
     const isRoot = ROOT_TYPES.includes(fragment.typeCondition.name.value);
-    const measure = this.#selections(fragment.selectionSet, isRoot);
+    const measure = this.#measureSelections(fragment.selectionSet, isRoot);
     this.#path.pop();
     this.#measured.set(name, measure);
     return measure;
@@ -227,7 +229,7 @@ class Walk {
 }
 
 /** The highest number of entries that a root field can return. */
-function entriesOf({ name, arguments: given = [] }: FieldNode, variables: Variables): number {
+function maxEntriesOf({ name, arguments: given = [] }: FieldNode, variables: Variables): number {
   if (name.value === '__schema' || name.value === '__type') return INTROSPECTION_ENTRIES;
   const argument = (wanted: string): unknown => {
     const found = given.find((each) => each.name.value === wanted);

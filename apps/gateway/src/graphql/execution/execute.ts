@@ -112,25 +112,32 @@ class Execution {
     const { fields } = shape;
     try {
       const isSerial = operation === OperationTypeNode.MUTATION;
-      const data = isSerial ? this.#serially(fields, root) : this.#object(fields, root, undefined);
+      const data = isSerial
+        ? this.#executeSerially(fields, root)
+        : this.#executeObject(fields, root, undefined);
       return typeof data === 'string' ? finished(data) : data.then(finished, failed);
     } catch (error) {
       return failed(error);
     }
   }
 
-  async #serially(fields: readonly PlannedField[], root: unknown): Promise<string> {
+  async #executeSerially(fields: readonly PlannedField[], root: unknown): Promise<string> {
     let json = '{';
-    for (const field of fields) json += field.label + (await this.#field(field, root, undefined));
+    for (const field of fields)
+      json += field.label + (await this.#executeField(field, root, undefined));
     return `${json}}`;
   }
 
-  #object(fields: readonly PlannedField[], source: unknown, position: Position | undefined): Json {
+  #executeObject(
+    fields: readonly PlannedField[],
+    source: unknown,
+    position: Position | undefined,
+  ): Json {
     this.#fieldsLeft -= fields.length;
     let json: Json = '{';
     try {
       for (const field of fields) {
-        json = joined(json, field.label, this.#field(field, source, position));
+        json = joined(json, field.label, this.#executeField(field, source, position));
       }
     } catch (error) {
       return failAfter(json, error);
@@ -138,11 +145,11 @@ class Execution {
     return joined(json, '}', '');
   }
 
-  #field(field: PlannedField, source: unknown, parent: Position | undefined): Json {
+  #executeField(field: PlannedField, source: unknown, parent: Position | undefined): Json {
     const position = { parent, key: field.name, isNulled: false };
     if (this.#meter?.isFull) {
       return this.#meter.waitForRoom().then(
-        () => this.#field(field, source, parent),
+        () => this.#executeField(field, source, parent),
         (error: unknown) => this.#nullFor(error, field, field.shape, position),
       );
     }
@@ -160,8 +167,8 @@ class Execution {
     try {
       const json =
         value instanceof Promise
-          ? value.then((resolved) => this.#value(resolved, field, shape, position))
-          : this.#value(value, field, shape, position);
+          ? value.then((resolved) => this.#completeValue(resolved, field, shape, position))
+          : this.#completeValue(value, field, shape, position);
       if (typeof json === 'string') return json;
       return json.catch((error: unknown) => this.#nullFor(error, field, shape, position));
     } catch (error) {
@@ -169,7 +176,7 @@ class Execution {
     }
   }
 
-  #value(value: unknown, field: PlannedField, shape: Shape, position: Position): Json {
+  #completeValue(value: unknown, field: PlannedField, shape: Shape, position: Position): Json {
     if (value === undefined || value === null) {
       if (shape.isNullable) return 'null';
       const { parentType, fieldName } = field.info;
@@ -183,14 +190,21 @@ class Execution {
         return json;
       }
       case 'object':
-        return this.#object(shape.fields, value, position);
+        return this.#executeObject(shape.fields, value, position);
       case 'list': {
         if (value instanceof EncodableList) {
           return (
-            this.#encoded(value, shape.item) ?? this.#value(value.items(), field, shape, position)
+            this.#tryEncodeList(value, shape.item) ??
+            this.#completeValue(value.items(), field, shape, position)
           );
         }
-        const items = this.#items(value as readonly unknown[], 0, field, shape.item, position);
+        const items = this.#completeItems(
+          value as readonly unknown[],
+          0,
+          field,
+          shape.item,
+          position,
+        );
         return typeof items === 'string' ? `[${items}]` : items.then((text) => `[${text}]`);
       }
       case 'invalid':
@@ -205,7 +219,7 @@ class Execution {
    * if the list fits the field budget of this event loop turn. Returns undefined if the resolvers
    * must run instead.
    */
-  #encoded(list: EncodableList, item: Shape): string | undefined {
+  #tryEncodeList(list: EncodableList, item: Shape): string | undefined {
     if (item.kind !== 'object') return undefined;
     const fieldCount = list.length * item.fields.length;
     const json = fieldCount <= this.#fieldsLeft ? list.encode(item.fields) : undefined;
@@ -216,7 +230,7 @@ class Execution {
   }
 
   /** The items of a list from `first` on, without brackets. */
-  #items(
+  #completeItems(
     items: readonly unknown[],
     first: number,
     field: PlannedField,
@@ -234,7 +248,7 @@ class Execution {
     }
     if (key < items.length) {
       const pause = this.#meter?.isFull ? this.#meter.waitForRoom() : this.#nextTurn();
-      parts.push(pause.then(() => this.#items(items, key, field, shape, parent)));
+      parts.push(pause.then(() => this.#completeItems(items, key, field, shape, parent)));
     }
     return withCommas(parts);
   }

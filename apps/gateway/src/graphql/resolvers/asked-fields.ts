@@ -35,12 +35,15 @@ export function needsOnlyCount(pageFields: readonly string[]): boolean {
 }
 
 function collect({ fieldNodes, fragments }: FieldInfo): SelectedFields {
-  const below = (fields: readonly FieldNode[], name: string): readonly FieldNode[] =>
+  const subfieldsOf = (fields: readonly FieldNode[], name: string): readonly FieldNode[] =>
     fields.filter((each) => each.name.value === name).flatMap(fieldsOf);
   const fieldsOf = ({ selectionSet }: FieldNode): readonly FieldNode[] =>
     fieldsIn(selectionSet, fragments);
   const page = fieldNodes.flatMap(fieldsOf);
-  const entries = [...below(page, 'nodes'), ...below(below(page, 'edges'), 'node')];
+  const entries = [
+    ...subfieldsOf(page, 'nodes'),
+    ...subfieldsOf(subfieldsOf(page, 'edges'), 'node'),
+  ];
   const namesOf = (fields: readonly FieldNode[]) => [
     ...new Set(fields.map(({ name }) => name.value)),
   ];

@@ -46,7 +46,7 @@ interface WriteResult extends KeyLocation {
  * Creates a resolver that reads back the written entry. `revisionOf` returns undefined for a result
  * that wrote nothing.
  */
-const written =
+const writtenEntryResolver =
   (
     revisionOf: (result: WriteResult) => number | undefined,
   ): GraphQLFieldResolver<WriteResult, GraphqlContext> =>
@@ -124,16 +124,19 @@ export const fieldResolvers = {
   },
   GraphNode: { name: ({ id }: { readonly id: string }) => id },
   Lock: valueFields,
-  PutPayload: { entry: written(({ revision }) => revision) },
+  PutPayload: { entry: writtenEntryResolver(({ revision }) => revision) },
   DeletePayload: { entryId },
-  BatchPutResult: { error: errorOfItem, entry: written(({ mod_revision: revision }) => revision) },
+  BatchPutResult: {
+    error: errorOfItem,
+    entry: writtenEntryResolver(({ mod_revision: revision }) => revision),
+  },
   BatchDeleteResult: {
     error: errorOfItem,
     entryId: (result: WriteResult) => (result.status === 'ok' ? entryId(result) : null),
   },
   OperationResult: {
     type: ({ type }: { readonly type: string }) => type.toUpperCase(),
-    written: written(({ type, revision }) =>
+    written: writtenEntryResolver(({ type, revision }) =>
       type === 'put' || type === 'add' ? revision : undefined,
     ),
     entryId,

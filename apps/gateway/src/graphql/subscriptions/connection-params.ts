@@ -3,7 +3,7 @@
  * define its format.
  */
 import type { Sender } from '@kvstore/service';
-import { credentialsFrom } from '../../tls/client-certificate.ts';
+import { messageCredentials } from '../../tls/client-certificate.ts';
 
 type ConnectionParams = Readonly<Record<string, unknown>>;
 
@@ -21,14 +21,14 @@ export function withCredentials(sender: Sender, parameters: ConnectionParams): S
     (value) => typeof value === 'string',
   );
   if (authorization === undefined) return sender;
-  return { ...sender, credentials: credentialsFrom(sender, authorization) };
+  return { ...sender, credentials: messageCredentials(sender, authorization) };
 }
 
 /**
  * Whether a parameter looks like credentials, which means that the sender does not intend to
  * connect as a guest.
  */
-export function seemsToLogIn(parameters: ConnectionParams): boolean {
+export function hasCredentialParameter(parameters: ConnectionParams): boolean {
   return valuesNamed(CREDENTIAL_NAME, parameters).some(Boolean);
 }
 

@@ -25,7 +25,7 @@ import { GRAPHQL_PROTOCOL } from '../../http/websocket/web-sockets.ts';
 import { refusalErrors } from '../errors.ts';
 import type { DocumentCache } from '../execution/document-cache.ts';
 import type { Prepared } from '../execution/execute.ts';
-import { seemsToLogIn, withCredentials } from './connection-params.ts';
+import { hasCredentialParameter, withCredentials } from './connection-params.ts';
 import { Outbox } from './outbox.ts';
 import { type Subscriber, Subscription, type SubscriptionParts } from './subscription.ts';
 
@@ -126,7 +126,8 @@ export class GraphqlSocket implements SocketHandler {
     const isGuest = admitted.kind === 'caller' && admitted.mapped?.auth_method === 'none';
     // Refuse a client that sent credentials in an unknown form, instead of silently admitting it as
     // a guest.
-    const caller = isGuest && seemsToLogIn(parameters) ? UNRECOGNIZED_CREDENTIALS : admitted;
+    const caller =
+      isGuest && hasCredentialParameter(parameters) ? UNRECOGNIZED_CREDENTIALS : admitted;
     if (caller.kind === 'caller') {
       this.#sender = sender;
       return this.#send({ type: MessageType.ConnectionAck });
@@ -151,7 +152,7 @@ export class GraphqlSocket implements SocketHandler {
       const subscription = new Subscription(
         this.#parts,
         this.#prepare(message),
-        this.#subscriber(id, this.#sender),
+        this.#createSubscriber(id, this.#sender),
       );
       this.#subscriptions.set(id, subscription);
       subscription.start(message.payload.extensions);
@@ -177,7 +178,7 @@ export class GraphqlSocket implements SocketHandler {
     return refuse(`A WebSocket is for subscriptions: send a ${operation} by POST to /graphql.`);
   }
 
-  #subscriber(id: string, sender: Sender): Subscriber {
+  #createSubscriber(id: string, sender: Sender): Subscriber {
     const start = Buffer.from(`{"id":${JSON.stringify(id)},"type":"next","payload":`);
     return {
       sender,

@@ -8,7 +8,7 @@
 import type { WatchConnection } from '@kvstore/service';
 import { crash } from '@kvstore/std';
 
-export interface Sending {
+export interface OutboxSender {
   /**
    * Sends one message, and calls `Outbox.add` again if it has more. Returns undefined if it
    * finished synchronously. Never throws or rejects.
@@ -22,22 +22,22 @@ interface Connection extends WatchConnection {
 
 export class Outbox {
   readonly connection: Connection;
-  readonly #waiting = new Set<Sending>();
+  readonly #waiting = new Set<OutboxSender>();
   #isSending = false;
 
   constructor(connection: Connection) {
     this.connection = connection;
   }
 
-  add(subscription: Sending): void {
+  add(subscription: OutboxSender): void {
     // Send directly when possible, because repeatedly adding to and deleting from a `Set`
     // reallocates its hash table.
-    if (this.#isFree && this.#waiting.size === 0) this.#send(subscription);
+    if (this.#canSend && this.#waiting.size === 0) this.#send(subscription);
     else this.#waiting.add(subscription);
     this.flush();
   }
 
-  remove(subscription: Sending): void {
+  remove(subscription: OutboxSender): void {
     this.#waiting.delete(subscription);
   }
 
@@ -45,17 +45,17 @@ export class Outbox {
   flush(): void {
     if (this.#waiting.size === 0) return;
     for (const subscription of this.#waiting) {
-      if (!this.#isFree) return;
+      if (!this.#canSend) return;
       this.#waiting.delete(subscription);
       this.#send(subscription);
     }
   }
 
-  get #isFree(): boolean {
+  get #canSend(): boolean {
     return !this.#isSending && !this.connection.isFull;
   }
 
-  #send(subscription: Sending): void {
+  #send(subscription: OutboxSender): void {
     this.#isSending = true;
     const sending = subscription.sendNext();
     if (sending === undefined) this.#isSending = false;

@@ -25,7 +25,7 @@ import { argumentsOf, type Prepared } from '../execution/execute.ts';
 import type { Plan, PlannedField } from '../execution/plan.ts';
 import { watchRequestOf } from '../messages.ts';
 import { type ChangeEncoder, fingerprintOf, type Selection } from './change-encoder.ts';
-import type { Outbox, Sending } from './outbox.ts';
+import type { Outbox, OutboxSender } from './outbox.ts';
 import { ResultBatch } from './result-batch.ts';
 import { resultFormat } from './result-format.ts';
 import { storeIn, withStore } from './store-extension.ts';
@@ -55,7 +55,7 @@ export interface Subscriber {
  */
 const PROGRESS_MS = 30_000;
 
-export class Subscription implements WatchOutput, Sending {
+export class Subscription implements WatchOutput, OutboxSender {
   readonly format: MessageFormat;
   readonly connection: WatchConnection;
   readonly #parts: SubscriptionParts;

@@ -27,7 +27,7 @@ const INDEX_TARGET = /^\/api\/v1\/indexes\/([a-z0-9][a-z0-9._-]{0,62})(?:\?|$)/;
  * POST routes, and `others.prefix` must not match the listing's path, `/api/v1/keys`.
  */
 export function withJsonRoutes(others: HotRoutes, calls: Calls): HotRoutes {
-  const posted = new Map(
+  const postRoutes = new Map(
     OPERATIONS.map((name) => [(operationOf(name).routes[0] as Route).path, hotRoute(calls, name)]),
   );
   const list = hotRoute(calls, 'List');
@@ -42,14 +42,14 @@ export function withJsonRoutes(others: HotRoutes, calls: Calls): HotRoutes {
       POST: { body: true, prefix: '/api/v1/' },
     },
     serves: (target, head) => {
-      if (head.method === 'POST') return posted.has(pathOf(target));
+      if (head.method === 'POST') return postRoutes.has(pathOf(target));
       if (target.startsWith(others.prefix)) return others.serves(target, head);
       if (INDEX_TARGET.test(target)) return true;
       return pathOf(target) === LIST.path && !wantsStream(head.field('accept'));
     },
     handler: (request) => {
       const { method, target } = request;
-      const post = method === 'POST' ? posted.get(pathOf(target)) : undefined;
+      const post = method === 'POST' ? postRoutes.get(pathOf(target)) : undefined;
       if (post !== undefined) calls.serve(post, new HotExchange(request, pathOf(target)));
       else if (target.startsWith(others.prefix)) others.handler(request);
       else if (INDEX_TARGET.test(target)) calls.serve(index, new HotExchange(request, INDEX_ROUTE));

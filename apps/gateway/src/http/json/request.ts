@@ -19,7 +19,7 @@ import type { Condition } from '@kvstore/state-machine';
 import { readSmall } from '../body.ts';
 import { refuseConditions, writeConditions } from '../conditions.ts';
 import { refuseCoding } from '../content-coding.ts';
-import { digestsIn, verifyBody, verifyBodyBy } from '../digests.ts';
+import { digestsIn, verifyBody, verifyBodyAgainstHeaders } from '../digests.ts';
 import type { HttpCall } from '../http-call.ts';
 import type { HotExchange, KeyFields } from '../keys/key-exchange.ts';
 import { integerOf, timeoutOf } from '../parameters.ts';
@@ -182,8 +182,8 @@ async function bodyOf(request: HttpRequest): Promise<Uint8Array> {
   const { body } = request as { readonly body?: unknown };
   const bytes = Buffer.isBuffer(body) ? body : await readSmall(request.raw);
   if (!(bytes instanceof Uint8Array)) throw new FailureException(bytes);
-  verifyBodyBy(request.raw.headers, bytes);
-  verifyBodyBy(request.raw.trailers, bytes);
+  verifyBodyAgainstHeaders(request.raw.headers, bytes);
+  verifyBodyAgainstHeaders(request.raw.trailers, bytes);
   return bytes;
 }
 

@@ -14,13 +14,15 @@ const ITEM_LIST_FIELDS = ['operations', 'compare', 'success', 'failure'];
 
 export function transactionBody(body: unknown): unknown {
   if (!isObject(body)) return body;
-  const whole = isObject(body['transaction']) ? merged(body, body['transaction']) : body;
+  const whole = isObject(body['transaction'])
+    ? flattenTransaction(body, body['transaction'])
+    : body;
   checkNamespaces(whole);
   const { compare } = whole;
-  return Array.isArray(compare) ? { ...whole, compare: compare.map(comparison) } : whole;
+  return Array.isArray(compare) ? { ...whole, compare: compare.map(normalizeComparison) } : whole;
 }
 
-function merged({ transaction: _, ...others }: Fields, transaction: Fields): Fields {
+function flattenTransaction({ transaction: _, ...others }: Fields, transaction: Fields): Fields {
   const duplicate = Object.keys(transaction).find((name) => Object.hasOwn(others, name));
   if (duplicate === undefined) return { ...others, ...transaction };
   throw new FieldError(
@@ -41,19 +43,19 @@ function checkNamespaces(body: Fields): void {
   }
 }
 
-function comparison(body: unknown, index: number): unknown {
+function normalizeComparison(body: unknown, index: number): unknown {
   if (!isObject(body)) return body;
   const { op, value, ...others } = body;
   const isNumber =
     (typeof value === 'number' || typeof value === 'boolean') && !Object.hasOwn(others, 'number');
   return {
     ...others,
-    ...(op !== undefined && { op: relation(op, index) }),
+    ...(op !== undefined && { op: parseRelation(op, index) }),
     ...(value !== undefined && (isNumber ? { number: Number(value) } : { value })),
   };
 }
 
-function relation(op: unknown, index: number): unknown {
+function parseRelation(op: unknown, index: number): unknown {
   const text = typeof op === 'string' ? op.toLowerCase() : '';
   if (Object.hasOwn(RELATIONS, text)) return RELATIONS[text];
   if (Object.values(RELATIONS).includes(text)) return text;

@@ -22,7 +22,7 @@ import {
   FORWARDED_FOR,
   proxyOn,
 } from '../../proxy/forwarded.ts';
-import { credentialsOn } from '../../tls/client-certificate.ts';
+import { connectionCredentials } from '../../tls/client-certificate.ts';
 import { readValue, type ReadValue } from '../body.ts';
 import { DIGEST_FIELDS } from '../digests.ts';
 import { HttpCall } from '../http-call.ts';
@@ -100,16 +100,16 @@ export class NodeExchange extends HttpCall implements KeyExchange {
   }
 
   respond(status: number, fields: string, body: string | Uint8Array | undefined): void {
-    const response = this.#begin(status, fields, body?.length);
+    const response = this.#writeHead(status, fields, body?.length);
     if (typeof body === 'string') response.end(body, 'latin1');
     else response.end(body);
   }
 
   respondParts(status: number, fields: string, { bytes, parts }: OutgoingValue): Promise<void> {
-    return writeParts(this.#begin(status, fields, bytes), parts, STALLED_MS);
+    return writeParts(this.#writeHead(status, fields, bytes), parts, STALLED_MS);
   }
 
-  #begin(status: number, fields: string, bytes: number | undefined): ServerResponse {
+  #writeHead(status: number, fields: string, bytes: number | undefined): ServerResponse {
     const headers = fields.split('\r\n').flatMap(nameAndValue);
     if (bytes !== undefined) headers.push('content-length', String(bytes));
     return this.reply.raw.writeHead(status, headers);
@@ -164,7 +164,7 @@ export class HotExchange implements KeyExchange {
   }
 
   get credentials(): Credentials {
-    return credentialsOn(this.socket, this.field('authorization'), this.#forwarded);
+    return connectionCredentials(this.socket, this.field('authorization'), this.#forwarded);
   }
 
   get forwardedFor(): string | undefined {

@@ -44,24 +44,29 @@ export interface KeyName {
   readonly key: Uint8Array;
 }
 
-export function answerPut(exchange: KeyExchange, done: PutOutcome, name: KeyName): void {
+export function answerPut(exchange: KeyExchange, outcome: PutOutcome, name: KeyName): void {
   const key = decodeKey(name.key);
-  const expires = done.expiresAt === undefined ? '' : `,"expires_at":"${isoTime(done.expiresAt)}"`;
+  const expires =
+    outcome.expiresAt === undefined ? '' : `,"expires_at":"${isoTime(outcome.expiresAt)}"`;
   const body =
-    `{"key":${JSON.stringify(key)},"namespace":"${name.namespace}","version":${done.version},` +
-    `"revision":${done.revision},"created_at":"${isoTime(done.createdAt)}",` +
-    `"updated_at":"${isoTime(done.updatedAt)}"${expires}}`;
+    `{"key":${JSON.stringify(key)},"namespace":"${name.namespace}","version":${outcome.version},` +
+    `"revision":${outcome.revision},"created_at":"${isoTime(outcome.createdAt)}",` +
+    `"updated_at":"${isoTime(outcome.updatedAt)}"${expires}}`;
   const fields =
-    `content-type: application/json\r\netag: ${entityTag(done.revision)}\r\n` +
-    `kv-revision: ${done.revision}\r\n${requestIdLine(exchange)}`;
+    `content-type: application/json\r\netag: ${entityTag(outcome.revision)}\r\n` +
+    `kv-revision: ${outcome.revision}\r\n${requestIdLine(exchange)}`;
   // `respond` writes a string as one byte per character, so only an ASCII body can be passed as a
   // string. Only the key can be non-ASCII, in which case it has more bytes than characters.
   const isAscii = key.length === name.key.length;
-  exchange.respond(done.version === 1 ? 201 : 200, fields, isAscii ? body : Buffer.from(body));
+  exchange.respond(outcome.version === 1 ? 201 : 200, fields, isAscii ? body : Buffer.from(body));
 }
 
-export function answerDeleted(exchange: KeyExchange, done: DeletedOutcome): void {
-  exchange.respond(204, `kv-revision: ${done.revision}\r\n${requestIdLine(exchange)}`, undefined);
+export function answerDeleted(exchange: KeyExchange, outcome: DeletedOutcome): void {
+  exchange.respond(
+    204,
+    `kv-revision: ${outcome.revision}\r\n${requestIdLine(exchange)}`,
+    undefined,
+  );
 }
 
 export function answerValue(
@@ -132,13 +137,13 @@ export function answerFailure(exchange: KeyExchange, found: Failure): void {
   answerProblem(exchange, failure, tag === undefined ? '' : `etag: ${tag}\r\n`);
 }
 
-/** `more` holds additional complete header lines. */
-export function answerProblem(exchange: KeyExchange, failure: Failure, more = ''): void {
+/** `extraHeaders` holds additional complete header lines. */
+export function answerProblem(exchange: KeyExchange, failure: Failure, extraHeaders = ''): void {
   if (exchange.hasBegun) return;
   const { status, headers, body } = problemResponse(failure, exchange.requestId);
   let fields = '';
   for (const name in headers) fields += `${name}: ${headers[name]}\r\n`;
-  exchange.respond(status, fields + more, body);
+  exchange.respond(status, fields + extraHeaders, body);
 }
 
 function entryLines(

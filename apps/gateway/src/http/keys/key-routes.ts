@@ -13,7 +13,7 @@ import {
   type Found,
   type GetInput,
   isChunked,
-  lengthOf,
+  lengthOnlyValue,
   type OperationContext,
   type PutInput,
   TimeLeft,
@@ -257,7 +257,7 @@ async function answerLarge(
   context: OperationContext,
 ): Promise<void> {
   const isHead = exchange.method === 'HEAD';
-  const value = isHead ? lengthOf(found.entry) : orThrow(await valueInParts(found, context));
+  const value = isHead ? lengthOnlyValue(found.entry) : orThrow(await valueInParts(found, context));
   return answerParts(exchange, found, value);
 }
 

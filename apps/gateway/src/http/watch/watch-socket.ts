@@ -37,7 +37,7 @@ export class WatchSocket implements SocketHandler {
 
   receive(message: Buffer): void {
     try {
-      const { op, id, ...fields } = objectOf(message);
+      const { op, id, ...fields } = parseObject(message);
       if (!isId(id))
         refuse(`The id must be an integer or a string of 1 to ${ID_LENGTH_MAX} characters.`);
       else if (op === 'subscribe') this.#subscribe(id, fields);
@@ -77,7 +77,7 @@ export class WatchSocket implements SocketHandler {
     }
     try {
       const { size } = this.#subscriptions;
-      if (size >= SUBSCRIPTIONS_MAX) throw new FailureException(tooMany());
+      if (size >= SUBSCRIPTIONS_MAX) throw new FailureException(tooManySubscriptions());
       const subscription = new Subscription(id, this.#socket, this, valueFormOf(values));
       // After decoding, an empty key cannot be told from a missing one.
       const hasEmptyKey = fields['key'] === '';
@@ -115,7 +115,7 @@ export class WatchSocket implements SocketHandler {
   }
 }
 
-function objectOf(message: Buffer): Readonly<Record<string, unknown>> {
+function parseObject(message: Buffer): Readonly<Record<string, unknown>> {
   const value = readJson(message);
   if (typeof value === 'object' && value !== null && !Array.isArray(value)) return { ...value };
   return refuse(`The message must be a JSON object such as ${EXAMPLE}.`);
@@ -126,7 +126,7 @@ function isId(id: unknown): id is SubscriptionId {
   return typeof id === 'string' && id.length > 0 && id.length <= ID_LENGTH_MAX;
 }
 
-function tooMany(): Failure {
+function tooManySubscriptions(): Failure {
   const detail = `This connection has ${SUBSCRIPTIONS_MAX} subscriptions, which is the limit: watch a wider range with one of them, or open another connection.`;
   return failure('INVALID_ARGUMENT', detail, { extra: { limit: SUBSCRIPTIONS_MAX } });
 }

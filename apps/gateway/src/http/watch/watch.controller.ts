@@ -63,13 +63,13 @@ export class WatchController {
     // An EventSource stops reconnecting after an HTTP error. So an outage is sent as an event if
     // the client is resuming or asked for a snapshot (`current`). Other clients need the HTTP
     // status, for example to try another gateway.
-    const resumes = 'last-event-id' in request.raw.headers;
+    const isResuming = 'last-event-id' in request.raw.headers;
     // A resuming client should also retry after RATE_LIMITED, because its previous watch may still
     // count toward the user's limit.
-    const reconnects = isOutage(refusal)
-      ? resumes || watchRequest.current
-      : resumes && refusal.code === 'RATE_LIMITED';
-    if (!reconnects) throw new FailureException(refusal);
+    const shouldReconnect = isOutage(refusal)
+      ? isResuming || watchRequest.current
+      : isResuming && refusal.code === 'RATE_LIMITED';
+    if (!shouldReconnect) throw new FailureException(refusal);
     output.askToReconnect(refusal);
   }
 }

@@ -30,11 +30,12 @@ export function appendEntries(log: RaftLog, request: AppendRequest): AppendOutco
   let { entries } = request;
   const base = log.base.position;
   if (previousIndex < base.index) {
-    const first = base.index - previousIndex;
-    if (entries.length < first) return { kind: 'matched', matchIndex: lastOf(request) };
-    assertSameChain(log, entries[first - 1] as Entry);
+    const compactedCount = base.index - previousIndex;
+    if (entries.length < compactedCount)
+      return { kind: 'matched', matchIndex: lastIndexOf(request) };
+    assertSameChain(log, entries[compactedCount - 1] as Entry);
     previous = base;
-    entries = entries.slice(first);
+    entries = entries.slice(compactedCount);
   } else {
     if (log.termAt(previousIndex) !== previousTerm) return reject(log, request);
     assertSameChain(log, previous);
@@ -54,7 +55,7 @@ export function appendEntries(log: RaftLog, request: AppendRequest): AppendOutco
   return { kind: 'matched', matchIndex: previous.index };
 }
 
-function lastOf({ previousIndex, entries }: AppendRequest): LogIndex {
+function lastIndexOf({ previousIndex, entries }: AppendRequest): LogIndex {
   return logIndex(previousIndex + entries.length);
 }
 

@@ -31,8 +31,8 @@ export class TermSpans {
 
   /** Term at `index`, which is the base or an entry of the log. */
   termAt(index: LogIndex): Term {
-    const at = this.#find(index);
-    return at < 0 ? this.#base.term : this.#at(at).term;
+    const at = this.#findSpanPosition(index);
+    return at < 0 ? this.#base.term : this.#spanAt(at).term;
   }
 
   /** Records that an entry was appended at `index`. */
@@ -45,14 +45,14 @@ export class TermSpans {
 
   /** Forgets every entry above `last`. */
   truncate(last: LogIndex): void {
-    while (this.#spans.length > 0 && this.#at(this.#spans.length - 1).firstIndex > last) {
+    while (this.#spans.length > 0 && this.#spanAt(this.#spans.length - 1).firstIndex > last) {
       this.#spans.pop();
     }
   }
 
   /** Forgets every entry at or below `base`, which the log holds. */
   cut(base: TermBase): void {
-    const at = this.#find(base.index);
+    const at = this.#findSpanPosition(base.index);
     const rest = this.#spans.slice(Math.max(at, 0));
     const first = rest[0];
     if (first !== undefined && first.firstIndex <= base.index) {
@@ -75,10 +75,10 @@ export class TermSpans {
    * index right below the base.
    */
   lastAtMost(index: LogIndex, termMax: Term): LogIndex {
-    let at = this.#find(index);
+    let at = this.#findSpanPosition(index);
     let end = index;
-    while (at >= 0 && this.#at(at).term > termMax) {
-      end = logIndex(this.#at(at).firstIndex - 1);
+    while (at >= 0 && this.#spanAt(at).term > termMax) {
+      end = logIndex(this.#spanAt(at).firstIndex - 1);
       at--;
     }
     if (at < 0 && this.#base.term > termMax) return logIndex(Math.max(0, this.#base.index - 1));
@@ -86,13 +86,13 @@ export class TermSpans {
   }
 
   /** Position of the span that holds `index`, -1 before the first. */
-  #find(index: LogIndex): number {
+  #findSpanPosition(index: LogIndex): number {
     let low = 0;
     let high = this.#spans.length - 1;
-    if (high >= 0 && this.#at(high).firstIndex <= index) return high;
+    if (high >= 0 && this.#spanAt(high).firstIndex <= index) return high;
     while (low <= high) {
       const middle = (low + high) >>> 1;
-      if (this.#at(middle).firstIndex <= index) low = middle + 1;
+      if (this.#spanAt(middle).firstIndex <= index) low = middle + 1;
       else high = middle - 1;
     }
     return high;
@@ -110,7 +110,7 @@ export class TermSpans {
     this.#spans.push(span);
   }
 
-  #at(position: number): TermSpan {
+  #spanAt(position: number): TermSpan {
     return this.#spans[position] as TermSpan;
   }
 }

@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import type { NodeId } from '@kvstore/std';
 import { nodeIds } from '../../testdata/replica.ts';
 import { JointQuorum } from '../quorum/joint.ts';
-import { changed, leaveJoint, promoteLearners, type Change } from './change.ts';
+import { withChanges, leaveJoint, promoteLearners, type Change } from './change.ts';
 import {
   configurationOf,
   isJoint,
@@ -28,65 +28,72 @@ function mayDisagree(a: Configuration, b: Configuration): boolean {
 
 describe('a change of membership', () => {
   test('that leaves the voters as they are is simple', () => {
-    expect(changed(three, [{ kind: 'add-voter', node: n4 }])).toEqual({ ...three, joining: [n4] });
-    expect(changed(three, [{ kind: 'add-learner', node: n4 }])).toEqual({
+    expect(withChanges(three, [{ kind: 'add-voter', node: n4 }])).toEqual({
+      ...three,
+      joining: [n4],
+    });
+    expect(withChanges(three, [{ kind: 'add-learner', node: n4 }])).toEqual({
       ...three,
       learners: [n4],
     });
-    const preferred = changed(three, [{ kind: 'set-priority', node: n2, priority: 3 }]);
+    const preferred = withChanges(three, [{ kind: 'set-priority', node: n2, priority: 3 }]);
     expect(preferred?.priorities).toEqual([{ node: n2, priority: 3 }]);
   });
 
   test('promotes a learner, joining or not, and no other node', () => {
     for (const kind of ['add-voter', 'add-learner'] as const) {
-      const learning = changed(three, [{ kind, node: n4 }]) as Configuration;
-      expect(changed(learning, [{ kind: 'promote', node: n4 }])).toEqual({
+      const learning = withChanges(three, [{ kind, node: n4 }]) as Configuration;
+      expect(withChanges(learning, [{ kind: 'promote', node: n4 }])).toEqual({
         ...three,
         voters: [n1, n2, n3, n4],
         outgoing: [n1, n2, n3],
       });
     }
-    expect(changed(three, [{ kind: 'promote', node: n3 }])).toBeUndefined();
-    expect(changed(three, [{ kind: 'promote', node: n4 }])).toBeUndefined();
+    expect(withChanges(three, [{ kind: 'promote', node: n3 }])).toBeUndefined();
+    expect(withChanges(three, [{ kind: 'promote', node: n4 }])).toBeUndefined();
   });
 
   test('names the disk behind an id once, and forgets it when the member is gone', () => {
     const disks = [{ node: n4, disk: 'a1' }];
-    const joining = changed(three, [{ kind: 'add-voter', node: n4, disk: 'a1' }]) as Configuration;
+    const joining = withChanges(three, [
+      { kind: 'add-voter', node: n4, disk: 'a1' },
+    ]) as Configuration;
     expect(joining.disks).toEqual(disks);
     const voting = leaveJoint(promoteLearners(joining, [n4]) as Configuration);
     expect(voting.disks).toEqual(disks);
     const demoted = leaveJoint(
-      changed(voting, [{ kind: 'add-learner', node: n4 }]) as Configuration,
+      withChanges(voting, [{ kind: 'add-learner', node: n4 }]) as Configuration,
     );
-    const again = changed(demoted, [{ kind: 'add-voter', node: n4, disk: 'b2' }]) as Configuration;
+    const again = withChanges(demoted, [
+      { kind: 'add-voter', node: n4, disk: 'b2' },
+    ]) as Configuration;
     expect(again.disks).toEqual(disks);
-    const leaving = changed(voting, [{ kind: 'remove', node: n4 }]) as Configuration;
+    const leaving = withChanges(voting, [{ kind: 'remove', node: n4 }]) as Configuration;
     expect(leaving.disks).toEqual(disks);
     expect(leaveJoint(leaving).disks).toEqual([]);
   });
 
   test('of one voter is joint already, and the one after it remembers the removed id', () => {
-    const joint = changed(three, [{ kind: 'remove', node: n3 }]) as Configuration;
+    const joint = withChanges(three, [{ kind: 'remove', node: n3 }]) as Configuration;
     expect(joint).toEqual({ ...three, voters: [n1, n2], outgoing: [n1, n2, n3] });
     expect(leaveJoint(joint)).toEqual({ ...three, voters: [n1, n2], removed: [n3] });
   });
 
   test('makes a voter a learner, which stays one', () => {
-    const joint = changed(three, [{ kind: 'add-learner', node: n3 }]) as Configuration;
+    const joint = withChanges(three, [{ kind: 'add-learner', node: n3 }]) as Configuration;
     expect(joint).toMatchObject({ voters: [n1, n2], outgoing: [n1, n2, n3], learners: [n3] });
     expect(leaveJoint(joint)).toMatchObject({ voters: [n1, n2], learners: [n3], removed: [] });
   });
 
   test('promotes only joining learners', () => {
-    const joining = changed(three, [{ kind: 'add-voter', node: n4 }]) as Configuration;
+    const joining = withChanges(three, [{ kind: 'add-voter', node: n4 }]) as Configuration;
     expect(promoteLearners(joining, [n4])).toMatchObject({
       voters: [n1, n2, n3, n4],
       outgoing: [n1, n2, n3],
       joining: [],
     });
     expect(promoteLearners(three, [n4])).toBeUndefined();
-    const learner = changed(three, [{ kind: 'add-learner', node: n4 }]) as Configuration;
+    const learner = withChanges(three, [{ kind: 'add-learner', node: n4 }]) as Configuration;
     expect(promoteLearners(learner, [n4])).toBeUndefined();
   });
 
@@ -108,19 +115,21 @@ describe('a change of membership', () => {
     ],
     ['an id that is none', [{ kind: 'add-learner', node: 'Not An Id' as NodeId }]],
   ])('by %s is refused', (_, changes) => {
-    expect(changed(three, changes)).toBeUndefined();
+    expect(withChanges(three, changes)).toBeUndefined();
   });
 
   test('is refused in a joint configuration, and beyond the number of members', () => {
-    const joint = changed(three, [{ kind: 'remove', node: n3 }]) as Configuration;
-    expect(changed(joint, [{ kind: 'add-learner', node: n4 }])).toBeUndefined();
+    const joint = withChanges(three, [{ kind: 'remove', node: n3 }]) as Configuration;
+    expect(withChanges(joint, [{ kind: 'add-learner', node: n4 }])).toBeUndefined();
     const full = configurationOf(nodeIds(MEMBERS_MAX));
-    expect(changed(full, [{ kind: 'add-learner', node: 'x' as NodeId }])).toBeUndefined();
+    expect(withChanges(full, [{ kind: 'add-learner', node: 'x' as NodeId }])).toBeUndefined();
   });
 
   test('remembers a bounded number of removed ids, the newest', () => {
     const removed = nodeIds(REMOVED_MAX + 3).slice(3);
-    const next = changed({ ...three, removed }, [{ kind: 'remove', node: n3 }]) as Configuration;
+    const next = withChanges({ ...three, removed }, [
+      { kind: 'remove', node: n3 },
+    ]) as Configuration;
     expect(leaveJoint(next).removed).toEqual([...removed.slice(1), n3]);
   });
 
@@ -141,7 +150,8 @@ describe('a change of membership', () => {
         let configuration = three;
         for (const each of changes) {
           const next =
-            changed(configuration, each) ?? promoteLearners(configuration, configuration.joining);
+            withChanges(configuration, each) ??
+            promoteLearners(configuration, configuration.joining);
           if (next === undefined) continue;
           expect(isValidConfiguration(next)).toBe(true);
           expect(replicasOf(next).some((node) => configuration.removed.includes(node))).toBe(false);

@@ -36,7 +36,7 @@ interface Lists {
 }
 
 /** Undefined when the changes do not fit this configuration, or change nothing. */
-export function changed(
+export function withChanges(
   configuration: Configuration,
   changes: readonly Change[],
 ): Configuration | undefined {
@@ -53,7 +53,7 @@ export function promoteLearners(
   nodes: readonly NodeId[],
 ): Configuration | undefined {
   if (!nodes.every((node) => configuration.joining.includes(node))) return undefined;
-  return changed(
+  return withChanges(
     configuration,
     nodes.map((node) => ({ kind: 'promote', node })),
   );

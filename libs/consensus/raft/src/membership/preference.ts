@@ -89,8 +89,10 @@ export class Preference {
   get isWaiting(): boolean {
     const { config, membership } = this.#state;
     const { configuration } = membership;
-    const own = priorityOf(configuration, config.id);
-    return [...this.#keepsUpSince.keys()].some((node) => priorityOf(configuration, node) > own);
+    const ownPriority = priorityOf(configuration, config.id);
+    return [...this.#keepsUpSince.keys()].some(
+      (node) => priorityOf(configuration, node) > ownPriority,
+    );
   }
 
   /** For how many ticks a voter has kept up; undefined when it does not. */
@@ -100,7 +102,7 @@ export class Preference {
     if (!membership.configuration.voters.includes(node)) return undefined;
     const since = this.#keepsUpSince.get(node);
     if (since !== undefined) return tick - since;
-    return this.#fallsBehind(node, tick) ? undefined : 0;
+    return this.#isFallingBehind(node, tick) ? undefined : 0;
   }
 
   /**
@@ -111,14 +113,14 @@ export class Preference {
     this.#keepsUpSince.clear();
   }
 
-  #fallsBehind(node: NodeId, tick: number): boolean {
+  #isFallingBehind(node: NodeId, tick: number): boolean {
     const progress = this.#tracker.of(node);
     const isBehind = progress === undefined || progress.matchIndex < this.#previousCommitIndex;
     return isBehind || this.#state.reluctant.has(node) || !this.#tracker.isActive(node, tick);
   }
 
   #hasKeptUpLongEnough(node: NodeId, tick: number): boolean {
-    if (this.#fallsBehind(node, tick)) {
+    if (this.#isFallingBehind(node, tick)) {
       this.#keepsUpSince.delete(node);
       return false;
     }

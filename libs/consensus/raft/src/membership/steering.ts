@@ -14,7 +14,7 @@ import { EntryKind } from '../entry.ts';
 import type { ChangeProposed } from '../raft-status.ts';
 import type { ReplicaState } from '../replica-state.ts';
 import type { Tracker } from '../tracker/tracker.ts';
-import { changed, leaveJoint, promoteLearners, type Change } from './change.ts';
+import { withChanges, leaveJoint, promoteLearners, type Change } from './change.ts';
 import { isJoint, type Configuration } from './configuration.ts';
 import { Promotion } from './promotion.ts';
 
@@ -41,7 +41,7 @@ export class Steering {
 
   change(changes: readonly Change[]): ChangeProposed {
     const { configuration } = this.#state.membership;
-    const next = changed(configuration, changes);
+    const next = withChanges(configuration, changes);
     const promotions = next === undefined ? [] : changes.filter(({ kind }) => kind === 'promote');
     for (const { node } of promotions) {
       const reason = this.#promotion.whyNotReady(node);

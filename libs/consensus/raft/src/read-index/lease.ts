@@ -40,7 +40,7 @@ export interface HeldLease extends LeaseTime {
 
 export class Lease {
   readonly #durationMs: number;
-  #sent: SentRound[] = [];
+  #sentRounds: SentRound[] = [];
   #time: LeaseTime | undefined;
   #isGivenUp = false;
 
@@ -54,20 +54,23 @@ export class Lease {
 
   /** Records that heartbeat round `number` is sent at `atMs` or later. */
   sent(number: number, atMs: number): void {
-    this.#sent.push({ number, atMs });
-    if (this.#sent.length > ROUNDS_MAX) this.#sent.shift();
+    this.#sentRounds.push({ number, atMs });
+    if (this.#sentRounds.length > ROUNDS_MAX) this.#sentRounds.shift();
   }
 
   /** Records that a majority has answered heartbeat round `number` or a later one. */
   confirm(number: number): void {
     let confirmed = 0;
-    while (confirmed < this.#sent.length && (this.#sent[confirmed] as SentRound).number <= number) {
+    while (
+      confirmed < this.#sentRounds.length &&
+      (this.#sentRounds[confirmed] as SentRound).number <= number
+    ) {
       confirmed++;
     }
-    const newest = this.#sent[confirmed - 1];
+    const newest = this.#sentRounds[confirmed - 1];
     if (newest === undefined) return;
     this.#time = { sentAtMs: newest.atMs, durationMs: this.#durationMs };
-    this.#sent.splice(0, confirmed);
+    this.#sentRounds.splice(0, confirmed);
   }
 
   giveUp(): void {

@@ -21,7 +21,7 @@ export class FullDisk {
   readonly #graceMs: number;
   #state: DiskState = 'ok';
   #lastFullAtMs: number | undefined;
-  #handsOverTo: NodeId | undefined;
+  #handoverTarget: NodeId | undefined;
 
   constructor(
     options: Options,
@@ -55,9 +55,9 @@ export class FullDisk {
   /** Reports each handover attempt once. Called after the core's tick. */
   report(): void {
     const to = this.#state === 'disk-full' ? this.#raft.status().transferringTo : undefined;
-    if (to !== undefined && to !== this.#handsOverTo) {
+    if (to !== undefined && to !== this.#handoverTarget) {
       this.#options.onNotice?.({ kind: 'disk-full-hands-over', to });
     }
-    this.#handsOverTo = to;
+    this.#handoverTarget = to;
   }
 }

@@ -21,11 +21,11 @@ export class GatewayBoard {
    * feature level that this build supports (`knows`).
    */
   answer({ gateway }: StatusRequest, status: ConsensusStatus): ConsensusStatus {
-    if (gateway !== undefined) this.#write(gateway);
+    if (gateway !== undefined) this.#recordClaim(gateway);
     return { ...status, knows: FEATURE_LEVEL, gateways: [...this.#bySession.values()] };
   }
 
-  #write(gateway: GatewayClaim): void {
+  #recordClaim(gateway: GatewayClaim): void {
     this.#bySession.delete(gateway.session);
     this.#bySession.set(gateway.session, gateway);
     if (this.#bySession.size <= CLAIMS_MAX) return;

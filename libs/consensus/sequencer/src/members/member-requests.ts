@@ -109,7 +109,7 @@ export class MemberRequests {
       if (!(await this.#of.confirm(deadlineMs - clock.monotonicMs()))) return this.#notLeader;
       if (request.kind === 'list') return this.#list();
       if (request.kind === 'transfer') return await this.#transfer(request.node, deadlineMs);
-      return await this.#ensure(request, deadlineMs);
+      return await this.#ensureRequestedState(request, deadlineMs);
     } finally {
       end.cancel();
       this.#pendingCount -= 1;
@@ -118,17 +118,17 @@ export class MemberRequests {
 
   // --- changes ----------------------------------------------------------------------------------
 
-  async #ensure(request: ChangeRequest, deadlineMs: number): Promise<MemberReply> {
+  async #ensureRequestedState(request: ChangeRequest, deadlineMs: number): Promise<MemberReply> {
     let hasStarted = false;
     let disk: string | undefined;
     let timeoutFailure = busy('Another membership change is in progress.');
     for (;;) {
-      const step = this.#step(request, disk);
+      const step = this.#nextStep(request, disk);
       // 'so' means that the requested state is reached.
       if (step.kind === 'so') return this.#list();
       // This check must follow the success check above: a removed leader no longer leads once its
       // removal is committed.
-      if (!this.#leads) return hasStarted ? { kind: 'unsettled' } : this.#notLeader;
+      if (!this.#isLeader) return hasStarted ? { kind: 'unsettled' } : this.#notLeader;
       if (isFailure(step) && !hasStarted) return step;
       if (this.#of.clock.monotonicMs() >= deadlineMs) {
         return hasStarted ? { kind: 'unsettled' } : timeoutFailure;
@@ -175,7 +175,7 @@ export class MemberRequests {
    * Chooses the next step only from a settled (committed, not joint) configuration, so that changes
    * run one after another.
    */
-  #step(request: ChangeRequest, disk: string | undefined): Step {
+  #nextStep(request: ChangeRequest, disk: string | undefined): Step {
     const settled = this.#of.members.settled;
     if (settled === undefined) return { kind: 'wait' };
     const status = this.#of.raft.status();
@@ -223,10 +223,10 @@ export class MemberRequests {
     for (;;) {
       const status = raft.status();
       if (status.leader === to) return this.#list();
-      if (this.#stopped || (!this.#leads && status.leader !== undefined)) {
+      if (this.#stopped || (!this.#isLeader && status.leader !== undefined)) {
         return hasStarted ? { kind: 'unsettled' } : this.#notLeader;
       }
-      if (hasStarted && this.#leads && status.transferringTo !== to) {
+      if (hasStarted && this.#isLeader && status.transferringTo !== to) {
         return failure(
           'UNAVAILABLE',
           `${to} did not take over within an election timeout: the leader is unchanged.`,
@@ -238,7 +238,7 @@ export class MemberRequests {
           ? { kind: 'unsettled' }
           : busy('A leadership transfer is already in progress.');
       }
-      if (this.#leads && !hasStarted) {
+      if (this.#isLeader && !hasStarted) {
         const refused = refusalToTransfer(to, status, this.#of.canStore(to));
         if (refused !== undefined) return refused;
         hasStarted = raft.transferLeadership(to) === 'started';
@@ -255,7 +255,7 @@ export class MemberRequests {
 
   // --- answers ----------------------------------------------------------------------------------
 
-  get #leads(): boolean {
+  get #isLeader(): boolean {
     return !this.#stopped && this.#of.raft.status().role === 'leader';
   }
 

@@ -157,7 +157,7 @@ export function refusalOf(
   node: NodeId,
   { progress, lastIndex, changePoint }: RaftStatus,
 ): Failure | 'later' | 'storages-behind' {
-  const match = progress.find((each) => each.node === node)?.matchIndex ?? 0;
+  const matchIndex = progress.find((each) => each.node === node)?.matchIndex ?? 0;
   switch (reason) {
     case 'not-ready':
     case 'pending':
@@ -170,7 +170,7 @@ export function refusalOf(
     case 'log-behind':
       return failure(
         'CONDITION_FAILED',
-        `${node} has not caught up: its log ends at entry ${match} of ${lastIndex}.`,
+        `${node} has not caught up: its log ends at entry ${matchIndex} of ${lastIndex}.`,
       );
     case 'storage-behind':
       return failure(
@@ -199,15 +199,15 @@ export function memberList(
     term,
     leader,
     members: replicasOf(configuration).map((node) => {
-      const known = progress.find((each) => each.node === node);
-      const votes = voters.includes(node) || outgoing.includes(node);
+      const memberProgress = progress.find((each) => each.node === node);
+      const isVoter = voters.includes(node) || outgoing.includes(node);
       return {
         node,
-        role: votes ? 'voter' : 'learner',
-        change: changeOf(node, voters, joining, votes),
+        role: isVoter ? 'voter' : 'learner',
+        change: changeOf(node, voters, joining, isVoter),
         priority: priorityOf(configuration, node),
-        matchIndex: known?.matchIndex ?? 0,
-        healthy: (known?.recentlyActive ?? node === leader) && canStore(node),
+        matchIndex: memberProgress?.matchIndex ?? 0,
+        healthy: (memberProgress?.recentlyActive ?? node === leader) && canStore(node),
         ...prospectOf(predictions.get(node)),
       };
     }),
@@ -225,8 +225,8 @@ function changeOf(
   node: NodeId,
   voters: readonly NodeId[],
   joining: readonly NodeId[],
-  votes: boolean,
+  isVoter: boolean,
 ): 'joining' | 'leaving' | undefined {
   if (joining.includes(node)) return 'joining';
-  return votes && !voters.includes(node) ? 'leaving' : undefined;
+  return isVoter && !voters.includes(node) ? 'leaving' : undefined;
 }

@@ -24,10 +24,10 @@ interface Candidate {
 
 /** Returns a prediction for each member with a higher priority than the leader. Empty on followers. */
 export function prospects(
-  { leader, progress, configuration: at }: RaftStatus,
+  { leader, progress, configuration: configurationAt }: RaftStatus,
   { yieldTicks, tickMs }: YieldTime,
 ): ReadonlyMap<NodeId, Prospect> {
-  const { configuration } = at;
+  const { configuration } = configurationAt;
   const predictions = new Map<NodeId, Prospect>();
   if (leader === undefined || yieldTicks === 0 || configuration.priorities.length === 0) {
     return predictions;

@@ -120,9 +120,9 @@ function* changesOf(before: Configuration, now: Configuration): Generator<Member
   const oldReplicas = replicasOf(before);
   const newReplicas = replicasOf(now);
   for (const node of newReplicas) {
-    const votes = now.voters.includes(node);
-    if (votes && !before.voters.includes(node)) yield { node, change: 'votes' };
-    if (!votes && !oldReplicas.includes(node)) yield { node, change: 'joins' };
+    const isVoter = now.voters.includes(node);
+    if (isVoter && !before.voters.includes(node)) yield { node, change: 'votes' };
+    if (!isVoter && !oldReplicas.includes(node)) yield { node, change: 'joins' };
     const priority = priorityOf(now, node);
     if (priority !== priorityOf(before, node)) yield { node, change: { priority } };
   }

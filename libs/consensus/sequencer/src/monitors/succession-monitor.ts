@@ -19,12 +19,12 @@ const REPORT_BACKOFF = { pauseMsMin: 10_000, pauseMsMax: 600_000 };
  * A member's current state. `what` is 'leads' if the member will take over, and otherwise the
  * reason why it will not.
  */
-interface Seen {
+interface ObservedState {
   readonly what: string;
   readonly sinceMs: number;
 }
 
-interface Reported {
+interface ReportedState {
   readonly what: string;
   readonly atMs: number;
   /** The number of earlier reports, which determines the backoff before the next one. */
@@ -34,8 +34,8 @@ interface Reported {
 export class SuccessionMonitor {
   readonly #time: YieldTime;
   readonly #onNotice: ((notice: SequencerNotice) => void) | undefined;
-  readonly #seen = new Map<NodeId, Seen>();
-  readonly #reported = new Map<NodeId, Reported>();
+  readonly #seen = new Map<NodeId, ObservedState>();
+  readonly #reported = new Map<NodeId, ReportedState>();
   #configuration: Configuration | undefined;
 
   constructor(time: YieldTime, onNotice: ((notice: SequencerNotice) => void) | undefined) {

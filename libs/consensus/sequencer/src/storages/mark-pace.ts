@@ -6,7 +6,7 @@
 import { type LogIndex, logIndex } from '@kvstore/std';
 
 /** How many marks repeat an unchanged commit index before the rate drops. */
-const REPEATED = 3;
+const REPEATED_MARKS = 3;
 /** 300 ms between marks while the commit index is unchanged. */
 const IDLE_HEARTBEATS = 3;
 
@@ -19,7 +19,7 @@ export class MarkPace {
   isDue(commitIndex: LogIndex): boolean {
     if (commitIndex !== this.#publishedIndex) return true;
     this.#heartbeats += 1;
-    return this.#heartbeats <= REPEATED || this.#heartbeats % IDLE_HEARTBEATS === 0;
+    return this.#heartbeats <= REPEATED_MARKS || this.#heartbeats % IDLE_HEARTBEATS === 0;
   }
 
   published(commitIndex: LogIndex): void {

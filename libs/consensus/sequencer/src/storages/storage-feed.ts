@@ -33,16 +33,16 @@ export class StorageFeed {
   take(notice: CommitNotice, leaderTerm: Term): void {
     const { raft } = this.#options;
     if (!raft.learnCommitted(leaderTerm, notice.lastIndex, notice.lastTerm)) return;
-    const next = this.#passFromMemory(notice, notice.firstIndex);
+    const next = this.#deliverFromMemory(notice, notice.firstIndex);
     if (next <= notice.lastIndex && this.#loads < LOADS_MAX) this.#load(notice, next).catch(crash);
   }
 
   /** Returns the first index that was not passed. */
-  #passFromMemory(notice: CommitNotice, from: number): number {
+  #deliverFromMemory(notice: CommitNotice, from: number): number {
     for (let index = from; index <= notice.lastIndex; index++) {
       const entry = this.#options.raft.entryAt(logIndex(index));
       if (entry === undefined) return index;
-      this.#pass(notice, entry);
+      this.#deliver(notice, entry);
     }
     return notice.lastIndex + 1;
   }
@@ -60,8 +60,9 @@ export class StorageFeed {
       while (next <= notice.lastIndex) {
         const { entries } = await log.read(logIndex(next), Limits.entryBytesMax);
         if (entries.length === 0) return;
-        for (const entry of entries) if (entry.index <= notice.lastIndex) this.#pass(notice, entry);
-        next = this.#passFromMemory(notice, next + entries.length);
+        for (const entry of entries)
+          if (entry.index <= notice.lastIndex) this.#deliver(notice, entry);
+        next = this.#deliverFromMemory(notice, next + entries.length);
       }
     } catch (error) {
       onError(error);
@@ -70,7 +71,7 @@ export class StorageFeed {
     }
   }
 
-  #pass({ lastIndex, routes }: CommitNotice, entry: LogEntry): void {
+  #deliver({ lastIndex, routes }: CommitNotice, entry: LogEntry): void {
     // The routes say where outcomes are sent. A notice carries only those of its last entry.
     this.#options.deliver(entry, entry.index === lastIndex ? routes : []);
   }

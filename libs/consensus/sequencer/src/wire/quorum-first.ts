@@ -36,8 +36,8 @@ export interface QuorumFirstOptions {
 
 export class QuorumFirst {
   readonly #options: QuorumFirstOptions;
-  readonly #appends = new Map<NodeId, Append>();
-  readonly #heartbeats = new Map<NodeId, Extract<Message, { kind: 'heartbeat-request' }>>();
+  readonly #bufferedAppends = new Map<NodeId, Append>();
+  readonly #bufferedHeartbeats = new Map<NodeId, Extract<Message, { kind: 'heartbeat-request' }>>();
   readonly #appendsDue: Alarm;
   readonly #heartbeatsDue: Alarm;
   /** When each follower was last sent an append. */
@@ -52,14 +52,16 @@ export class QuorumFirst {
    * Appends and heartbeats are ranked separately, because a follower with a slow disk still answers
    * heartbeats quickly.
    */
-  #byAppends = new Ranking([], 0);
-  #byHeartbeats = new Ranking([], 0);
+  #appendRanking = new Ranking([], 0);
+  #heartbeatRanking = new Ranking([], 0);
 
   constructor(options: QuorumFirstOptions) {
     this.#options = options;
-    this.#appendsDue = new Alarm(options.clock, options.timers, () => this.#release(this.#appends));
+    this.#appendsDue = new Alarm(options.clock, options.timers, () =>
+      this.#sendBuffered(this.#bufferedAppends),
+    );
     this.#heartbeatsDue = new Alarm(options.clock, options.timers, () =>
-      this.#release(this.#heartbeats),
+      this.#sendBuffered(this.#bufferedHeartbeats),
     );
   }
 
@@ -70,12 +72,13 @@ export class QuorumFirst {
     else if (message.kind !== 'heartbeat-request') {
       this.flush();
       this.#options.transmit(message);
-    } else if (this.#byHeartbeats.isSpare(message.to)) {
-      if (this.#heartbeats.size === 0) this.#heartbeatsDue.set(nowMs + this.#byHeartbeats.holdMs);
-      this.#heartbeats.set(message.to, message);
+    } else if (this.#heartbeatRanking.isSpare(message.to)) {
+      if (this.#bufferedHeartbeats.size === 0)
+        this.#heartbeatsDue.set(nowMs + this.#heartbeatRanking.holdMs);
+      this.#bufferedHeartbeats.set(message.to, message);
     } else {
-      this.#heartbeats.delete(message.to);
-      this.#byHeartbeats.asked(message.round, nowMs);
+      this.#bufferedHeartbeats.delete(message.to);
+      this.#heartbeatRanking.asked(message.round, nowMs);
       this.#options.transmit(message);
     }
   }
@@ -84,11 +87,11 @@ export class QuorumFirst {
   heard(message: Message): void {
     const nowMs = this.#options.clock.monotonicMs();
     if (message.kind === 'append-response' && message.result.kind === 'accepted') {
-      this.#byAppends.answered(message.from, message.result.matchIndex, nowMs);
+      this.#appendRanking.answered(message.from, message.result.matchIndex, nowMs);
     } else if (message.kind === 'heartbeat-response') {
-      this.#byHeartbeats.answered(message.from, message.round, nowMs);
-      for (const { to, round } of this.#heartbeats.values()) {
-        if (round <= this.#byHeartbeats.reached) this.#heartbeats.delete(to);
+      this.#heartbeatRanking.answered(message.from, message.round, nowMs);
+      for (const { to, round } of this.#bufferedHeartbeats.values()) {
+        if (round <= this.#heartbeatRanking.reached) this.#bufferedHeartbeats.delete(to);
       }
     }
   }
@@ -103,16 +106,16 @@ export class QuorumFirst {
 
   /** Sends the append buffered for `follower`, if it contains an entry at or below `index`. */
   flushTo(follower: NodeId, index: LogIndex): void {
-    const held = this.#appends.get(follower);
+    const held = this.#bufferedAppends.get(follower);
     if (held === undefined || held.previousIndex >= index) return;
-    this.#appends.delete(follower);
+    this.#bufferedAppends.delete(follower);
     this.#transmit(held);
   }
 
   /** Sends all buffered messages. The heartbeats of a tick must reach every follower. */
   flush(): void {
-    this.#release(this.#appends);
-    this.#release(this.#heartbeats);
+    this.#sendBuffered(this.#bufferedAppends);
+    this.#sendBuffered(this.#bufferedHeartbeats);
     this.#appendsDue.cancel();
     this.#heartbeatsDue.cancel();
   }
@@ -125,39 +128,41 @@ export class QuorumFirst {
     const followers = voters.filter((voter) => voter !== this.#options.node);
     const isSimpleQuorum = outgoing.length === 0 && followers.length < voters.length;
     const needed = isSimpleQuorum ? Math.floor(voters.length / 2) : followers.length;
-    this.#byAppends = new Ranking(followers, needed);
-    this.#byHeartbeats = new Ranking(followers, needed);
+    this.#appendRanking = new Ranking(followers, needed);
+    this.#heartbeatRanking = new Ranking(followers, needed);
     this.#sentAtMs.clear();
   }
 
   #sendAppend(next: Append, nowMs: number): void {
     const { to } = next;
-    const held = this.#appends.get(to);
-    this.#appends.delete(to);
-    const canMerge = held !== undefined && continues(held, next) && bytesOf(next) <= HELD_BYTES_MAX;
+    const held = this.#bufferedAppends.get(to);
+    this.#bufferedAppends.delete(to);
+    const canMerge =
+      held !== undefined && areContiguous(held, next) && bytesOf(next) <= HELD_BYTES_MAX;
     if (held !== undefined && !canMerge) this.#transmit(held);
     const append = canMerge ? mergeAppends(held, next) : next;
     if (canMerge && next.commitIndex >= next.previousIndex) this.#committedAtMs = nowMs;
     let dueMs = this.#dueMs(to);
-    const isSpare = this.#byAppends.isSpare(to);
+    const isSpare = this.#appendRanking.isSpare(to);
     if (isSpare && nowMs < dueMs && bytesOf(append) <= HELD_BYTES_MAX) {
-      for (const other of this.#appends.keys()) dueMs = Math.min(dueMs, this.#dueMs(other));
+      for (const other of this.#bufferedAppends.keys()) dueMs = Math.min(dueMs, this.#dueMs(other));
       this.#appendsDue.set(dueMs);
-      this.#appends.set(to, append);
+      this.#bufferedAppends.set(to, append);
       return;
     }
-    if (!isSpare && append.entries.length > 0) this.#byAppends.asked(lastIndexOf(append), nowMs);
+    if (!isSpare && append.entries.length > 0)
+      this.#appendRanking.asked(lastIndexOf(append), nowMs);
     this.#transmit(append);
   }
 
   /** The deadline for sending the buffered entries to a follower that the quorum does not need. */
   #dueMs(follower: NodeId): number {
     const sentAtMs = this.#sentAtMs.get(follower) ?? Number.NEGATIVE_INFINITY;
-    const lateAtMs = Math.max(sentAtMs, this.#committedAtMs) + this.#byAppends.holdMs;
+    const lateAtMs = Math.max(sentAtMs, this.#committedAtMs) + this.#appendRanking.holdMs;
     return Math.min(lateAtMs, sentAtMs + HOLD_MS_MAX);
   }
 
-  #release(held: Map<NodeId, Message>): void {
+  #sendBuffered(held: Map<NodeId, Message>): void {
     if (held.size === 0) return;
     for (const message of held.values()) this.#transmit(message);
     held.clear();
@@ -178,7 +183,7 @@ class Ranking {
   readonly #order: { readonly node: NodeId; reached: number }[];
   readonly #needed: number;
   /** The request whose response time is being measured. */
-  #timed: { readonly value: number; readonly atMs: number } | undefined;
+  #timedRequest: { readonly value: number; readonly atMs: number } | undefined;
   /** Moving average of the quorum's response time. Each new sample has a weight of 1/8. */
   #responseMs = 0;
 
@@ -203,7 +208,7 @@ class Ranking {
   }
 
   asked(value: number, atMs: number): void {
-    this.#timed ??= { value, atMs };
+    this.#timedRequest ??= { value, atMs };
   }
 
   answered(node: NodeId, value: number, nowMs: number): void {
@@ -214,10 +219,10 @@ class Ranking {
     follower.reached = value;
     // The sort is stable, so on a tie the follower that answered first stays ahead.
     if (rank > 0) order.sort((a, b) => b.reached - a.reached);
-    if (this.#timed === undefined || this.reached < this.#timed.value) return;
-    const tookMs = Math.min(nowMs - this.#timed.atMs, HOLD_MS_MAX);
+    if (this.#timedRequest === undefined || this.reached < this.#timedRequest.value) return;
+    const tookMs = Math.min(nowMs - this.#timedRequest.atMs, HOLD_MS_MAX);
     this.#responseMs += (tookMs - this.#responseMs) / 8;
-    this.#timed = undefined;
+    this.#timedRequest = undefined;
   }
 
   #rankOf(node: NodeId): number {
@@ -229,7 +234,7 @@ function lastIndexOf({ previousIndex, entries }: Append): number {
   return previousIndex + entries.length;
 }
 
-function continues(first: Append, next: Append): boolean {
+function areContiguous(first: Append, next: Append): boolean {
   return next.term === first.term && next.previousIndex === lastIndexOf(first);
 }
 

@@ -15,15 +15,15 @@ export function serveAuth(registry: EtcdRegistry): void {
   const { keyspace, tokens } = registry;
   // Reads from the store before it checks whether authentication is enabled. The store may have
   // users that this gateway does not know yet, and the read brings the gateway up to date.
-  const statusFor = async (context: OperationContext) => ({
+  const readAuthStatus = async (context: OperationContext) => ({
     header: keyspace.header((await historyOf(keyspace, context, keyspace.serializable)).present),
     enabled: context.client.principal !== ANONYMOUS.principal,
   });
-  registry.unary('AuthStatus', (_, context) => statusFor(context));
+  registry.unary('AuthStatus', (_, context) => readAuthStatus(context));
   // The password is not checked here: the call pipeline has already verified the login in this
   // request.
   registry.unary('Authenticate', async (login, context) => {
-    const { header, enabled } = await statusFor(context);
+    const { header, enabled } = await readAuthStatus(context);
     if (!enabled) return EtcdErrors.authNotEnabled;
     return { header, token: tokens.issue(await proofOf(login, context, registry.authenticator)) };
   });

@@ -51,10 +51,12 @@ export class FirstRevision {
    * retries.
    */
   reach(): Promise<void> {
-    return (this.#reaching ??= this.#reach().finally(() => (this.#reaching = undefined)));
+    return (this.#reaching ??= this.#ensureFirstRevision().finally(
+      () => (this.#reaching = undefined),
+    ));
   }
 
-  async #reach(): Promise<void> {
+  async #ensureFirstRevision(): Promise<void> {
     const { timeoutMsDefault: timeoutMs } = Limits;
     const { namespace } = this.#keyspace;
     // This query waits for the feature level, or fails and names the processes that are below it.

@@ -22,7 +22,7 @@ export const TTL_SECONDS_MAX = 9_000_000_000;
  * Maximum concurrent renewals per stream. A client renews all its leases on one stream, and each
  * renewal is a write.
  */
-const KEEP_ALIVES_AT_ONCE = 256;
+const CONCURRENT_RENEWALS_MAX = 256;
 /** The memory of a listed lease, with its encoding. */
 const LEASE_BYTES = 128;
 /**
@@ -130,7 +130,7 @@ function serveKeepAlive(registry: EtcdRegistry): void {
           unanswered -= 1;
         });
         // Backpressure: returning a promise holds back the stream's next message until it resolves.
-        return ++unanswered < KEEP_ALIVES_AT_ONCE ? undefined : answered;
+        return ++unanswered < CONCURRENT_RENEWALS_MAX ? undefined : answered;
       },
       halfClosed: () => answered.then(() => stream.end()),
     };

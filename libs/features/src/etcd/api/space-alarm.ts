@@ -74,6 +74,7 @@ export class SpaceAlarm {
 }
 
 function hasMoreRoom(now: Quota, before: Quota): boolean {
-  const room = (quota: Quota, of: 'keys' | 'bytes') => (quota.limits[of] ?? Infinity) - quota[of];
+  const room = (quota: Quota, resource: 'keys' | 'bytes') =>
+    (quota.limits[resource] ?? Infinity) - quota[resource];
   return room(now, 'keys') > room(before, 'keys') || room(now, 'bytes') > room(before, 'bytes');
 }

@@ -74,7 +74,7 @@ function messagesIn(message: Message): Message[] {
 function keysOf(message: Message): string[] {
   return KEY_FIELDS.map((field) => message[field])
     .filter((key) => key instanceof Uint8Array)
-    .map(shortText);
+    .map(truncatedKeyText);
 }
 
 function rangesOf(messages: readonly Message[]): object[] {
@@ -90,11 +90,11 @@ function rangesOf(messages: readonly Message[]): object[] {
 }
 
 function toAuditValue(value: unknown): unknown {
-  if (value instanceof Uint8Array) return shortText(value);
+  if (value instanceof Uint8Array) return truncatedKeyText(value);
   return typeof value === 'bigint' && value !== 0n ? String(value) : value;
 }
 
 /** Truncates the key to the maximum length, because rejected requests with oversized keys are audited too. */
-function shortText(key: Uint8Array): string {
+function truncatedKeyText(key: Uint8Array): string {
   return decodeKey(key.subarray(0, Limits.keyBytesMax));
 }

@@ -5,7 +5,7 @@ import type { FeedRange, Refusal } from './feed.ts';
 import type { Sink } from './sink.ts';
 
 /** A query that needs the permissions for the range, and returns only the current revision. */
-export function presentQuery({ namespace, prefix }: FeedRange): ChangesQuery {
+export function currentRevisionQuery({ namespace, prefix }: FeedRange): ChangesQuery {
   const keys = keysWithPrefix(Buffer.from(prefix));
   return { kind: 'changes', namespace, ...keys, at: undefined, bytesMax: 0 };
 }
@@ -25,10 +25,10 @@ export function ownerOf({ caller, claimValues }: GuardedClient): Sink['owner'] {
  * Returns a check that fails if the sink's owner (who added or last resumed it) may no longer read
  * the sink's range.
  */
-export function refusalOfOwner(stores: Stores, { owner, settings }: Sink): Refusal {
+export function ownerAccessCheck(stores: Stores, { owner, settings }: Sink): Refusal {
   const claims = (name: string) => ({ value: owner.claimValues?.[name] });
   const { client } = stores.of({ kind: 'caller', ...owner, claims } satisfies Caller);
-  const query = presentQuery(settings);
+  const query = currentRevisionQuery(settings);
   return async () => {
     const why = await client.refusalOfQuery(query);
     const detail = `Its owner, ${owner.principal}, may not read its keys. ${why?.detail} Grant the permission, or resume the sink as a user who has it.`;

@@ -1,6 +1,6 @@
 /** The feed, its cursor, stored sinks and the holds of standbys. See ../DESIGN.md. */
 export { type Cursor, cursorAfter, cursorText, isAhead, isCursor, isInSnapshot } from './cursor.ts';
-export { ownerOf, presentQuery, refusalOfOwner } from './feed-access.ts';
+export { ownerOf, currentRevisionQuery, ownerAccessCheck } from './feed-access.ts';
 export {
   type ExpiryLimit,
   Feed,

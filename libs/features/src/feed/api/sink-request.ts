@@ -14,7 +14,7 @@ import { isNodeId, type Revision } from '@kvstore/std';
 import { type Cursor, parseCursor } from './cursor.ts';
 import type { FeedRange } from './feed.ts';
 import { decodeSink, encodeSink, type Sink, sinkId } from './sink.ts';
-import { presentQuery } from './feed-access.ts';
+import { currentRevisionQuery } from './feed-access.ts';
 
 /**
  * Limits compare-and-set retries. Conflicts are expected, because the gateway that delivers a sink
@@ -49,7 +49,7 @@ export class SinkRequest {
 
   /** Checks that the caller may read the range, and returns the store's current revision. */
   async present(range: FeedRange): Promise<Revision> {
-    const query = presentQuery(range);
+    const query = currentRevisionQuery(range);
     return orThrow(await this.#context.client.query(query, LINEARIZABLE, this.leftMs)).revision;
   }
 

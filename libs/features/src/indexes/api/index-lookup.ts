@@ -65,33 +65,38 @@ async function countOf(run: QueryRun, query: IndexQuery): Promise<ReplyOf<'Index
 
 async function pageOf(
   run: QueryRun,
-  first: IndexQuery,
+  firstQuery: IndexQuery,
   request: RequestOf<'IndexQuery'>,
   context: OperationContext,
 ): Promise<IndexPage> {
-  const { namespace, name } = first;
+  const { namespace, name } = firstQuery;
   const room = new PageRoom(request.limit);
-  let { at, resumeAt } = request.cursor === '' ? first : positionOf(request);
+  let { at, resumeAt } = request.cursor === '' ? firstQuery : positionOf(request);
   const parts: RangeResult[] = [];
-  let last: FoundResult;
+  let lastResult: FoundResult;
   let needsMore: boolean;
   do {
     const { limit, bytesMax } = room.isFull ? { limit: 0, bytesMax: 0 } : room;
-    last = await askIndex(run, { ...first, at, resumeAt, limit, bytesMax }, context.memory);
-    parts.push(last.page);
-    ({ at, resumeAt } = last.page);
-    for (const { key, record } of last.page.entries) room.take(key, record);
+    lastResult = await askIndex(
+      run,
+      { ...firstQuery, at, resumeAt, limit, bytesMax },
+      context.memory,
+    );
+    parts.push(lastResult.page);
+    ({ at, resumeAt } = lastResult.page);
+    for (const { key, record } of lastResult.page.entries) room.take(key, record);
     // `resumesOutside` means that the cursor may point at a key outside the prefix. Then keep
     // searching, even with a full page.
-    needsMore = !room.isFull || last.resumesOutside;
+    needsMore = !room.isFull || lastResult.resumesOutside;
   } while (needsMore && resumeAt !== undefined && !run.isLate);
   const wouldRevealKey =
-    last.resumesOutside && (await checkIndexKeyAccess(context, namespace, last.spec)) !== undefined;
+    lastResult.resumesOutside &&
+    (await checkIndexKeyAccess(context, namespace, lastResult.spec)) !== undefined;
   if (wouldRevealKey) {
     const detail = `Timed out searching the index ${name} for this prefix. Narrow the query with eq, from or to, lower the limit, or raise the timeout.`;
     throw new FailureException(failure('DEADLINE_EXCEEDED', detail));
   }
-  return new IndexPage({ request, query: first, spec: last.spec, parts });
+  return new IndexPage({ request, query: firstQuery, spec: lastResult.spec, parts });
 }
 
 export function pageFootprint({ page }: IndexResult): number {

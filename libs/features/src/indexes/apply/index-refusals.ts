@@ -29,9 +29,9 @@ export function refusedByIndex(
 ): Rejected | undefined {
   const claims = new Set<string>();
   const written = new WrittenKeys(writes);
-  for (const [place, write] of writes.entries()) {
+  for (const [position, write] of writes.entries()) {
     if (write?.content === undefined) continue;
-    const where = namesOperations ? `operation ${place}: ` : '';
+    const where = namesOperations ? `operation ${position}: ` : '';
     for (const indexed of indexedOf(write.at)) {
       const { index } = indexed;
       const row = indexed.nextRowOrProblem(write.content);

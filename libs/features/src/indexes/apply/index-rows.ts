@@ -109,7 +109,7 @@ export class IndexRows {
 
   remove(rowNamespace: string, rowKey: Uint8Array, at: Revision): void {
     this.#store.put(
-      this.#versionOf(rowNamespace, rowKey, at),
+      this.#versionKeyOf(rowNamespace, rowKey, at),
       encodeTombstone(at, 'delete', NO_TIME),
     );
   }
@@ -140,10 +140,10 @@ export class IndexRows {
 
   #put(rowNamespace: string, rowKey: Uint8Array, at: Revision, value: Uint8Array): void {
     const record = encodeBareRecord(at, NO_TIME, value, this.#record);
-    this.#store.put(this.#versionOf(rowNamespace, rowKey, at), record);
+    this.#store.put(this.#versionKeyOf(rowNamespace, rowKey, at), record);
   }
 
-  #versionOf(rowNamespace: string, rowKey: Uint8Array, at: Revision): Uint8Array {
+  #versionKeyOf(rowNamespace: string, rowKey: Uint8Array, at: Revision): Uint8Array {
     const versionKey = newestVersionKey(rowNamespace, rowKey, this.#versionKey);
     setRevision(versionKey, at);
     return versionKey;
@@ -181,7 +181,7 @@ export function keysEverIn(
   versionsMax: number,
 ): Uint8Array[] | undefined {
   if (compareBytes(from, to) >= 0) return [];
-  const keyAt = namespacePrefix(rowNamespace).length;
+  const keyOffset = namespacePrefix(rowNamespace).length;
   const keys: Uint8Array[] = [];
   let versions = 0;
   for (const pair of store.scan({
@@ -190,7 +190,7 @@ export function keysEverIn(
   })) {
     if (++versions > versionsMax) return undefined;
     const record = decodeRecord(pair.value);
-    if (record.kind === 'value') keys.push(keyOfRow(userKeyOf(pair.key, keyAt), record.value));
+    if (record.kind === 'value') keys.push(keyOfRow(userKeyOf(pair.key, keyOffset), record.value));
   }
   return keys;
 }
@@ -213,7 +213,7 @@ export interface RowBounds {
 /** Iterates over the rows that existed at a revision, excluding reverse rows. */
 export class RowWalk {
   readonly #walk: KeyWalk;
-  readonly #keyAt: number;
+  readonly #keyOffset: number;
 
   constructor(
     store: OrderedStore,
@@ -226,7 +226,7 @@ export class RowWalk {
     const to = newestVersionKey(rowNamespace, within.to ?? REVERSE);
     const point = { revision: at, logTime: undefined };
     this.#walk = new KeyWalk(store, { from, to, reverse: within.reverse }, point, slice);
-    this.#keyAt = namespacePrefix(rowNamespace).length;
+    this.#keyOffset = namespacePrefix(rowNamespace).length;
   }
 
   /** False at the end, or when the slice's work budget is used up. */
@@ -236,7 +236,7 @@ export class RowWalk {
 
   /** A copy of the key of the current row. */
   get rowKey(): Uint8Array {
-    return userKeyOf(this.#walk.versionKey, this.#keyAt);
+    return userKeyOf(this.#walk.versionKey, this.#keyOffset);
   }
 
   /** A copy of the key that the current row points to. */
@@ -249,7 +249,7 @@ export class RowWalk {
   /** The key of the next row, live or not. Undefined at the end. */
   get ahead(): Uint8Array | undefined {
     const { ahead } = this.#walk;
-    return ahead && userKeyOf(ahead, this.#keyAt);
+    return ahead && userKeyOf(ahead, this.#keyOffset);
   }
 
   close(): void {

@@ -116,13 +116,13 @@ function readPage(keyspace: Keyspace, index: Index): Page {
     unreadable: undefined,
     next: undefined,
   };
-  let left: number = isUnique ? StepMax.uniqueBuild : StepMax.build;
+  let remainingBudget: number = isUnique ? StepMax.uniqueBuild : StepMax.build;
   const end = prefixEnd(prefix, prefix.length);
   for (const stored of keyspace.storedKeys(index.namespace, index.state.key, end)) {
     const { key } = stored;
-    if (left <= 0 || (page.leased.length > 0 && keyspace.work.isStepOver))
+    if (remainingBudget <= 0 || (page.leased.length > 0 && keyspace.work.isStepOver))
       return { ...page, next: key };
-    left -= 1 + Math.floor((stored.record?.length ?? 0) / BYTES_PER_KEY);
+    remainingBudget -= 1 + Math.floor((stored.record?.length ?? 0) / BYTES_PER_KEY);
     const record = stored.record && decodeRecord(stored.record);
     if (record?.kind !== 'value') continue;
     if (!stored.isLive) {
@@ -132,7 +132,7 @@ function readPage(keyspace: Keyspace, index: Index): Page {
     const row = rowFor(index, record, keyspace.work);
     if (typeof row === 'object') {
       page.rows.push({ key, row });
-      left -= row.terms.length - 1;
+      remainingBudget -= row.terms.length - 1;
     } else {
       page.leftOut += 1;
       if (row !== undefined) page.unreadable ??= { key, otherKey: NOTHING, problem: row };
@@ -190,13 +190,13 @@ function drop(keyspace: Keyspace, id: number, from: Uint8Array): void {
   const rows = rowsNamespace(id);
   const live: Uint8Array[] = [];
   let next: Uint8Array | undefined;
-  let left: number = StepMax.drop;
+  let remainingBudget: number = StepMax.drop;
   for (const { key, isLive } of keyspace.storedKeys(rows, from, undefined)) {
-    if (left === 0) {
+    if (remainingBudget === 0) {
       next = key;
       break;
     }
-    left -= 1;
+    remainingBudget -= 1;
     if (isLive) live.push(key);
   }
   const at = live.length > 0 ? keyspace.takeRevision() : keyspace.revision;

@@ -12,12 +12,13 @@ import type { Indexable } from './terms.ts';
 const LOOKUP_WORK = 64;
 
 /** The work of writing `content` to the key, or of removing the key if `content` is undefined. */
-export function updateWork(at: LoadedKey, content: Indexable | undefined): number {
+export function updateWork(loadedKey: LoadedKey, content: Indexable | undefined): number {
   let work = 0;
-  for (const each of indexedOf(at)) {
+  for (const each of indexedOf(loadedKey)) {
     const after = each.nextRow(content);
     work += each.isMaintained
-      ? lookupWork(at.live?.valueLength) + replacementWork(each.index.rows, at.key, each.row, after)
+      ? lookupWork(loadedKey.live?.valueLength) +
+        replacementWork(each.index.rows, loadedKey.key, each.row, after)
       : termsWork(after?.terms);
   }
   return work;
@@ -27,12 +28,16 @@ export function updateWork(at: LoadedKey, content: Indexable | undefined): numbe
  * The work of removing the key later, when it holds `content` (or its current value if `content` is
  * undefined).
  */
-export function removalWork(at: LoadedKey, content: Indexable | undefined): number {
+export function removalWork(loadedKey: LoadedKey, content: Indexable | undefined): number {
   let work = 0;
-  for (const each of indexedOf(at)) {
+  for (const each of indexedOf(loadedKey)) {
     if (!each.isMaintained) continue;
-    work += lookupWork(content ? content.value.length : at.live?.valueLength);
-    work += replacementWork(each.index.rows, at.key, content ? each.nextRow(content) : each.row);
+    work += lookupWork(content ? content.value.length : loadedKey.live?.valueLength);
+    work += replacementWork(
+      each.index.rows,
+      loadedKey.key,
+      content ? each.nextRow(content) : each.row,
+    );
   }
   return work;
 }

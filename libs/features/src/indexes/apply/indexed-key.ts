@@ -31,10 +31,10 @@ export class IndexedKey {
   /** The last new value that was scanned, so that its checks and its write share one scan. */
   #next: { readonly content: Indexable; readonly row: Row | string | undefined } | undefined;
 
-  constructor(index: Index, isMaintained: boolean, of: LookedUpKey) {
+  constructor(index: Index, isMaintained: boolean, lookup: LookedUpKey) {
     this.index = index;
     this.isMaintained = isMaintained;
-    this.#lookup = of;
+    this.#lookup = lookup;
   }
 
   /** The stored row. Must be read before the rows of the key are written. */

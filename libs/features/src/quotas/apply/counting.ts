@@ -19,17 +19,27 @@ export function setQuota(keyspace: Keyspace, namespace: string, limits: QuotaLim
   quotas.set(namespace, limits);
   if (!isNew) return;
   quotas.uploaded(namespace, keyspace.uploads.chargeIn(namespace));
-  count(keyspace, quotas, namespace, StepMax.otherwise);
+  countNextKeys(keyspace, quotas, namespace, StepMax.otherwise);
 }
 
 /** Runs this log entry's counting step, if a namespace is being counted. */
 export function countUsage(keyspace: Keyspace, quotas: QuotaTable, hasCommands: boolean): void {
   const namespace = quotas.nextToCount;
   if (namespace === undefined) return;
-  count(keyspace, quotas, namespace, hasCommands ? StepMax.entryWithCommands : StepMax.otherwise);
+  countNextKeys(
+    keyspace,
+    quotas,
+    namespace,
+    hasCommands ? StepMax.entryWithCommands : StepMax.otherwise,
+  );
 }
 
-function count(keyspace: Keyspace, quotas: QuotaTable, namespace: string, workMax: number): void {
+function countNextKeys(
+  keyspace: Keyspace,
+  quotas: QuotaTable,
+  namespace: string,
+  workMax: number,
+): void {
   const from = quotas.cursorOf(namespace) as Uint8Array;
   let keys = 0;
   let bytes = 0;

@@ -2,7 +2,7 @@
 import { LINEARIZABLE } from '@kvstore/cluster-client';
 import { failure, orThrow } from '@kvstore/contract';
 import { type Handler, validatedNamespace, refuseField } from '@kvstore/service';
-import { presentQuery, SinkRequest } from '../../feed/api/index.ts';
+import { currentRevisionQuery, SinkRequest } from '../../feed/api/index.ts';
 import { holdName, isHoldName } from '../../feed/apply/index.ts';
 import { addActive, removeActive } from '../worker/active/admin.ts';
 import { activeDocument } from '../worker/active/document.ts';
@@ -49,6 +49,6 @@ export const read: Handler<'ActiveRead'> = async (request, context) => {
   const room = new PageRoom(context.memory, context.timeoutMs);
   const page = await readActivePage(context.gateway.client, { ...request, ...range }, room);
   // Check access again: the read may have waited, and the access rules may have changed meanwhile.
-  orThrow(await context.client.refusalOfQuery(presentQuery(range)));
+  orThrow(await context.client.refusalOfQuery(currentRevisionQuery(range)));
   return page;
 };

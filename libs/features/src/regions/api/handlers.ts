@@ -1,23 +1,23 @@
 /** The operations of mirrors and active-active namespaces. Their code is loaded with the first request. */
 import { ADMINISTRATIVE, type Handler, type HandlerName, type Handlers } from '@kvstore/service';
 
-const mirrors = () => import('./mirror-handlers.ts');
+const loadMirrorHandlers = () => import('./mirror-handlers.ts');
 
 export const mirrorHandlers = {
-  MirrorStatus: async (...call) => (await mirrors()).status(...call),
-  MirrorFollow: async (...call) => (await mirrors()).followPeer(...call),
-  MirrorPromote: async (...call) => (await mirrors()).promoteStore(...call),
-  MirrorDemote: async (...call) => (await mirrors()).demoteStore(...call),
-  MirrorRead: async (...call) => (await mirrors()).read(...call),
+  MirrorStatus: async (...call) => (await loadMirrorHandlers()).status(...call),
+  MirrorFollow: async (...call) => (await loadMirrorHandlers()).followPeer(...call),
+  MirrorPromote: async (...call) => (await loadMirrorHandlers()).promoteStore(...call),
+  MirrorDemote: async (...call) => (await loadMirrorHandlers()).demoteStore(...call),
+  MirrorRead: async (...call) => (await loadMirrorHandlers()).read(...call),
 } satisfies Pick<Handlers, Extract<keyof Handlers, `Mirror${string}`>>;
 
-const active = () => import('./active-handlers.ts');
+const loadActiveHandlers = () => import('./active-handlers.ts');
 
 export const activeHandlers = {
-  ActiveAdd: async (...call) => (await active()).add(...call),
-  ActiveList: async (...call) => (await active()).list(...call),
-  ActiveRemove: async (...call) => (await active()).remove(...call),
-  ActiveRead: async (...call) => (await active()).read(...call),
+  ActiveAdd: async (...call) => (await loadActiveHandlers()).add(...call),
+  ActiveList: async (...call) => (await loadActiveHandlers()).list(...call),
+  ActiveRemove: async (...call) => (await loadActiveHandlers()).remove(...call),
+  ActiveRead: async (...call) => (await loadActiveHandlers()).read(...call),
 } satisfies Pick<Handlers, Extract<keyof Handlers, `Active${string}`>>;
 
 /**

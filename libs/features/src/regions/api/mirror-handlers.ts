@@ -14,7 +14,7 @@ import type { MirrorState } from '@kvstore/state-machine';
 import {
   destinationsOf,
   ownerOf,
-  presentQuery,
+  currentRevisionQuery,
   rangeOf,
   SinkRequest,
 } from '../../feed/api/index.ts';
@@ -106,7 +106,7 @@ export const read: Handler<'MirrorRead'> = async (request, context) => {
   const { client, gateway, restoreAccess, timeoutMs } = context;
   const range = rangeOf(request);
   const refusal = async (): Promise<Failure | undefined> => {
-    const keysRefusal = await client.refusalOfQuery(presentQuery(range));
+    const keysRefusal = await client.refusalOfQuery(currentRevisionQuery(range));
     const isEdge = range.namespace !== '';
     if (keysRefusal !== undefined || isEdge) return keysRefusal;
     // A standby needs more permissions than an edge: it also reads users and definitions, and makes
@@ -122,9 +122,9 @@ export const read: Handler<'MirrorRead'> = async (request, context) => {
   if (!isHoldName(holdName(request.mirror))) refuseField('mirror is not the id of a cluster');
   // A primary without a failover lease may have been replaced. It refuses edges, which would take
   // its keys for current.
-  const fence = range.namespace === '' ? undefined : regionOf(context).failover?.refusal;
-  if (fence && orThrow(await mirrorState(gateway.client, timeoutMs)).role === 'primary')
-    return fence;
+  const leaseRefusal = range.namespace === '' ? undefined : regionOf(context).failover?.refusal;
+  if (leaseRefusal && orThrow(await mirrorState(gateway.client, timeoutMs)).role === 'primary')
+    return leaseRefusal;
   const room = new PageRoom(context.memory, timeoutMs);
   const page = await readPage(gateway.client, request, range, ownerOf(client), room);
   orThrow(await refusal());

@@ -63,7 +63,7 @@ export const set: Handler<'SchemaSet'> = async (request, context) => {
     const compatibility = requestedRule ?? newest?.compatibility ?? 'backward';
     const rule = request.force ? 'none' : compatibility;
     const previous = newest && { ...newest, compatibility: rule };
-    const accepted = await vetted({ schema: request.schema, previous }, context, time);
+    const accepted = await validateSchema({ schema: request.schema, previous }, context, time);
     const { schema, dialect } = accepted;
     const next = {
       version: schema === newest?.schema ? version : version + 1,
@@ -148,7 +148,7 @@ export async function storedVersions(
  * Checks that the schema compiles and is compatible with the previous one, and returns its stored
  * form. Throws `FailureException`.
  */
-export async function vetted(
+export async function validateSchema(
   task: Omit<VetTask, 'kind'>,
   { featureState }: OperationContext,
   time: TimeLeft,

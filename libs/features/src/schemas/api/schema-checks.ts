@@ -18,7 +18,7 @@ import {
   TimeLeft,
 } from '@kvstore/service';
 import type { RangeQuery, ValueRecord } from '@kvstore/state-machine';
-import { idOf, storedVersions, vetted } from './schema-admin.ts';
+import { idOf, storedVersions, validateSchema } from './schema-admin.ts';
 import { SchemaGate } from './schema-gate.ts';
 import type { SchemaVersion } from './stored-schema.ts';
 import type { Verdict } from './validator.ts';
@@ -64,7 +64,9 @@ export const check: Handler<'SchemaCheck'> = async (request, context) => {
   );
   if (denied !== undefined) return denied;
   const proposed =
-    request.schema === '' ? undefined : await vetted({ schema: request.schema }, context, time);
+    request.schema === ''
+      ? undefined
+      : await validateSchema({ schema: request.schema }, context, time);
   const schema = proposed
     ? { ...proposed, version: 0 }
     : ((await storedVersions(id, context))[0] as SchemaVersion);
@@ -86,8 +88,8 @@ export const check: Handler<'SchemaCheck'> = async (request, context) => {
     const verdicts = await Promise.all(
       page.entries.map(({ record }) => verdictOf(record as ValueRecord)),
     );
-    for (const [at, { key }] of page.entries.entries()) {
-      const verdict = verdicts[at];
+    for (const [position, { key }] of page.entries.entries()) {
+      const verdict = verdicts[position];
       // A failure means that the value was not validated, for example for lack of time. The next
       // page starts at its key.
       const isUnchecked = isFailure(verdict);
@@ -124,7 +126,7 @@ export const validate: Handler<'SchemaValidate'> = async (request, context) => {
     (await client.refusalOfNeeds(needsOfWrite(put, client.definitionKinds), timeoutMs));
   if (refusal !== undefined) return refusal;
   const writes = await context.featureState.get(SchemaGate).open();
-  const tried = await writes.tryPut(put, Math.max(time.ms, 1));
-  if (isFailure(tried)) return tried;
-  return { has_schema: tried !== undefined, violation: tried?.violation };
+  const dryRun = await writes.tryPut(put, Math.max(time.ms, 1));
+  if (isFailure(dryRun)) return dryRun;
+  return { has_schema: dryRun !== undefined, violation: dryRun?.violation };
 };

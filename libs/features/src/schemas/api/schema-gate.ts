@@ -30,11 +30,11 @@ export class SchemaGate implements WriteGate {
   retry(
     request: WriteRequest,
     result: WriteResult,
-    endMs: number,
+    deadlineMs: number,
     allowedBy: number,
   ): Promise<WriteResult> | undefined {
     if (!hasStaleSchemas(result)) return undefined;
-    const retry = (writes: ValidatedWrites) => writes.retry(request, result, endMs, allowedBy);
+    const retry = (writes: ValidatedWrites) => writes.retry(request, result, deadlineMs, allowedBy);
     return this.#writes === undefined ? this.open().then(retry) : retry(this.#writes);
   }
 

@@ -92,15 +92,24 @@ export class ValidatedWrites {
    * that authorized the write.
    */
   write(request: WriteRequest, timeoutMs: number, allowedBy: number): Promise<WriteResult> {
-    const known = this.#cachedSchemas.get(request.namespace);
+    const namespaceSchemas = this.#cachedSchemas.get(request.namespace);
     const isWaiting = this.#orders.size > 0 && this.#orders.has(senderKeyOf(request));
-    const needsOrdering = known !== undefined || isWaiting;
+    const needsOrdering = namespaceSchemas !== undefined || isWaiting;
     if (!needsSchemaDigest(request.kind) || !needsOrdering) {
       return this.#client.write(request, timeoutMs, allowedBy);
     }
-    if (known !== undefined && 'digest' in known && !isWaiting && request.kind !== 'patch') {
-      if (coveredBy(known, valueWritesOf(request)).length === 0) {
-        return this.#client.write({ ...request, schemas: known.digest }, timeoutMs, allowedBy);
+    if (
+      namespaceSchemas !== undefined &&
+      'digest' in namespaceSchemas &&
+      !isWaiting &&
+      request.kind !== 'patch'
+    ) {
+      if (coveredBy(namespaceSchemas, valueWritesOf(request)).length === 0) {
+        return this.#client.write(
+          { ...request, schemas: namespaceSchemas.digest },
+          timeoutMs,
+          allowedBy,
+        );
       }
     }
     return this.#validateAndWrite(request, performance.now() + timeoutMs, allowedBy);
@@ -114,8 +123,11 @@ export class ValidatedWrites {
   ): Promise<WriteResult> {
     let result: WriteResult = refusal;
     for (let changes = 0; changes < SCHEMA_RETRIES_MAX && hasStaleSchemas(result); changes++) {
-      const known = this.#cachedSchemas.get(request.namespace) ?? EMPTY_SCHEMAS;
-      if ('digest' in known && known.digest !== result.outcome.actualVersion) {
+      const namespaceSchemas = this.#cachedSchemas.get(request.namespace) ?? EMPTY_SCHEMAS;
+      if (
+        'digest' in namespaceSchemas &&
+        namespaceSchemas.digest !== result.outcome.actualVersion
+      ) {
         this.#reload(request.namespace);
       }
       result = await this.#validateAndWrite(request, endMs, allowedBy);
@@ -134,47 +146,53 @@ export class ValidatedWrites {
     timeoutMs: number,
   ): Promise<{ readonly violation: Violation | undefined } | Failure | undefined> {
     const endMs = performance.now() + timeoutMs;
-    const known = await this.#read(put.namespace, timeoutMs);
-    if (isFailure(known)) return known;
-    if (coveredBy(known, [put]).length === 0) return undefined;
-    const stage = await this.#validateValues(put, [put], known, endMs);
+    const namespaceSchemas = await this.#readSchemas(put.namespace, timeoutMs);
+    if (isFailure(namespaceSchemas)) return namespaceSchemas;
+    if (coveredBy(namespaceSchemas, [put]).length === 0) return undefined;
+    const stage = await this.#validateValues(put, [put], namespaceSchemas, endMs);
     // A `Stage` has its result in `now`, or a promise of it in `later` if the validation is slow.
     const { finding } = 'now' in stage ? stage.now : await stage.later;
     return isFailure(finding) ? finding : { violation: finding };
   }
 
   #validateAndWrite(request: WriteRequest, endMs: number, allowedBy: number): Promise<WriteResult> {
-    const flow = senderKeyOf(request);
-    const order = this.#orders.get(flow) ?? new WriteOrder();
-    this.#orders.set(flow, order);
-    const known = this.#cachedSchemas.get(request.namespace) ?? EMPTY_SCHEMAS;
+    const senderKey = senderKeyOf(request);
+    const order = this.#orders.get(senderKey) ?? new WriteOrder();
+    this.#orders.set(senderKey, order);
+    const namespaceSchemas = this.#cachedSchemas.get(request.namespace) ?? EMPTY_SCHEMAS;
     const validation =
       request.kind === 'patch'
-        ? deferPatch(request, known, endMs)
-        : this.#validateValues(request, valueWritesOf(request), known, endMs);
+        ? deferPatch(request, namespaceSchemas, endMs)
+        : this.#validateValues(request, valueWritesOf(request), namespaceSchemas, endMs);
     return new Promise((resolve, reject) => {
-      const send = (judged: ValidationResult): Promise<void> | void => {
-        if (request.kind === 'patch' && judged.deferred !== undefined) {
-          return this.#patch(request, judged.deferred, endMs, allowedBy).then(resolve, reject);
+      const send = (validationResult: ValidationResult): Promise<void> | void => {
+        if (request.kind === 'patch' && validationResult.deferred !== undefined) {
+          return this.#patch(request, validationResult.deferred, endMs, allowedBy).then(
+            resolve,
+            reject,
+          );
         }
-        return resolve(this.#send(request, judged, endMs, allowedBy));
+        return resolve(this.#send(request, validationResult, endMs, allowedBy));
       };
       order
         .inTurn(request, validation, send)
         .catch(reject)
         .finally(
-          () => order.isEmpty && this.#orders.get(flow) === order && this.#orders.delete(flow),
+          () =>
+            order.isEmpty &&
+            this.#orders.get(senderKey) === order &&
+            this.#orders.delete(senderKey),
         );
     });
   }
 
   #patch(
     request: PatchRequest,
-    known: NamespaceSchemas,
+    namespaceSchemas: NamespaceSchemas,
     endMs: number,
     allowedBy: number,
   ): Promise<WriteResult> {
-    const attempt = () => this.#tryPatch(request, known, endMs, allowedBy);
+    const attempt = () => this.#tryPatch(request, namespaceSchemas, endMs, allowedBy);
     return this.#patchTurns.run(
       `${request.namespace} ${decodeUtf8(request.key)}`,
       endMs,
@@ -190,7 +208,7 @@ export class ValidatedWrites {
   /** Validates the patched value, and sends the patch on the condition that the key has not changed. */
   async #tryPatch(
     request: PatchRequest,
-    known: NamespaceSchemas,
+    namespaceSchemas: NamespaceSchemas,
     endMs: number,
     allowedBy: number,
   ): Promise<WriteResult> {
@@ -205,10 +223,10 @@ export class ValidatedWrites {
     // the same reason.
     const results: ValueWrite[] =
       merged?.kind === 'merged' ? [{ kind: 'put', key, value: merged.value }] : [];
-    const stage = await this.#validateValues(request, results, known, endMs);
-    const judged = 'now' in stage ? stage.now : await stage.later;
+    const stage = await this.#validateValues(request, results, namespaceSchemas, endMs);
+    const validationResult = 'now' in stage ? stage.now : await stage.later;
     const validatedFor = entry?.modRevision ?? 0;
-    return this.#send({ ...request, validatedFor }, judged, endMs, allowedBy);
+    return this.#send({ ...request, validatedFor }, validationResult, endMs, allowedBy);
   }
 
   async #validateValues(
@@ -217,15 +235,17 @@ export class ValidatedWrites {
     reading: NamespaceSchemas | Promise<NamespaceSchemas | Failure>,
     endMs: number,
   ): Promise<Stage<ValidationResult>> {
-    const known = 'digest' in reading ? reading : await until(endMs, reading);
-    if (isFailure(known)) return { now: { digest: NO_SCHEMAS, finding: known } };
-    const covered = coveredBy(known, values);
-    const judged = (verdicts: readonly Verdict[]): ValidationResult => {
+    const namespaceSchemas = 'digest' in reading ? reading : await until(endMs, reading);
+    if (isFailure(namespaceSchemas))
+      return { now: { digest: NO_SCHEMAS, finding: namespaceSchemas } };
+    const covered = coveredBy(namespaceSchemas, values);
+    const validationResult = (verdicts: readonly Verdict[]): ValidationResult => {
       const at = verdicts.findIndex((verdict) => verdict !== undefined);
       const [verdict, first] = [verdicts[at], covered[at]];
-      if (verdict === undefined || first === undefined) return { ...known, finding: undefined };
+      if (verdict === undefined || first === undefined)
+        return { ...namespaceSchemas, finding: undefined };
       const finding = isFailure(verdict) ? verdict : violationOf(first[0].key, first[1], verdict);
-      return { ...known, finding };
+      return { ...namespaceSchemas, finding };
     };
     const stages = await Promise.all(
       covered.map(async ([storing, schema]): Promise<Stage<Verdict>> => {
@@ -236,11 +256,11 @@ export class ValidatedWrites {
       }),
     );
     if (stages.every((stage) => 'now' in stage))
-      return { now: judged(stages.map(({ now }) => now)) };
+      return { now: validationResult(stages.map(({ now }) => now)) };
     const verdicts = stages.map(async (stage) => ('now' in stage ? stage.now : stage.later));
     return {
       later: until(endMs, Promise.all(verdicts)).then((all) =>
-        judged(isFailure(all) ? [all] : all),
+        validationResult(isFailure(all) ? [all] : all),
       ),
     };
   }
@@ -255,8 +275,8 @@ export class ValidatedWrites {
     if (isFailure(finding)) return finding;
     if (leftMs < 1) return VALIDATION_TIMED_OUT;
     if (finding === undefined) {
-      const named = digest === NO_SCHEMAS ? request : { ...request, schemas: digest };
-      return this.#client.write(named, leftMs, allowedBy);
+      const requestWithDigest = digest === NO_SCHEMAS ? request : { ...request, schemas: digest };
+      return this.#client.write(requestWithDigest, leftMs, allowedBy);
     }
     const result = await this.#client.write(request, leftMs, allowedBy);
     if (hasStaleSchemas(result)) {
@@ -264,23 +284,25 @@ export class ValidatedWrites {
     }
     // The invalid write was not refused for its missing digest, so the namespace may have no
     // schemas any more.
-    const known = this.#cachedSchemas.get(request.namespace);
-    if (result.kind === 'decided' && known && 'digest' in known) this.#reload(request.namespace);
+    const namespaceSchemas = this.#cachedSchemas.get(request.namespace);
+    if (result.kind === 'decided' && namespaceSchemas && 'digest' in namespaceSchemas)
+      this.#reload(request.namespace);
     return result;
   }
 
   #reload(namespace: string): void {
-    const reading = this.#read(namespace, READ_MS).then((known) => {
-      if (isFailure(known) || known.digest === NO_SCHEMAS) this.#cachedSchemas.delete(namespace);
-      else this.#cachedSchemas.set(namespace, known);
-      return known;
+    const reading = this.#readSchemas(namespace, READ_MS).then((namespaceSchemas) => {
+      if (isFailure(namespaceSchemas) || namespaceSchemas.digest === NO_SCHEMAS)
+        this.#cachedSchemas.delete(namespace);
+      else this.#cachedSchemas.set(namespace, namespaceSchemas);
+      return namespaceSchemas;
     });
     // An exception is reported by the writes that await this read.
     reading.catch(() => this.#cachedSchemas.delete(namespace));
     this.#cachedSchemas.set(namespace, reading);
   }
 
-  async #read(namespace: string, timeoutMs: number): Promise<NamespaceSchemas | Failure> {
+  async #readSchemas(namespace: string, timeoutMs: number): Promise<NamespaceSchemas | Failure> {
     const found = await this.stored(namespace, timeoutMs);
     return isFailure(found)
       ? found
@@ -299,11 +321,13 @@ async function deferPatch(
   reading: NamespaceSchemas | Promise<NamespaceSchemas | Failure>,
   endMs: number,
 ): Promise<Stage<ValidationResult>> {
-  const known = 'digest' in reading ? reading : await until(endMs, reading);
-  if (isFailure(known)) return { now: { digest: NO_SCHEMAS, finding: known } };
-  const judged = { digest: known.digest, finding: undefined };
-  if (!known.schemas.some((schema) => covers(schema, key))) return { now: judged };
-  return { later: Promise.resolve({ ...judged, deferred: known }) };
+  const namespaceSchemas = 'digest' in reading ? reading : await until(endMs, reading);
+  if (isFailure(namespaceSchemas))
+    return { now: { digest: NO_SCHEMAS, finding: namespaceSchemas } };
+  const validationResult = { digest: namespaceSchemas.digest, finding: undefined };
+  if (!namespaceSchemas.schemas.some((schema) => covers(schema, key)))
+    return { now: validationResult };
+  return { later: Promise.resolve({ ...validationResult, deferred: namespaceSchemas }) };
 }
 
 function senderKeyOf({ namespace, principal }: WriteRequest): string {

@@ -43,13 +43,13 @@ export class WriteOrder {
     validation: Promise<Stage<Result>>,
     send: (result: Result) => Promise<void> | void,
   ): Promise<void> {
-    const before = this.#last;
+    const previousTurn = this.#last;
     const turn = createLatch();
     this.#last = turn.passed;
     this.#waiting += 1;
     try {
       const stage = await validation;
-      await before;
+      await previousTurn;
       if ('now' in stage && this.#setAsideByKey.size === 0)
         return void send(stage.now)?.catch(crash);
       const keys = keysOf(request);

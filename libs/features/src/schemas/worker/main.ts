@@ -38,7 +38,7 @@ function validate({ limitMs, schemas, values, items }: ValidateTask): Validated 
   const validators = schemas.map(compiledFor);
   const verdicts: Validated[number][] = [];
   /** The value whose validation was most recently interrupted. */
-  let stopped = { at: -1, attempts: 0, cpuMs: 0 };
+  let interrupted = { at: -1, attempts: 0, cpuMs: 0 };
   while (verdicts.length < items.length) {
     const before = process.threadCpuUsage();
     const isDone = runWithTimeout(limitMs + SLICE_MS, () => {
@@ -50,12 +50,13 @@ function validate({ limitMs, schemas, values, items }: ValidateTask): Validated 
       } while (verdicts.length < items.length && performance.now() < endMs);
     });
     if (isDone || verdicts.length === items.length) continue;
-    if (stopped.at !== verdicts.length) stopped = { at: verdicts.length, attempts: 0, cpuMs: 0 };
-    stopped.attempts += 1;
+    if (interrupted.at !== verdicts.length)
+      interrupted = { at: verdicts.length, attempts: 0, cpuMs: 0 };
+    interrupted.attempts += 1;
     const { user, system } = process.threadCpuUsage(before);
-    stopped.cpuMs += (user + system) / 1_000;
+    interrupted.cpuMs += (user + system) / 1_000;
     // The timeout measures wall time, so a value that got little CPU time is tried again.
-    if (stopped.cpuMs >= limitMs / 2 || stopped.attempts === ATTEMPTS_MAX)
+    if (interrupted.cpuMs >= limitMs / 2 || interrupted.attempts === ATTEMPTS_MAX)
       return [...verdicts, 'overrun'];
   }
   return verdicts;

@@ -51,11 +51,11 @@ export function encodeBlock(samples: readonly Sample[], salt: number): Uint8Arra
   const writer = new ByteWriter(32 + 4 * samples.length).u8(FORMAT);
   for (const each of [salt, samples.length, first, last - first]) writeVarint(writer, each);
   writer.u8(scale === undefined ? FLOAT_ENCODING : digits);
-  let [before, gap, scaled] = [first, 0, 0];
+  let [previousTime, gap, scaled] = [first, 0, 0];
   for (const { time_ms: time, value } of samples) {
-    if (time !== first) writeSigned(writer, time - before - gap);
-    gap = time - before;
-    before = time;
+    if (time !== first) writeSigned(writer, time - previousTime - gap);
+    gap = time - previousTime;
+    previousTime = time;
     if (scale === undefined) {
       FLOAT_VIEW.setFloat64(0, value);
       writer.u32(FLOAT_VIEW.getUint32(0)).u32(FLOAT_VIEW.getUint32(4));
@@ -86,7 +86,7 @@ export class BlockReader {
   readonly #reader: ByteReader;
   /** Undefined if the values are stored as floats. */
   readonly #scale: number | undefined;
-  #left: number;
+  #remainingSamples: number;
   #gap = 0;
   #scaled = 0;
 
@@ -94,7 +94,7 @@ export class BlockReader {
     const reader = (this.#reader = new ByteReader(bytes));
     if (reader.u8() !== FORMAT) throw new DecodeError('an unknown format');
     this.keepsOthers = readVarint(reader) >= KEEP_OTHERS_SALT_MIN;
-    this.#left = readVarint(reader);
+    this.#remainingSamples = readVarint(reader);
     this.first = readVarint(reader);
     this.last = this.first + readVarint(reader);
     const digits = reader.u8();
@@ -106,12 +106,12 @@ export class BlockReader {
   /** Moves to the next sample. Returns false at the end of the block. */
   next(): boolean {
     const reader = this.#reader;
-    if (this.#left === 0) {
+    if (this.#remainingSamples === 0) {
       if (this.time !== this.last) throw new DecodeError('the last sample is missing');
       reader.end();
       return false;
     }
-    this.#left -= 1;
+    this.#remainingSamples -= 1;
     if (this.time < 0) this.time = this.first;
     else {
       this.#gap += readSigned(reader);

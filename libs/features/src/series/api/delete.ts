@@ -120,7 +120,7 @@ class Deletion {
     for (let pass = 0; pass < PASSES_MAX; pass++) {
       const scan = new Scan(LINEARIZABLE, this.#context, 'raise it, or delete a shorter range');
       this.#hasConflict = false;
-      await this.#pass(
+      await this.#runPass(
         new BlockScan(scan, prefix, entriesQuery({ namespace, prefix, revision: 0 })),
       );
       if (!this.#hasConflict) return;
@@ -130,7 +130,7 @@ class Deletion {
     );
   }
 
-  async #pass(scan: BlockScan): Promise<void> {
+  async #runPass(scan: BlockScan): Promise<void> {
     const heldBytesMax = Math.min(HELD_BYTES_MAX, this.#context.memory.budget.answerBytesMax / 2);
     const held: Change[] = [];
     let [heldBytes, turnBytes, lastHour] = [0, 0, 0];

@@ -38,7 +38,7 @@ export async function ascendingPage(
   const buckets = new Buckets(bucketing, limit);
   // `buckets.closed` holds the completed buckets, and `openAt` is the start time of the one being
   // filled.
-  const isWhole = await fill(
+  const isWhole = await fillBuckets(
     buckets,
     scan,
     range,
@@ -64,7 +64,7 @@ export async function descendingPage(
     if (start === undefined) break;
     const from = Math.max(bucketStart(start, stepMs), range.from);
     const buckets = new LastBuckets(bucketing, limit + 1);
-    if (!(await fill(buckets, scan, { from, to }, hasMadeProgress)))
+    if (!(await fillBuckets(buckets, scan, { from, to }, hasMadeProgress)))
       return { samples, next: to - 1 };
     samples = samples.concat(buckets.closed.toReversed());
     const beyond = samples[limit];
@@ -81,7 +81,7 @@ export async function descendingPage(
  * Fills the buckets from the range. Returns false if it stopped early, because the buckets are
  * full, or because the deadline is near and `hasMadeProgress` returned true.
  */
-async function fill(
+async function fillBuckets(
   buckets: Buckets,
   scan: BlockScan,
   range: TimeRange,

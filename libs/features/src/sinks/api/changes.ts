@@ -37,11 +37,11 @@ import {
   isInSnapshot,
   throwSinkNotFound,
   type Page,
-  presentQuery,
+  currentRevisionQuery,
   PULL,
   rangeOf,
   type Refusal,
-  refusalOfOwner,
+  ownerAccessCheck,
   resynced,
   type Sink,
   SinkRequest,
@@ -114,8 +114,8 @@ function accessCheck(
   sink: Sink | undefined,
   { client, gateway }: OperationContext,
 ): Refusal {
-  const checkOwner = sink && refusalOfOwner(gateway.stores, sink);
-  return async () => (await client.refusalOfQuery(presentQuery(range))) ?? checkOwner?.();
+  const checkOwner = sink && ownerAccessCheck(gateway.stores, sink);
+  return async () => (await client.refusalOfQuery(currentRevisionQuery(range))) ?? checkOwner?.();
 }
 
 interface PageRequest {

@@ -40,7 +40,7 @@ export const add: Handler<'SinkAdd'> = async (request, context) => {
   const sinkRequest = await authorizeChange(context);
   const id = sinkId(sinkName(request.name));
   const settings = settingsOf(request, destinationsOf(context));
-  const present = await sinkRequest.present(settings);
+  const currentRevision = await sinkRequest.present(settings);
   const all = orThrow(await sinkRequest.stored.list(SINK_KIND, sinkRequest.leftMs));
   let found = all.find((each) => each.id.name === id.name);
   if (found === undefined) {
@@ -50,9 +50,10 @@ export const add: Handler<'SinkAdd'> = async (request, context) => {
       );
     }
     const { after, snapshot } = settings;
-    const cursor = after === '' ? cursorAfter(present) : await readableCursor(sinkRequest, after);
+    const cursor =
+      after === '' ? cursorAfter(currentRevision) : await readableCursor(sinkRequest, after);
     const sink: Sink = { mode: 'active', cursor, settings, owner: ownerOf(context.client) };
-    const body = encodeSink(snapshot ? fromSnapshot(sink, present) : sink);
+    const body = encodeSink(snapshot ? fromSnapshot(sink, currentRevision) : sink);
     const done = await sinkRequest.guarded.set(id, body, 0, sinkRequest.leftMs);
     if (isFailure(done) && done.code !== 'CONDITION_FAILED') return done;
     found = (await sinkRequest.find(id.name)) ?? throwSinkNotFound(id.name);
@@ -99,7 +100,7 @@ export const resume: Handler<'SinkResume'> = async ({ name, resync, after }, con
   const sinkRequest = await authorizeChange(context);
   if (resync && after !== '') refuseField('after cannot be given together with resync');
   const found = await sinkRequest.update(name, sinkRequest.guarded, async (before) => {
-    const present = await sinkRequest.present(before.settings);
+    const currentRevision = await sinkRequest.present(before.settings);
     const owner = ownerOf(context.client);
     const sink: Sink = {
       ...before,
@@ -113,7 +114,8 @@ export const resume: Handler<'SinkResume'> = async ({ name, resync, after }, con
       throw new FailureException(failure('CONDITION_FAILED', rollbackText(name)));
     const { oldest } = await sinkRequest.history();
     if (!resync && !hasGap(sink, oldest)) return sink;
-    if (resync || sink.settings.onGap === 'resync') return resynced(sink, present, Date.now());
+    if (resync || sink.settings.onGap === 'resync')
+      return resynced(sink, currentRevision, Date.now());
     return compacted(gapText(name, sink, oldest), oldest);
   });
   return startedSinkReply(found, sinkRequest, context);

@@ -11,7 +11,7 @@ import {
   isInSnapshot,
   isPausedByRollback,
   PULL,
-  refusalOfOwner,
+  ownerAccessCheck,
   silentStandbyText,
   type Sink,
 } from '../../feed/api/index.ts';
@@ -30,7 +30,7 @@ export async function sinkDocument(
   const sink = decodeSink(found);
   const { settings, cursor } = sink;
   const gateway = claim !== undefined && claim.expiresAt > logTimeMs ? claim.holder : undefined;
-  const denied = await refusalOfOwner(stores, sink)();
+  const denied = await ownerAccessCheck(stores, sink)();
   const stopped = stoppedState(id.name, sink, history);
   const deniedState = denied && { state: 'denied', detail: denied.detail };
   const state = stopped ?? deniedState ?? activeState(id.name, sink, gateway, logTimeMs);

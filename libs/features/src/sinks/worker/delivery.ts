@@ -43,7 +43,7 @@ export interface DeliveryParts extends Pick<SenderParts, 'cluster' | 'destinatio
   readonly log: EventLog;
 }
 
-export const WRITE_MS = 3_000;
+export const WRITE_TIMEOUT_MS = 3_000;
 const CHECKPOINT_MS = 1_000;
 /**
  * Each read and each batch has a fixed overhead, so a sink that has caught up pauses to let changes
@@ -107,7 +107,7 @@ export class Delivery {
     this.#dropped.abort();
     this.#queuedPages.length = 0;
     this.#memory.close();
-    this.#notify();
+    this.#wakeLoops();
   }
 
   async #readLoop(): Promise<void> {
@@ -140,14 +140,14 @@ export class Delivery {
     if (isFailure(found)) {
       if (found.code === 'REVISION_COMPACTED') return undefined;
       if (found.code === 'PERMISSION_DENIED')
-        this.#report({ state: 'denied', detail: found.detail });
+        this.#setProblem({ state: 'denied', detail: found.detail });
       this.#memory.cancelWait();
       return { next: cursor, pauseMs: CHECKPOINT_MS };
     }
     const page = this.#memory.keep(found, this.isFailing);
     if (page === undefined) return { next: cursor, pauseMs: 0 };
     this.#queuedPages.push(page);
-    this.#notify();
+    this.#wakeLoops();
     const revisions = page.next.revision - cursor.revision;
     const batchDelayMs = Math.min(Math.max(revisions, BATCH_DELAY_MS.min), BATCH_DELAY_MS.max);
     return { next: page.next, pauseMs: page.hasMore === true ? 0 : batchDelayMs };
@@ -164,11 +164,11 @@ export class Delivery {
       signal,
       onSent: (events) => {
         counts.events += events;
-        this.#report(undefined);
+        this.#setProblem(undefined);
       },
       onProblem: (problem, pauseMs) => {
         counts.failures += 1;
-        this.#report(problem);
+        this.#setProblem(problem);
         lastPauseMs = pauseMs;
         if (!this.#memory.keepAfterFailure()) this.#dropPages();
       },
@@ -183,12 +183,12 @@ export class Delivery {
     const pages = this.#queuedPages.splice(0, isReset ? 1 : Infinity);
     const last = pages.at(-1);
     if (last === undefined) return this.#changed.promise;
-    this.#notify();
+    this.#wakeLoops();
     if (!(await sender.send(pages.flatMap(({ events }) => events)))) return;
     for (const page of pages) this.#memory.release(page);
     this.#cursor = last.next;
-    if (this.#problem?.state === 'denied') this.#report(undefined);
-    this.#notify();
+    if (this.#problem?.state === 'denied') this.#setProblem(undefined);
+    this.#wakeLoops();
     if (isReset) await this.#storeProgress();
   }
 
@@ -210,14 +210,14 @@ export class Delivery {
       const stored = this.#stored;
       if (cursor === stored.cursor && problem === stored.problem) return undefined;
       this.#stored = { ...stored, cursor, problem };
-      return definitions.set(sinkId(name), encodeSink(this.#stored), version, WRITE_MS);
+      return definitions.set(sinkId(name), encodeSink(this.#stored), version, WRITE_TIMEOUT_MS);
     });
   }
 
   #claim(ttlMs: number): Promise<void> {
     const { definitions, name, gateway } = this.#parts;
     return this.#write((version) =>
-      definitions.claim(sinkId(name), gateway, ttlMs, WRITE_MS, version),
+      definitions.claim(sinkId(name), gateway, ttlMs, WRITE_TIMEOUT_MS, version),
     );
   }
 
@@ -234,7 +234,7 @@ export class Delivery {
     return this.#writing;
   }
 
-  #report(problem: Problem | undefined): void {
+  #setProblem(problem: Problem | undefined): void {
     const { name, log } = this.#parts;
     const before = this.#problem;
     if (problem?.detail === before?.detail) return;
@@ -245,7 +245,7 @@ export class Delivery {
     }
   }
 
-  #notify(): void {
+  #wakeLoops(): void {
     this.#changed.resolve();
     this.#changed = Promise.withResolvers();
   }

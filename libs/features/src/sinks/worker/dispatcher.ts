@@ -21,7 +21,7 @@ import {
   type Sink,
 } from '../../feed/api/index.ts';
 import { SINK_CLAIM_MS, SINK_KIND } from '../../feed/apply/index.ts';
-import { Delivery, type DeliveryParts, WRITE_MS } from './delivery.ts';
+import { Delivery, type DeliveryParts, WRITE_TIMEOUT_MS } from './delivery.ts';
 import type { Destination } from './destinations/destination.ts';
 import { type SinkPools, sinkPoolsOf } from './page-memory.ts';
 import { sleep } from './sleep.ts';
@@ -142,7 +142,7 @@ export class Dispatcher {
       tracked.turn?.delivery.stop();
       if (sink.mode !== 'active' || sink.settings.onGap === 'stop') return;
       const body = encodeSink(resynced(sink, history.revision, clock.wallMs()));
-      await this.#definitions.set(id, body, version, WRITE_MS);
+      await this.#definitions.set(id, body, version, WRITE_TIMEOUT_MS);
       return;
     }
     const isHeldByOther = claim !== undefined && claim.holder !== gateway;
@@ -150,7 +150,13 @@ export class Dispatcher {
     const isSilent = clock.monotonicMs() - tracked.sinceMs >= CLAIM_IDLE_MS;
     if (tracked.turn !== undefined || (isOtherClaimValid && !isSilent) || this.#stop.signal.aborted)
       return;
-    const claimed = await this.#definitions.claim(id, gateway, SINK_CLAIM_MS, WRITE_MS, version);
+    const claimed = await this.#definitions.claim(
+      id,
+      gateway,
+      SINK_CLAIM_MS,
+      WRITE_TIMEOUT_MS,
+      version,
+    );
     if (isFailure(claimed) || this.#stop.signal.aborted) return;
     const feed = new Feed(this.#parts, sink.settings, this.#parts.refusalOf(sink), sink.run);
     const delivery = new Delivery(

@@ -3,7 +3,7 @@ import type { ClusterClient, ClusterClientOptions } from '@kvstore/cluster-clien
 import type { MetricRegistry } from '@kvstore/metrics';
 import type { PlainTraffic, ServiceStart } from '@kvstore/process';
 import { eventOf } from '@kvstore/service';
-import { refusalOfOwner, SinkWorker } from '../../feed/api/index.ts';
+import { ownerAccessCheck, SinkWorker } from '../../feed/api/index.ts';
 import type { FeatureConfig } from '../../options.ts';
 import { expiryLimitOfSinks, regionOf } from '../../regions/api/index.ts';
 import { configuredDestinations } from './destinations/configured.ts';
@@ -35,7 +35,7 @@ export async function openSinks(
           destinations,
           answers: host.answers,
           show: eventOf,
-          refusalOf: (sink) => refusalOfOwner(host.stores, sink),
+          refusalOf: (sink) => ownerAccessCheck(host.stores, sink),
           expiryLimit: expiryLimitOfSinks(regionOf(host)),
         }),
   );

@@ -22,11 +22,11 @@ const NONE: Names = new Set();
  * of its body. Missing fields get their defaults.
  */
 export function decodeJson<M>(schema: MessageSchema<M>, value: unknown, nonBodyFields = NONE): M {
-  return message(schema, value, '', nonBodyFields) as M;
+  return decodeObject(schema, value, '', nonBodyFields) as M;
 }
 
 /** `path` is the path of the object, with a trailing dot. */
-function message(
+function decodeObject(
   schema: MessageSchema,
   value: unknown,
   path: string,
@@ -41,7 +41,7 @@ function message(
     );
   }
   if (value[JSON_MEMBER] !== undefined && takesJsonValue(schema)) {
-    return message(schema, withJsonAsText(schema, value, path), path, nonBodyFields);
+    return decodeObject(schema, withJsonAsText(schema, value, path), path, nonBodyFields);
   }
   const encoding = schema.hasBytes ? encodingIn(value, path) : 'utf8';
   const decoded = newMessage(schema) as Fields;
@@ -52,12 +52,12 @@ function message(
     if (field !== undefined) {
       decoded[name] = fieldValue(field, value[name], path + name, encoding);
     } else if (name !== ENCODING || !schema.hasBytes) {
-      refuse(unknown(name, knownFields(schema, nonBodyFields), path));
+      refuse(unknownFieldText(name, knownFields(schema, nonBodyFields), path));
     }
   }
   for (const { name, rule, type } of schema.fields) {
     if (rule === 'required' && !Object.hasOwn(value, name) && !nonBodyFields.has(name))
-      refuse(`needs ${path}${name}, ${expected(type)}`);
+      refuse(`needs ${path}${name}, ${describeType(type)}`);
   }
   return decoded;
 }
@@ -87,7 +87,7 @@ function encodingIn(value: Fields, path: string): Encoding {
   return refuse(`needs ${path}${ENCODING}, "utf8" or "base64"`);
 }
 
-function unknown(name: string, known: readonly FieldSchema[], path: string): string {
+function unknownFieldText(name: string, known: readonly FieldSchema[], path: string): string {
   const nearest = nearestName(
     name,
     known.map((field) => field.name),
@@ -123,7 +123,7 @@ function decodeItem(
   encoding: Encoding,
 ): unknown {
   if (typeof type === 'object') {
-    if (type.is === 'message') return message(type, value, `${path}.`);
+    if (type.is === 'message') return decodeObject(type, value, `${path}.`);
     return (typeof value === 'string' && enumValue(type, value)) || refuseType(type, path);
   }
   switch (type) {
@@ -160,10 +160,10 @@ function timeOf(value: unknown): number | undefined {
 }
 
 function refuseType(type: FieldSchema['type'], path: string): never {
-  return refuse(`needs ${path}, ${expected(type)}`);
+  return refuse(`needs ${path}, ${describeType(type)}`);
 }
 
-function expected(type: FieldSchema['type']): string {
+function describeType(type: FieldSchema['type']): string {
   if (typeof type === 'object') return type.is === 'enum' ? enumChoices(type) : 'a JSON object';
   if (type === 'text' || type === 'bytes') return 'a string';
   if (type === 'double') return 'a number';

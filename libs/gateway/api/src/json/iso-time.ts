@@ -15,11 +15,11 @@ export function isoTime(timeMs: number): string {
     lastDate = new Date(day * DAY_MS).toISOString().slice(0, -'00:00:00.000Z'.length);
     lastDay = day;
   }
-  const ofDay = timeMs - day * DAY_MS;
-  const seconds = Math.floor(ofDay / 1_000);
+  const msOfDay = timeMs - day * DAY_MS;
+  const seconds = Math.floor(msOfDay / 1_000);
   const minutes = Math.floor(seconds / 60);
   const hours = Math.floor(minutes / 60);
-  const millis = ofDay - seconds * 1_000;
+  const millis = msOfDay - seconds * 1_000;
   const fraction = millis < 100 ? `0${TWO_DIGITS[millis]}` : millis;
   return `${lastDate}${TWO_DIGITS[hours]}:${TWO_DIGITS[minutes - hours * 60]}:${TWO_DIGITS[seconds - minutes * 60]}.${fraction}Z`;
 }

@@ -44,39 +44,39 @@ class SyntaxCheck {
   }
 
   run(): void {
-    this.#value();
+    this.#checkValue();
     if (this.#peek() !== undefined) this.#fail();
   }
 
-  #value(): void {
-    if (this.#consume('{')) this.#items('}');
-    else if (this.#consume('[')) this.#items(']');
-    else if (this.#peek() === '"') this.#string();
-    else if (!this.#matches(LITERAL)) this.#fail();
+  #checkValue(): void {
+    if (this.#consume('{')) this.#checkItems('}');
+    else if (this.#consume('[')) this.#checkItems(']');
+    else if (this.#peek() === '"') this.#checkString();
+    else if (!this.#consumePattern(LITERAL)) this.#fail();
   }
 
-  #items(close: string): void {
+  #checkItems(close: string): void {
     if (this.#consume(close)) return;
     do {
       if (close === '}') {
-        this.#string();
+        this.#checkString();
         this.#expect(':');
       }
-      this.#value();
+      this.#checkValue();
     } while (this.#consume(','));
     this.#expect(close);
   }
 
-  #string(): void {
+  #checkString(): void {
     this.#expect('"');
-    do this.#matches(UNESCAPED);
-    while (this.#matches(ESCAPE));
+    do this.#consumePattern(UNESCAPED);
+    while (this.#consumePattern(ESCAPE));
     if (this.#text[this.#at] !== '"') this.#fail();
     this.#at++;
   }
 
   #peek(): string | undefined {
-    if (this.#text.charCodeAt(this.#at) <= 0x20) this.#matches(SPACE);
+    if (this.#text.charCodeAt(this.#at) <= 0x20) this.#consumePattern(SPACE);
     return this.#text[this.#at];
   }
 
@@ -90,7 +90,7 @@ class SyntaxCheck {
     if (!this.#consume(char)) this.#fail();
   }
 
-  #matches(pattern: RegExp): boolean {
+  #consumePattern(pattern: RegExp): boolean {
     pattern.lastIndex = this.#at;
     if (!pattern.test(this.#text)) return false;
     this.#at = pattern.lastIndex;

@@ -22,15 +22,15 @@ const BACKSLASH = 0x5c;
 export class JsonWriter {
   #bytes = Buffer.allocUnsafeSlow(SCRATCH_BYTES);
   #view = viewOf(this.#bytes);
-  #at = 0;
+  #offset = 0;
 
   get length(): number {
-    return this.#at;
+    return this.#offset;
   }
 
   literal(text: Literal): this {
     this.#reserve(text.length + LITERAL_SLACK_BYTES);
-    this.#at = putLiteral(this.#view, this.#at, text);
+    this.#offset = putLiteral(this.#view, this.#offset, text);
     return this;
   }
 
@@ -41,14 +41,14 @@ export class JsonWriter {
   }
 
   commit(end: number): this {
-    this.#at = end;
+    this.#offset = end;
     return this;
   }
 
   /** Writes text that is already JSON. */
   raw(json: string): this {
     this.#reserve(Buffer.byteLength(json));
-    this.#at += this.#bytes.write(json, this.#at);
+    this.#offset += this.#bytes.write(json, this.#offset);
     return this;
   }
 
@@ -58,7 +58,7 @@ export class JsonWriter {
     if (length > ASCII_LOOP_MAX) return this.raw(JSON.stringify(text));
     this.#reserve(length + 2);
     const into = this.#bytes;
-    let at = this.#at;
+    let at = this.#offset;
     into[at++] = QUOTE;
     for (let i = 0; i < length; i++) {
       const code = text.charCodeAt(i);
@@ -66,16 +66,16 @@ export class JsonWriter {
       into[at++] = code;
     }
     into[at++] = QUOTE;
-    this.#at = at;
+    this.#offset = at;
     return this;
   }
 
   /** Writes `bytes[from, to)` as a string. Returns false, and writes nothing, if they are not UTF-8. */
   utf8(bytes: Uint8Array, from: number, to: number): boolean {
-    const start = this.#at;
+    const start = this.#offset;
     this.#reserve(to - from + 2);
     let into = this.#bytes;
-    let isChecked = false;
+    let isUtf8Checked = false;
     into[start] = QUOTE;
     const plain = to - from > LOOP_BYTES_MAX ? this.#copyPlain(bytes, from, to, start + 1) : 0;
     let at = start + 1 + plain;
@@ -84,14 +84,14 @@ export class JsonWriter {
       if (isPlain(byte)) {
         into[at++] = byte;
       } else if (byte >= 0x80) {
-        if (!isChecked && !isUtf8(bytes.subarray(i, to))) {
-          this.#at = start;
+        if (!isUtf8Checked && !isUtf8(bytes.subarray(i, to))) {
+          this.#offset = start;
           return false;
         }
-        isChecked = true;
+        isUtf8Checked = true;
         into[at++] = byte;
       } else {
-        this.#at = at;
+        this.#offset = at;
         this.#reserve(ESCAPE_BYTES_MAX + to - i);
         into = this.#bytes;
         const escape = ESCAPES[byte] as string;
@@ -99,7 +99,7 @@ export class JsonWriter {
       }
     }
     into[at++] = QUOTE;
-    this.#at = at;
+    this.#offset = at;
     return true;
   }
 
@@ -107,24 +107,24 @@ export class JsonWriter {
   base64(bytes: Uint8Array): this {
     const text = textOfBytes(bytes, 'base64');
     this.#reserve(text.length + 2);
-    this.#bytes[this.#at++] = QUOTE;
-    this.#at += this.#bytes.write(text, this.#at, 'latin1');
-    this.#bytes[this.#at++] = QUOTE;
+    this.#bytes[this.#offset++] = QUOTE;
+    this.#offset += this.#bytes.write(text, this.#offset, 'latin1');
+    this.#bytes[this.#offset++] = QUOTE;
     return this;
   }
 
   /** Writes a safe integer (within 2^53-1 of 0). */
   int(value: number): this {
-    return this.commit(putInt(this.reserve(INT_BYTES_MAX), this.#at, value));
+    return this.commit(putInt(this.reserve(INT_BYTES_MAX), this.#offset, value));
   }
 
   /** Returns the document, which the caller then owns, and resets the writer. */
   finish(): Buffer {
-    const length = this.#at;
+    const length = this.#offset;
     const scratch = this.#bytes;
-    this.#at = 0;
+    this.#offset = 0;
     if (scratch.length > KEPT_BYTES_MAX) {
-      this.#use(Buffer.allocUnsafeSlow(SCRATCH_BYTES));
+      this.#setBuffer(Buffer.allocUnsafeSlow(SCRATCH_BYTES));
       return scratch.subarray(0, length);
     }
     const document = Buffer.allocUnsafe(length);
@@ -134,7 +134,7 @@ export class JsonWriter {
 
   /** Discards what a failed write has left. */
   clear(): this {
-    this.#at = 0;
+    this.#offset = 0;
     return this;
   }
 
@@ -155,16 +155,16 @@ export class JsonWriter {
   }
 
   #reserve(count: number): void {
-    if (this.#at + count > this.#bytes.length) this.#grow(this.#at + count);
+    if (this.#offset + count > this.#bytes.length) this.#grow(this.#offset + count);
   }
 
   #grow(needed: number): void {
     const grown = Buffer.allocUnsafeSlow(Math.max(needed, this.#bytes.length * 2));
-    this.#bytes.copy(grown, 0, 0, this.#at);
-    this.#use(grown);
+    this.#bytes.copy(grown, 0, 0, this.#offset);
+    this.#setBuffer(grown);
   }
 
-  #use(scratch: Buffer<ArrayBuffer>): void {
+  #setBuffer(scratch: Buffer<ArrayBuffer>): void {
     this.#bytes = scratch;
     this.#view = viewOf(scratch);
   }

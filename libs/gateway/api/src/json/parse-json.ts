@@ -91,7 +91,7 @@ export function repeatedName(text: string): string | undefined {
     else if (code === QUOTE) {
       const end = skipJsonString(text, at);
       const names = open.at(-1);
-      if (names !== undefined && isName(text, end)) {
+      if (names !== undefined && isFollowedByColon(text, end)) {
         const written = text.slice(at + 1, end - 1);
         const name = written.includes('\\') ? (JSON.parse(`"${written}"`) as string) : written;
         if (names.has(name)) return name;
@@ -103,7 +103,7 @@ export function repeatedName(text: string): string | undefined {
   return undefined;
 }
 
-function isName(text: string, end: number): boolean {
+function isFollowedByColon(text: string, end: number): boolean {
   let at = end;
   while (text.charCodeAt(at) <= 0x20) at++;
   return text.charCodeAt(at) === COLON;
@@ -115,11 +115,11 @@ export const NESTING_MAX = 64;
 export function levelsIn(text: string): number {
   let open = 0;
   let deepest = 0;
-  let isString = false;
+  let isInString = false;
   for (let at = 0; at < text.length; at++) {
     const code = text.charCodeAt(at);
-    if (code === QUOTE) isString = !isString;
-    else if (isString) at += code === BACKSLASH ? 1 : 0;
+    if (code === QUOTE) isInString = !isInString;
+    else if (isInString) at += code === BACKSLASH ? 1 : 0;
     else if (code === OPEN_ARRAY || code === OPEN_OBJECT) deepest = Math.max(deepest, ++open);
     else if (code === CLOSE_ARRAY || code === CLOSE_OBJECT) open--;
   }

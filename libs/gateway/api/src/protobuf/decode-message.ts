@@ -79,7 +79,7 @@ class MessageReader {
       this.#readListItem(reader, field, into[name] as unknown[]);
     } else if (reader.is(wireTypeOf(type))) {
       const isMerged = type === 'time' || (typeof type === 'object' && type.is === 'message');
-      into[name] = this.#value(reader, field, isMerged ? into[name] : undefined);
+      into[name] = this.#readValue(reader, field, isMerged ? into[name] : undefined);
     }
   }
 
@@ -91,7 +91,7 @@ class MessageReader {
       else if (field === 2 && reader.is(WireType.bytes)) value = reader.text();
       else if (field > 2) reader.skip();
     }
-    this.#count();
+    this.#countItem();
     into[name] = value;
   }
 
@@ -100,20 +100,20 @@ class MessageReader {
     const wireType = wireTypeOf(field.type);
     if (reader.wireType === WireType.bytes && wireType !== WireType.bytes) {
       const packed = reader.message();
-      while (!packed.done) this.#add(into, this.#value(packed, field, undefined));
-    } else if (reader.is(wireType)) this.#add(into, this.#value(reader, field, undefined));
+      while (!packed.done) this.#add(into, this.#readValue(packed, field, undefined));
+    } else if (reader.is(wireType)) this.#add(into, this.#readValue(reader, field, undefined));
   }
 
   #add(into: unknown[], item: unknown): void {
-    this.#count();
+    this.#countItem();
     into.push(item);
   }
 
-  #count(): void {
+  #countItem(): void {
     if (++this.#items > ITEMS_MAX) throw new DecodeError('too many items');
   }
 
-  #text(reader: ProtoReader, name: string): string {
+  #readText(reader: ProtoReader, name: string): string {
     const text = reader.text();
     this.#textChars += text.length;
     if (this.#textChars <= TEXT_CHARS_MAX) return text;
@@ -122,12 +122,12 @@ class MessageReader {
     );
   }
 
-  #value(reader: ProtoReader, field: FieldSchema, earlier: unknown): unknown {
+  #readValue(reader: ProtoReader, field: FieldSchema, earlier: unknown): unknown {
     const { type } = field;
     if (type === 'time')
-      return milliseconds(reader.message(), field.name, earlier as number | undefined);
-    if (type === 'text') return this.#text(reader, field.name);
-    if (typeof type !== 'object') return scalar(reader, type, field.name);
+      return readTimestampMs(reader.message(), field.name, earlier as number | undefined);
+    if (type === 'text') return this.#readText(reader, field.name);
+    if (typeof type !== 'object') return readScalar(reader, type, field.name);
     if (type.is === 'enum') return enumName(reader, type, field.name);
     const message = (earlier ?? newMessage(type)) as Fields;
     this.read(reader.message(), type, message);
@@ -141,7 +141,7 @@ function wireTypeOf(type: FieldSchema['type']): number {
   return type === 'text' || type === 'bytes' || type === 'time' ? WireType.bytes : WireType.varint;
 }
 
-function scalar(
+function readScalar(
   reader: ProtoReader,
   kind: Exclude<ScalarKind, 'time' | 'text'>,
   name: string,
@@ -152,22 +152,22 @@ function scalar(
     case 'bool':
       return reader.bool();
     case 'uint32':
-      return atMost(reader.uint64(), UINT32_MAX, name, '2^32-1');
+      return requireAtMost(reader.uint64(), UINT32_MAX, name, '2^32-1');
     case 'uint64':
-      return atMost(reader.uint64(), Number.MAX_SAFE_INTEGER, name, '2^53-1');
+      return requireAtMost(reader.uint64(), Number.MAX_SAFE_INTEGER, name, '2^53-1');
     case 'int64':
       return requireSafeInteger(reader.int64(), name);
     case 'double':
-      return finite(reader.double(), name);
+      return requireFinite(reader.double(), name);
   }
 }
 
-function finite(value: number, name: string): number {
+function requireFinite(value: number, name: string): number {
   if (!Number.isFinite(value)) throw new FieldError(`The field ${name} is not a finite number.`);
   return value;
 }
 
-function atMost(value: number, max: number, name: string, shown: string): number {
+function requireAtMost(value: number, max: number, name: string, shown: string): number {
   if (value > max) throw new FieldError(`The field ${name} is above ${shown}.`);
   return value;
 }
@@ -185,7 +185,7 @@ function enumName(reader: ProtoReader, type: EnumSchema, field: string): string 
 }
 
 /** Reads a `google.protobuf.Timestamp`. Like any message, it is merged into an `earlier` one. */
-function milliseconds(reader: ProtoReader, name: string, earlier = 0): number {
+function readTimestampMs(reader: ProtoReader, name: string, earlier = 0): number {
   const millis = ((earlier % 1_000) + 1_000) % 1_000;
   let seconds = Math.round((earlier - millis) / 1_000);
   let nanos = millis * 1_000_000;

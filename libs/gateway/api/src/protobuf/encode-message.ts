@@ -5,7 +5,7 @@ import { ProtoWriter } from './proto-writer.ts';
 import { SchemaWriters } from './schema-writers.ts';
 
 /** One writer can be shared, because each message is written synchronously. */
-const shared = new ProtoWriter();
+const sharedWriter = new ProtoWriter();
 const writers = new SchemaWriters(itemWriters);
 
 /**
@@ -17,8 +17,8 @@ export function encodeMessage<M>(
   message: Draft<M>,
   writeFirst?: (writer: ProtoWriter) => void,
 ): Buffer {
-  shared.clear();
-  writeFirst?.(shared);
-  writers.of(schema)(shared, message);
-  return shared.finish();
+  sharedWriter.clear();
+  writeFirst?.(sharedWriter);
+  writers.of(schema)(sharedWriter, message);
+  return sharedWriter.finish();
 }

@@ -24,12 +24,12 @@ const FIXED64 = 1;
 export class ProtoWriter {
   #bytes = Buffer.allocUnsafeSlow(SCRATCH_BYTES);
   #view = viewOf(this.#bytes);
-  #at = 0;
+  #offset = 0;
   /** Size of the last message's length prefix in bytes, used as an estimate for the next message. */
   #prefixBytes = 1;
 
   get length(): number {
-    return this.#at;
+    return this.#offset;
   }
 
   /**
@@ -42,7 +42,7 @@ export class ProtoWriter {
   }
 
   commit(end: number): this {
-    this.#at = end;
+    this.#offset = end;
     return this;
   }
 
@@ -60,7 +60,7 @@ export class ProtoWriter {
     this.#reserve(VARINT_BYTES_MAX * 2);
     this.#varint((field << 3) | VARINT);
     if (value >= 0) this.#varint(value);
-    else this.#at = putNegative(this.#view, this.#at, value);
+    else this.#offset = putNegative(this.#view, this.#offset, value);
     return this;
   }
 
@@ -70,8 +70,8 @@ export class ProtoWriter {
     this.#reserve(VARINT_BYTES_MAX * 2);
     this.#varint((field << 3) | VARINT);
     let rest = BigInt.asUintN(64, value);
-    for (; rest >= 0x80n; rest >>= 7n) this.#bytes[this.#at++] = Number(rest & 0x7fn) | 0x80;
-    this.#bytes[this.#at++] = Number(rest);
+    for (; rest >= 0x80n; rest >>= 7n) this.#bytes[this.#offset++] = Number(rest & 0x7fn) | 0x80;
+    this.#bytes[this.#offset++] = Number(rest);
     return this;
   }
 
@@ -88,14 +88,14 @@ export class ProtoWriter {
   entryDouble(field: number, value: number): this {
     this.#reserve(VARINT_BYTES_MAX * 2);
     this.#varint((field << 3) | FIXED64);
-    this.#at = this.#bytes.writeDoubleLE(value, this.#at);
+    this.#offset = this.#bytes.writeDoubleLE(value, this.#offset);
     return this;
   }
 
   packedDoubles(field: number, values: readonly number[]): this {
     if (values.length === 0) return this;
-    this.#begin(field, 8 * values.length);
-    for (const value of values) this.#at = this.#bytes.writeDoubleLE(value, this.#at);
+    this.#beginField(field, 8 * values.length);
+    for (const value of values) this.#offset = this.#bytes.writeDoubleLE(value, this.#offset);
     return this;
   }
 
@@ -125,18 +125,18 @@ export class ProtoWriter {
   open(field: number, prefixBytes = 1): number {
     this.#reserve(VARINT_BYTES_MAX * 2);
     this.#varint((field << 3) | BYTES);
-    this.#at += prefixBytes;
-    return this.#at - prefixBytes;
+    this.#offset += prefixBytes;
+    return this.#offset - prefixBytes;
   }
 
   close(start: number, prefixBytes = 1): this {
-    return this.#close(start, prefixBytes);
+    return this.#writeLengthPrefix(start, prefixBytes);
   }
 
   /** Returns the message, which the caller then owns, and empties the writer. */
   finish(): Buffer {
-    const length = this.#at;
-    this.#at = 0;
+    const length = this.#offset;
+    this.#offset = 0;
     const scratch = this.#bytes;
     if (scratch.length > KEPT_BYTES_MAX) {
       this.#bytes = Buffer.allocUnsafeSlow(SCRATCH_BYTES);
@@ -150,7 +150,7 @@ export class ProtoWriter {
 
   /** Discards a partly written message after a failure. */
   clear(): this {
-    this.#at = 0;
+    this.#offset = 0;
     return this;
   }
 
@@ -159,28 +159,28 @@ export class ProtoWriter {
     const { length } = value;
     if (length > ASCII_LOOP_MAX) return this.entryBytes(field, Buffer.from(value, 'utf8'));
     this.#reserve(VARINT_BYTES_MAX * 2 + ASCII_LOOP_MAX);
-    const start = this.#at;
+    const start = this.#offset;
     this.#varint((field << 3) | BYTES);
     const bytes = this.#bytes;
-    let at = this.#at;
+    let at = this.#offset;
     bytes[at++] = length;
     for (let i = 0; i < length; i++) {
       const code = value.charCodeAt(i);
       if (code >= 0x80) {
-        this.#at = start;
+        this.#offset = start;
         return this.entryBytes(field, Buffer.from(value, 'utf8'));
       }
       bytes[at++] = code;
     }
-    this.#at = at;
+    this.#offset = at;
     return this;
   }
 
   /** Writes a bytes field, even an empty one. */
   entryBytes(field: number, value: Uint8Array): this {
-    this.#begin(field, value.length);
-    this.#bytes.set(value, this.#at);
-    this.#at += value.length;
+    this.#beginField(field, value.length);
+    this.#bytes.set(value, this.#offset);
+    this.#offset += value.length;
     return this;
   }
 
@@ -190,16 +190,16 @@ export class ProtoWriter {
    */
   shortText(field: number, bytes: Uint8Array, from: number, to: number): this {
     if (from === to) return this;
-    const start = this.#at;
-    this.#begin(field, to - from);
+    const start = this.#offset;
+    this.#beginField(field, to - from);
     const into = this.#bytes;
-    let at = this.#at;
+    let at = this.#offset;
     let combinedBits = 0;
     // For a few bytes, a loop copies faster than `subarray` and `set`. ORing the bytes together
     // shows whether all are ASCII.
     for (let i = from; i < to; i++) combinedBits |= into[at++] = bytes[i] as number;
     const isValid = combinedBits < 0x80 || isUtf8(bytes.subarray(from, to));
-    this.#at = isValid ? at : start;
+    this.#offset = isValid ? at : start;
     return isValid ? this : this.text(field, Buffer.from(bytes.subarray(from, to)).toString());
   }
 
@@ -212,17 +212,19 @@ export class ProtoWriter {
     const prefixBytes = this.#prefixBytes;
     this.#reserve(VARINT_BYTES_MAX * 2);
     this.#varint((field << 3) | BYTES);
-    const start = this.#at;
-    this.#at += prefixBytes;
+    const start = this.#offset;
+    this.#offset += prefixBytes;
     write(this, message);
-    this.#close(start, prefixBytes);
+    this.#writeLengthPrefix(start, prefixBytes);
     return this;
   }
 
   /** Writes milliseconds since 1970 (any safe integer) as a google.protobuf.Timestamp. */
   entryTime(field: number, time: number): this {
     const view = this.reserve(VARINT_BYTES_MAX + TIME_BYTES_MAX);
-    return this.commit(putTimestamp(view, putVarint(view, this.#at, (field << 3) | BYTES), time));
+    return this.commit(
+      putTimestamp(view, putVarint(view, this.#offset, (field << 3) | BYTES), time),
+    );
   }
 
   /** Writes a `map<string, string>`. */
@@ -249,12 +251,12 @@ export class ProtoWriter {
   }
 
   /** Writes the length of a message at `start`, where `prefixBytes` bytes were left for it. */
-  #close(start: number, prefixBytes: number): this {
-    const length = this.#at - start - prefixBytes;
+  #writeLengthPrefix(start: number, prefixBytes: number): this {
+    const length = this.#offset - start - prefixBytes;
     const needed = length < 0x80 ? 1 : length < 0x4000 ? 2 : varintBytes(length);
     if (needed !== prefixBytes) {
       this.#reserve(VARINT_BYTES_MAX);
-      this.#bytes.copyWithin(start + needed, start + prefixBytes, this.#at);
+      this.#bytes.copyWithin(start + needed, start + prefixBytes, this.#offset);
       this.#prefixBytes = needed;
     }
     // `putVarint` cannot be used here: it stores four bytes at once, and would overwrite the start
@@ -264,26 +266,26 @@ export class ProtoWriter {
     let rest = length;
     for (; rest >= 0x80; rest >>>= 7) bytes[at++] = rest | 0x80;
     bytes[at] = rest;
-    this.#at = at + 1 + length;
+    this.#offset = at + 1 + length;
     return this;
   }
 
   /** Writes the tag and length of a field, and reserves at least `length` bytes for its content. */
-  #begin(field: number, length: number): void {
+  #beginField(field: number, length: number): void {
     this.#reserve(VARINT_BYTES_MAX * 2 + length);
     const view = this.#view;
-    this.#at = putVarint(view, putVarint(view, this.#at, (field << 3) | BYTES), length);
+    this.#offset = putVarint(view, putVarint(view, this.#offset, (field << 3) | BYTES), length);
   }
 
   #varint(value: number): void {
-    this.#at = putVarint(this.#view, this.#at, value);
+    this.#offset = putVarint(this.#view, this.#offset, value);
   }
 
   #reserve(count: number): void {
-    const needed = this.#at + count;
+    const needed = this.#offset + count;
     if (needed <= this.#bytes.length) return;
     const grown = Buffer.allocUnsafeSlow(Math.max(needed, this.#bytes.length * 2));
-    this.#bytes.copy(grown, 0, 0, this.#at);
+    this.#bytes.copy(grown, 0, 0, this.#offset);
     this.#bytes = grown;
     this.#view = viewOf(grown);
   }

@@ -6,13 +6,7 @@ import { isIP } from 'node:net';
 import { format, parse, resolve } from 'node:path';
 import { type ConfigSources, Fields, TLS_FIELDS } from '@kvstore/config';
 import { StartError } from '@kvstore/lifecycle';
-import {
-  refusedAddress,
-  refusedResolved,
-  reloading,
-  type ReloadLog,
-  targetOf,
-} from '@kvstore/outbound';
+import { refusedAddress, refusedIp, reloading, type ReloadLog, targetOf } from '@kvstore/outbound';
 import { manualPage } from '@kvstore/std';
 import type { Destination } from './destination.ts';
 import { FileDestination } from './file.ts';
@@ -40,9 +34,9 @@ type Mapping = Readonly<Record<string, unknown>>;
 
 const DESTINATIONS_MAX = 8;
 const TYPES = {
-  file: { fields: ['path', 'max_size', 'max_files'], make: file },
-  syslog: { fields: ['address', 'facility', 'severity', ...TLS_FIELDS], make: syslog },
-  webhook: { fields: ['url', 'headers', ...TLS_FIELDS], make: webhook },
+  file: { fields: ['path', 'max_size', 'max_files'], make: fileDestination },
+  syslog: { fields: ['address', 'facility', 'severity', ...TLS_FIELDS], make: syslogDestination },
+  webhook: { fields: ['url', 'headers', ...TLS_FIELDS], make: webhookDestination },
 };
 /** Syslog facilities, indexed by their numbers in RFC 5424, section 6.2.1. */
 const FACILITIES = [
@@ -78,7 +72,7 @@ export function configuredDestinations(
   });
 }
 
-function file(fields: Fields, { gateway, isAlone }: Surroundings): Destination {
+function fileDestination(fields: Fields, { gateway, isAlone }: Surroundings): Destination {
   const given = fields.path('path');
   if (given.endsWith('/')) fields.refuse('path is a folder: add the name of a file');
   const { dir, name, ext } = parse(given);
@@ -94,7 +88,7 @@ function file(fields: Fields, { gateway, isAlone }: Surroundings): Destination {
   });
 }
 
-function syslog(fields: Fields, { log }: Surroundings): Destination {
+function syslogDestination(fields: Fields, { log }: Surroundings): Destination {
   const address = fields.text('address', 'udp://127.0.0.1:514');
   const target = /^(udp|tcp|tls):\/\/[^/?#@]+\/?$/.test(address) ? targetOf(address) : undefined;
   if (target === undefined || target.port === '0') {
@@ -102,7 +96,7 @@ function syslog(fields: Fields, { log }: Surroundings): Destination {
       'address must look like udp://host:514, tcp://host:514 or tls://host:6514',
     );
   }
-  const refusal = isIP(target.host) === 0 ? undefined : refusedResolved(target.host);
+  const refusal = isIP(target.host) === 0 ? undefined : refusedIp(target.host);
   if (refusal !== undefined) fields.refuse(`address ${refusal}`);
   const numberOf = (field: string, names: readonly string[], fallback: string): number => {
     const given = fields.text(field, fallback);
@@ -121,7 +115,7 @@ function syslog(fields: Fields, { log }: Surroundings): Destination {
   });
 }
 
-function webhook(fields: Fields, { log }: Surroundings): Destination {
+function webhookDestination(fields: Fields, { log }: Surroundings): Destination {
   const address = fields.text('url');
   const refusal = refusedAddress(address, ['https', 'http']);
   if (refusal !== undefined) fields.refuse(`url ${refusal}`);

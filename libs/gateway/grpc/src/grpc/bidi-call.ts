@@ -3,7 +3,7 @@
  * after the caller's last message, until it is explicitly ended.
  */
 import type { Http2Stream } from '../http2/stream.ts';
-import { type CallDetails, type CallLimits, CARDINALITY } from './call.ts';
+import { type CallDetails, type CallLimits, WRONG_MESSAGE_COUNT } from './call.ts';
 import { MessageReader, type MessageSink } from './message-reader.ts';
 import type { Status } from './status.ts';
 import { StreamCall } from './stream-call.ts';
@@ -45,7 +45,7 @@ export class BidiCall extends StreamCall implements MessageSink {
 
   /** A request that ends in the middle of a message aborts the call with an error status. */
   override requestEnded(): void {
-    if (this.#reader.partial) this.cut(CARDINALITY);
+    if (this.#reader.partial) this.cut(WRONG_MESSAGE_COUNT);
     else if (!this.isEnded) this.run(() => this.#receiver?.halfClosed());
   }
 

@@ -23,7 +23,7 @@ export interface CallLimits {
 }
 
 /** The status for a request with the wrong number of messages. */
-export const CARDINALITY: Status = {
+export const WRONG_MESSAGE_COUNT: Status = {
   code: StatusCode.unimplemented,
   message: 'The method takes exactly one message.',
 };

@@ -64,14 +64,14 @@ export class Decompressor {
       : exceedsSyncLimit && bytesMax < this.#bytesMax;
     if (!mustWait) return this.#deliver(call, result);
     this.#waiting.add(call);
-    this.#next();
+    this.#startNext();
   }
 
   /** Releases a call's memory. `bytes` is the size of its decompressed message, or 0 if it received none. */
   release(call: CompressedCall, bytes: number): void {
     this.#waiting.delete(call);
     this.#heldBytes[sizeClassOf(bytes)] -= bytes;
-    this.#next();
+    this.#startNext();
   }
 
   #deliver(call: CompressedCall, result: Buffer | Status): void {
@@ -79,7 +79,7 @@ export class Decompressor {
     call.decompressed(result);
   }
 
-  #next(): void {
+  #startNext(): void {
     const { small, large } = this.#heldBytes;
     if (this.#isRunning || Math.max(small, large) >= this.#heldBytesMax) return;
     const [call] = this.#waiting;
@@ -99,7 +99,7 @@ export class Decompressor {
         this.#deliver(call, error === null ? bytes : refusalOf(error, this.#bytesMax));
       }
       this.#isRunning = false;
-      this.#next();
+      this.#startNext();
     });
   }
 }

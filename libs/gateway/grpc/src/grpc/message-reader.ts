@@ -85,7 +85,10 @@ export class MessageReader {
   push(bytes: Buffer, start: number, end: number): void {
     let at = start;
     while (at < end && !this.#stopped) {
-      at = this.#collected === undefined ? this.#begin(bytes, at, end) : this.#add(bytes, at, end);
+      at =
+        this.#collected === undefined
+          ? this.#beginMessage(bytes, at, end)
+          : this.#collect(bytes, at, end);
     }
   }
 
@@ -106,7 +109,7 @@ export class MessageReader {
   }
 
   /** Reads the prefix, and the message too if it is complete. Returns the offset of the first unread byte. */
-  #begin(bytes: Buffer, start: number, end: number): number {
+  #beginMessage(bytes: Buffer, start: number, end: number): number {
     const count = Math.min(PREFIX_BYTES - this.#prefixLength, end - start);
     bytes.copy(this.#prefix, this.#prefixLength, start, start + count);
     this.#prefixLength += count;
@@ -130,7 +133,7 @@ export class MessageReader {
     return at;
   }
 
-  #add(bytes: Buffer, at: number, end: number): number {
+  #collect(bytes: Buffer, at: number, end: number): number {
     const count = Math.min(this.#length - this.#receivedBytes, end - at);
     if (!this.#ensureCapacity(this.#receivedBytes + count)) {
       this.#refuse(NO_ROOM);

@@ -142,12 +142,12 @@ export class RpcServer implements RequestHandler<CallHead<Method>> {
   }
 
   open(stream: Http2Stream, head: CallHead<Method>): StreamReceiver {
-    if (head.kind === 'refused') return refused(stream, head.block);
+    if (head.kind === 'refused') return refuseStream(stream, head.block);
     const refusal = this.#refusalOf?.(head.metadata, stream.socket);
-    if (refusal !== undefined) return refused(stream, onlyTrailers(refusal));
+    if (refusal !== undefined) return refuseStream(stream, onlyTrailers(refusal));
     const { kind, handler } = head.method;
     if (kind === 'unary') return new UnaryCall(stream, head, handler, this.#limits);
-    if (this.#closing) return refused(stream, onlyTrailers(CLOSING));
+    if (this.#closing) return refuseStream(stream, onlyTrailers(CLOSING));
     return new BidiCall(stream, head, handler, this.#limits);
   }
 
@@ -165,16 +165,16 @@ export class RpcServer implements RequestHandler<CallHead<Method>> {
   }
 }
 
-function refused(stream: Http2Stream, answer: Buffer): StreamReceiver {
+function refuseStream(stream: Http2Stream, answer: Buffer): StreamReceiver {
   stream.sendHeaders(answer, true);
-  return IGNORE;
+  return IGNORING_RECEIVER;
 }
 
 /**
  * The receiver of a call that was refused at once. `endsSoon` subjects the stream to the time limit
  * for sending a whole request.
  */
-const IGNORE: StreamReceiver = {
+const IGNORING_RECEIVER: StreamReceiver = {
   endsSoon: true,
   data: () => undefined,
   requestEnded: () => undefined,

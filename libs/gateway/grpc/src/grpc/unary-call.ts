@@ -13,7 +13,7 @@ import type { Duplex } from 'node:stream';
 import { assert, type Permit } from '@kvstore/std';
 import { FIRST_WINDOW_BYTES } from '../http2/limits.ts';
 import type { Http2Stream, StreamReceiver } from '../http2/stream.ts';
-import { type CallDetails, type CallLimits, CARDINALITY, UNEXPECTED } from './call.ts';
+import { type CallDetails, type CallLimits, WRONG_MESSAGE_COUNT, UNEXPECTED } from './call.ts';
 import { MessageReader, NO_ROOM, tooLarge, type MessageSink } from './message-reader.ts';
 import type { Metadata } from './metadata.ts';
 import {
@@ -152,11 +152,11 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
 
   /**
    * Called with a message's length, before its body is collected. A message larger than the initial
-   * flow-control window needs a memory permit. A second message is refused with `CARDINALITY`, the
+   * flow-control window needs a memory permit. A second message is refused with `WRONG_MESSAGE_COUNT`, the
    * status for a wrong number of messages.
    */
   announced(length: number): void {
-    if (this.#message !== undefined) return this.refused(CARDINALITY);
+    if (this.#message !== undefined) return this.refused(WRONG_MESSAGE_COUNT);
     if (PREFIX_BYTES + length <= FIRST_WINDOW_BYTES) return;
     this.#permit = this.#limits.largeMessages.acquire(length, () => this.#stream.resume());
     if (this.#permit === undefined) this.refused(NO_ROOM);
@@ -166,7 +166,8 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
   requestEnded(): void {
     if (this.#answered) return;
     const message = this.#message;
-    if (message === undefined || this.#reader?.partial === true) return this.refused(CARDINALITY);
+    if (message === undefined || this.#reader?.partial === true)
+      return this.refused(WRONG_MESSAGE_COUNT);
     if (this.#reader?.compressed === true) this.#limits.decompressor.add(this);
     else this.#invokeHandler(message);
   }
@@ -217,7 +218,7 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
 
   message(bytes: Buffer): void {
     if (this.#message === undefined) this.#message = bytes;
-    else this.refused(CARDINALITY);
+    else this.refused(WRONG_MESSAGE_COUNT);
   }
 
   refused(status: Status): void {

@@ -88,7 +88,7 @@ export class HeaderDecoder {
 
   #decode(bytes: Buffer, start: number, end: number): void {
     this.#at = start;
-    while (this.#at < end) this.#at = this.#next(bytes, this.#at, end);
+    while (this.#at < end) this.#at = this.#decodeField(bytes, this.#at, end);
   }
 
   /**
@@ -96,34 +96,40 @@ export class HeaderDecoder {
    * bits give its kind: 1 an index, 01 a literal to add to the table, 001 a table size update, 000
    * any other literal.
    */
-  #next(bytes: Buffer, at: number, end: number): number {
+  #decodeField(bytes: Buffer, at: number, end: number): number {
     const integer = this.#integer;
     const octet = bytes[at] as number;
     if (octet >= 0x80) {
-      this.#take(this.#table.field(integer.read(bytes, at, end, 7)));
+      this.#addField(this.#table.field(integer.read(bytes, at, end, 7)));
       return integer.at;
     }
-    if (octet >= 0x40) return this.#literal(bytes, at, end, 6, true);
-    if (octet < 0x20) return this.#literal(bytes, at, end, 4, false);
+    if (octet >= 0x40) return this.#decodeLiteral(bytes, at, end, 6, true);
+    if (octet < 0x20) return this.#decodeLiteral(bytes, at, end, 4, false);
     if (this.#listBytes > 0) throw new HpackError('a table size update follows a field');
     this.#table.resize(integer.read(bytes, at, end, 5));
     return integer.at;
   }
 
-  #literal(bytes: Buffer, start: number, end: number, bits: number, indexed: boolean): number {
+  #decodeLiteral(
+    bytes: Buffer,
+    start: number,
+    end: number,
+    bits: number,
+    indexed: boolean,
+  ): number {
     const integer = this.#integer;
     const index = integer.read(bytes, start, end, bits);
     let at = integer.at;
     let name: string;
     if (index === 0) {
-      name = this.#text(bytes, at, end);
+      name = this.#readString(bytes, at, end);
       at = integer.at;
     } else {
       name = this.#table.field(index).name;
     }
-    const value = this.#text(bytes, at, end);
+    const value = this.#readString(bytes, at, end);
     const field = { name, value };
-    this.#take(field);
+    this.#addField(field);
     if (indexed) this.#table.add(field);
     return integer.at;
   }
@@ -132,7 +138,7 @@ export class HeaderDecoder {
    * Reads a string, which is Huffman-coded if its first bit is set. Leaves `#integer.at` after the
    * string.
    */
-  #text(bytes: Buffer, start: number, end: number): string {
+  #readString(bytes: Buffer, start: number, end: number): string {
     const integer = this.#integer;
     const length = integer.read(bytes, start, end, 7);
     const from = integer.at;
@@ -145,7 +151,7 @@ export class HeaderDecoder {
     return scratch.toString('latin1', 0, decodeHuffman(bytes, from, to, scratch));
   }
 
-  #take(field: HeaderField): void {
+  #addField(field: HeaderField): void {
     this.#listBytes += field.name.length + field.value.length + FIELD_OVERHEAD;
     if (this.#listBytes <= this.#listBytesMax) this.#fields.push(field);
   }

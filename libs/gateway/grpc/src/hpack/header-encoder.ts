@@ -6,25 +6,25 @@
 import { writeInteger } from './integer.ts';
 import { STATIC_TABLE, type HeaderField } from './static-table.ts';
 
-const wholeFields = new Map<string, number>();
-const names = new Map<string, number>();
+const indexByField = new Map<string, number>();
+const indexByName = new Map<string, number>();
 for (const [index, { name, value }] of STATIC_TABLE.entries()) {
   if (index === 0) continue;
-  if (!names.has(name)) names.set(name, index);
-  if (value !== '') wholeFields.set(`${name}\n${value}`, index);
+  if (!indexByName.has(name)) indexByName.set(name, index);
+  if (value !== '') indexByField.set(`${name}\n${value}`, index);
 }
 
 /** Names and values are octets as Latin-1 text. */
 export function encodeHeaders(fields: readonly HeaderField[]): Buffer {
   const block: number[] = [];
   for (const { name, value } of fields) {
-    const whole = wholeFields.get(`${name}\n${value}`);
-    if (whole !== undefined) {
+    const fieldIndex = indexByField.get(`${name}\n${value}`);
+    if (fieldIndex !== undefined) {
       // An indexed field (section 6.1): a set top bit, then the index with a 7-bit prefix.
-      writeInteger(block, whole, 7, 0x80);
+      writeInteger(block, fieldIndex, 7, 0x80);
       continue;
     }
-    const index = names.get(name) ?? 0;
+    const index = indexByName.get(name) ?? 0;
     writeInteger(block, index, 4, 0x00);
     if (index === 0) writeText(block, name);
     writeText(block, value);

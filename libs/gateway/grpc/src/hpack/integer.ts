@@ -15,17 +15,17 @@ export class IntegerReader {
   /** `at` must be the octet with the prefix, which has `bits` bits. */
   read(bytes: Uint8Array, at: number, end: number, bits: number): number {
     if (at >= end) throw new BlockEndsError('a header block ends within an integer');
-    const full = (1 << bits) - 1;
-    const prefix = (bytes[at] as number) & full;
-    if (prefix < full) {
+    const prefixMax = (1 << bits) - 1;
+    const prefix = (bytes[at] as number) & prefixMax;
+    if (prefix < prefixMax) {
       this.at = at + 1;
       return prefix;
     }
-    return this.#continue(bytes, at + 1, end, full);
+    return this.#readContinuation(bytes, at + 1, end, prefixMax);
   }
 
-  #continue(bytes: Uint8Array, from: number, end: number, full: number): number {
-    let value = full;
+  #readContinuation(bytes: Uint8Array, from: number, end: number, prefixMax: number): number {
+    let value = prefixMax;
     let at = from;
     for (let shift = 0; at < end; shift += 7) {
       if (shift > SHIFT_MAX) throw new HpackError('an integer of a header block is too large');
@@ -42,13 +42,13 @@ export class IntegerReader {
 
 /** Appends `value`, with `pattern` in the bits above the prefix. */
 export function writeInteger(into: number[], value: number, bits: number, pattern: number): void {
-  const full = (1 << bits) - 1;
-  if (value < full) {
+  const prefixMax = (1 << bits) - 1;
+  if (value < prefixMax) {
     into.push(pattern | value);
     return;
   }
-  into.push(pattern | full);
-  let rest = value - full;
+  into.push(pattern | prefixMax);
+  let rest = value - prefixMax;
   for (; rest >= 0x80; rest = Math.floor(rest / 0x80)) into.push((rest & 0x7f) | 0x80);
   into.push(rest);
 }

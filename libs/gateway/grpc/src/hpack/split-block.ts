@@ -44,7 +44,7 @@ export class SplitBlock {
     }
     this.#bytesToSkip = literalEnd(field) - field.length;
     this.#partialField = NOTHING;
-    this.#decoder.pass(isIndexed(field));
+    this.#decoder.pass(addsToDynamicTable(field));
   }
 
   /** Returns the whole list. Throws `HpackError` if a field is incomplete. */
@@ -66,7 +66,7 @@ function literalEnd(bytes: Buffer): number {
   let at = 0;
   // A literal starts with the table index of its name, which has a 6-bit or 4-bit prefix. Index 0
   // means that the name follows as a string.
-  if (integer.read(bytes, 0, end, isIndexed(bytes) ? 6 : 4) === 0) {
+  if (integer.read(bytes, 0, end, addsToDynamicTable(bytes) ? 6 : 4) === 0) {
     const nameLength = integer.read(bytes, integer.at, end, 7);
     at = integer.at + nameLength;
   } else {
@@ -76,6 +76,6 @@ function literalEnd(bytes: Buffer): number {
   return integer.at + valueLength;
 }
 
-function isIndexed(bytes: Buffer): boolean {
+function addsToDynamicTable(bytes: Buffer): boolean {
   return ((bytes[0] as number) & 0x40) !== 0;
 }

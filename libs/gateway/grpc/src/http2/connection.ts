@@ -124,19 +124,19 @@ export class Http2Connection<Request = unknown> implements SenderHost {
     if (!this.#settingsSeen && type !== FrameType.settings) throw protocolError('no SETTINGS');
     switch (type) {
       case FrameType.data:
-        return this.#data(flags, id, bytes, start, end);
+        return this.#onData(flags, id, bytes, start, end);
       case FrameType.headers:
-        return this.#headers(flags, id, bytes, start, end);
+        return this.#onHeaders(flags, id, bytes, start, end);
       case FrameType.windowUpdate:
-        return this.#windowUpdate(id, bytes, start, end);
+        return this.#onWindowUpdate(id, bytes, start, end);
       case FrameType.rstStream:
-        return this.#rstStream(id, start, end);
+        return this.#onRstStream(id, start, end);
       case FrameType.settings:
-        return this.#settings(flags, id, bytes, start, end);
+        return this.#onSettings(flags, id, bytes, start, end);
       case FrameType.ping:
-        return this.#ping(flags, id, bytes, start, end);
+        return this.#onPing(flags, id, bytes, start, end);
       case FrameType.continuation:
-        return this.#continuation(flags, id, bytes, start, end);
+        return this.#onContinuation(flags, id, bytes, start, end);
       case FrameType.goaway:
         if (id !== 0) throw protocolError('GOAWAY on a stream');
         if (end - start < 8) throw frameSizeError('GOAWAY');
@@ -145,7 +145,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
         throw protocolError('PUSH_PROMISE from a client');
       case FrameType.priority:
         if (id === 0) throw protocolError('PRIORITY on stream 0');
-        return this.#priority(id, end - start);
+        return this.#onPriority(id, end - start);
       default:
         return this.#chargeIdleFrame();
     }
@@ -192,8 +192,9 @@ export class Http2Connection<Request = unknown> implements SenderHost {
     const beforeMs = this.nowMs - this.#limits.stalledMsMax;
     for (const stream of this.#streams.values()) {
       // `endsSoon` means that the request is a single message, which the peer must finish in time.
-      const waits = stream.remoteOpen && stream.receiver?.endsSoon === true;
-      if (waits && stream.arrivedMs < beforeMs) this.resetStream(stream, ErrorCode.cancel);
+      const awaitsRequestEnd = stream.remoteOpen && stream.receiver?.endsSoon === true;
+      if (awaitsRequestEnd && stream.arrivedMs < beforeMs)
+        this.resetStream(stream, ErrorCode.cancel);
     }
     // gRPC clients report this code as RESOURCE_EXHAUSTED, whereas `cancel` would look like their
     // own cancellation.
@@ -202,29 +203,30 @@ export class Http2Connection<Request = unknown> implements SenderHost {
     }
   }
 
-  #data(flags: number, id: number, bytes: Buffer, start: number, end: number): void {
+  #onData(flags: number, id: number, bytes: Buffer, start: number, end: number): void {
     this.#consumeConnectionWindow(end - start);
-    const stream = this.#existing(id, 'DATA');
+    const stream = this.#findOpenStream(id, 'DATA');
     let [from, to] = [start, end];
     if ((flags & Flag.padded) !== 0) {
       to = end - paddingOf(bytes, start, end);
       from = start + 1;
     }
-    if (stream === undefined || !stream.remoteOpen) return this.#afterEnd(id, stream, from < to);
+    if (stream === undefined || !stream.remoteOpen)
+      return this.#onFrameAfterEnd(id, stream, from < to);
     stream.receiveWindow -= end - start;
     if (stream.receiveWindow < 0) return this.#streamError(stream, ErrorCode.flowControlError);
     stream.receivedBytes += to - from;
-    const last = (flags & Flag.endStream) !== 0;
+    const endsStream = (flags & Flag.endStream) !== 0;
     // Set before the data is delivered, so that no reset is needed if the receiver refuses the
     // data.
-    if (last) stream.remoteOpen = false;
+    if (endsStream) stream.remoteOpen = false;
     if (from < to) stream.receiver?.data(bytes, from, to);
-    else if (!last) this.#chargeIdleFrame();
-    if (last) this.#remoteEnded(stream);
+    else if (!endsStream) this.#chargeIdleFrame();
+    if (endsStream) this.#onRemoteEnd(stream);
     else if (stream.alive) this.#replenishWindow(stream);
   }
 
-  #remoteEnded(stream: Http2Stream): void {
+  #onRemoteEnd(stream: Http2Stream): void {
     stream.remoteOpen = false;
     if (!stream.alive) return;
     const { contentLength, receivedBytes } = stream;
@@ -234,7 +236,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
     stream.receiver?.requestEnded();
   }
 
-  #headers(flags: number, id: number, bytes: Buffer, start: number, end: number): void {
+  #onHeaders(flags: number, id: number, bytes: Buffer, start: number, end: number): void {
     if ((id & 1) === 0) throw protocolError('HEADERS on a stream that a client cannot open');
     let [from, to] = [start, end];
     if ((flags & Flag.padded) !== 0) {
@@ -245,41 +247,43 @@ export class Http2Connection<Request = unknown> implements SenderHost {
       from += 5;
       if (from > to) throw frameSizeError('HEADERS');
     }
-    const last = (flags & Flag.endStream) !== 0;
-    if ((flags & Flag.endHeaders) === 0) this.#block.begin(id, last, bytes.subarray(from, to));
-    else if (id > this.#lastId) this.#request(id, last, this.#heads.decode(bytes, from, to));
-    else this.#trailers(id, last, this.#heads.decodeTrailers(bytes, from, to));
+    const endsStream = (flags & Flag.endStream) !== 0;
+    if ((flags & Flag.endHeaders) === 0)
+      this.#block.begin(id, endsStream, bytes.subarray(from, to));
+    else if (id > this.#lastId)
+      this.#onRequest(id, endsStream, this.#heads.decode(bytes, from, to));
+    else this.#onTrailers(id, endsStream, this.#heads.decodeTrailers(bytes, from, to));
   }
 
-  #continuation(flags: number, id: number, bytes: Buffer, start: number, end: number): void {
+  #onContinuation(flags: number, id: number, bytes: Buffer, start: number, end: number): void {
     if (id === 0) throw protocolError('CONTINUATION on stream 0');
     const { endStream } = this.#block;
     this.#block.add(id, bytes.subarray(start, end));
     if ((flags & Flag.endHeaders) === 0) return;
     const list = this.#block.finish();
-    if (id > this.#lastId) this.#request(id, endStream, this.#heads.fromHeaderList(list));
-    else this.#trailers(id, endStream, this.#heads.areTrailers(list));
+    if (id > this.#lastId) this.#onRequest(id, endStream, this.#heads.fromHeaderList(list));
+    else this.#onTrailers(id, endStream, this.#heads.areTrailers(list));
   }
 
-  #trailers(id: number, last: boolean, isValid: boolean): void {
+  #onTrailers(id: number, endsStream: boolean, isValid: boolean): void {
     const stream = this.#streams.get(id);
     if (stream === undefined || !stream.remoteOpen) {
       if (stream === undefined && !this.#closed.has(id)) {
         throw new ConnectionError(ErrorCode.streamClosed, 'HEADERS on a closed stream');
       }
-      return this.#afterEnd(id, stream, false);
+      return this.#onFrameAfterEnd(id, stream, false);
     }
-    if (isValid && last) this.#remoteEnded(stream);
+    if (isValid && endsStream) this.#onRemoteEnd(stream);
     else this.#streamError(stream, ErrorCode.protocolError);
   }
 
-  #request(id: number, last: boolean, head: Head<Request>): void {
+  #onRequest(id: number, endsStream: boolean, head: Head<Request>): void {
     this.#lastId = id;
-    if (id > this.#idMax) return this.#refuse(id, last, ErrorCode.refusedStream);
-    if (head.kind !== 'request') return this.#refuseFields(id, last, head);
+    if (id > this.#idMax) return this.#refuse(id, endsStream, ErrorCode.refusedStream);
+    if (head.kind !== 'request') return this.#refuseFields(id, endsStream, head);
     const { streamsMax } = this.#limits;
     const full = this.#streams.size >= streamsMax || this.#workingStreamCount >= streamsMax;
-    if (full || this.#sender.overfull) return this.#refuse(id, last, ErrorCode.refusedStream);
+    if (full || this.#sender.overfull) return this.#refuse(id, endsStream, ErrorCode.refusedStream);
     const { initialWindow } = this.#peer;
     const { contentLength, request } = head;
     const stream = new Http2Stream(
@@ -288,18 +292,18 @@ export class Http2Connection<Request = unknown> implements SenderHost {
       this.#sender,
       this.#replenishWindow,
     );
-    stream.remoteOpen = !last;
+    stream.remoteOpen = !endsStream;
     this.#streams.set(id, stream);
     this.#recent = stream;
     this.#workingStreamCount++;
     this.#idleFrames.giveBack(IDLE_FRAMES_PER_STREAM);
     stream.receiver = this.#handler.open(stream, request);
-    if (last) this.#remoteEnded(stream);
+    if (endsStream) this.#onRemoteEnd(stream);
   }
 
   #refuseFields(
     id: number,
-    last: boolean,
+    endsStream: boolean,
     head: Exclude<Head<Request>, { kind: 'request' }>,
   ): void {
     const bytesMax = this.#limits.headerListBytesMax;
@@ -309,32 +313,32 @@ export class Http2Connection<Request = unknown> implements SenderHost {
         : [`The metadata has more than ${bytesMax} bytes.`, ErrorCode.noError];
     const answer = this.#handler.refusal(head.kind, why);
     this.#output.frame(FrameType.headers, Flag.endHeaders | Flag.endStream, id, answer);
-    if (last) this.#chargeReset();
-    else this.#refuse(id, last, code);
+    if (endsStream) this.#chargeReset();
+    else this.#refuse(id, endsStream, code);
   }
 
   /** Resets a stream that was not opened. */
-  #refuse(id: number, last: boolean, code: ErrorCode): void {
+  #refuse(id: number, endsStream: boolean, code: ErrorCode): void {
     this.#chargeReset();
-    if (!last) this.#closed.add(id);
+    if (!endsStream) this.#closed.add(id);
     this.#writeReset(id, code);
   }
 
   /** PRIORITY is ignored. Only a wrong size is an error of its stream (RFC 9113, section 6.3). */
-  #priority(id: number, length: number): void {
+  #onPriority(id: number, length: number): void {
     const stream = length === 5 ? undefined : this.#streams.get(id);
     if (stream === undefined) this.#chargeIdleFrame();
     else this.#streamError(stream, ErrorCode.frameSizeError);
   }
 
-  #windowUpdate(id: number, bytes: Buffer, start: number, end: number): void {
+  #onWindowUpdate(id: number, bytes: Buffer, start: number, end: number): void {
     if (end - start !== 4) throw frameSizeError('WINDOW_UPDATE');
     const increment = bytes.readUInt32BE(start) & WINDOW_MAX;
     if (id === 0) {
       if (increment === 0) throw protocolError('a WINDOW_UPDATE of 0');
       return this.#sender.widenConnection(increment);
     }
-    const stream = this.#existing(id, 'WINDOW_UPDATE');
+    const stream = this.#findOpenStream(id, 'WINDOW_UPDATE');
     if (stream === undefined) return;
     if (increment === 0) return this.#streamError(stream, ErrorCode.protocolError);
     if (!this.#sender.widenStream(stream, increment)) {
@@ -342,20 +346,20 @@ export class Http2Connection<Request = unknown> implements SenderHost {
     }
   }
 
-  #rstStream(id: number, start: number, end: number): void {
+  #onRstStream(id: number, start: number, end: number): void {
     if (end - start !== 4) throw frameSizeError('RST_STREAM');
     // The peer resets a stream that it never opened. RFC 9113, section 5.1 makes this a connection
     // error. It is tolerated, because clients on gRPC's C core (Python, Ruby, PHP) do it when a
     // deadline passes before HEADERS are sent. `#lastId` is not advanced, because the client may
     // still open streams with lower ids.
     if (id > this.#lastId && (id & 1) === 1) return this.#chargeReset();
-    const stream = this.#existing(id, 'RST_STREAM');
+    const stream = this.#findOpenStream(id, 'RST_STREAM');
     if (stream === undefined) return this.#chargeIdleFrame();
     this.#chargeReset();
     this.#drop(stream);
   }
 
-  #settings(flags: number, id: number, bytes: Buffer, start: number, end: number): void {
+  #onSettings(flags: number, id: number, bytes: Buffer, start: number, end: number): void {
     if (id !== 0) throw protocolError('SETTINGS on a stream');
     const ack = (flags & Flag.ack) !== 0;
     if (ack) {
@@ -378,7 +382,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
     this.#output.frame(FrameType.settings, Flag.ack, 0, NOTHING);
   }
 
-  #ping(flags: number, id: number, bytes: Buffer, start: number, end: number): void {
+  #onPing(flags: number, id: number, bytes: Buffer, start: number, end: number): void {
     if (id !== 0) throw protocolError('PING on a stream');
     if (end - start !== 8) throw frameSizeError('PING');
     this.#chargeIdleFrame();
@@ -388,7 +392,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
   }
 
   /** The stream with this id. Undefined if it is closed. */
-  #existing(id: number, what: string): Http2Stream | undefined {
+  #findOpenStream(id: number, what: string): Http2Stream | undefined {
     const recent = this.#recent;
     if (recent?.id === id) return recent;
     if (id > this.#lastId || (id & 1) === 0) throw protocolError(`${what} on an idle stream`);
@@ -401,7 +405,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
    * Handles DATA or HEADERS after the end of a stream. Body bytes that were in flight when this
    * side ended are not charged to the budget.
    */
-  #afterEnd(id: number, stream: Http2Stream | undefined, hasBytes: boolean): void {
+  #onFrameAfterEnd(id: number, stream: Http2Stream | undefined, hasBytes: boolean): void {
     if (stream !== undefined) return this.#streamError(stream, ErrorCode.streamClosed);
     const endedHere = this.#closed.has(id);
     if (!endedHere || !hasBytes) this.#chargeIdleFrame();

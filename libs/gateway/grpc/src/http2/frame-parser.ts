@@ -27,11 +27,11 @@ export type FrameSink = (
 
 export class FrameParser {
   readonly #sink: FrameSink;
-  #prefaceSeen = 0;
+  #prefaceBytesSeen = 0;
   #stopped = false;
-  /** The beginning of an incomplete frame. Its first `#held` bytes have arrived. */
+  /** The beginning of an incomplete frame. Its first `#partialBytes` bytes have arrived. */
   #partial = Buffer.alloc(0);
-  #held = 0;
+  #partialBytes = 0;
 
   constructor(sink: FrameSink) {
     this.#sink = sink;
@@ -45,8 +45,8 @@ export class FrameParser {
   /** Throws `ConnectionError`. */
   push(chunk: Buffer): void {
     if (this.#stopped) return;
-    let at = this.#prefaceSeen === PREFACE.length ? 0 : this.#preface(chunk);
-    if (this.#held > 0) at = this.#complete(chunk, at);
+    let at = this.#prefaceBytesSeen === PREFACE.length ? 0 : this.#readPreface(chunk);
+    if (this.#partialBytes > 0) at = this.#continuePartialFrame(chunk, at);
     while (!this.#stopped) {
       const rest = chunk.length - at;
       if (rest < FRAME_HEAD_BYTES) break;
@@ -55,16 +55,16 @@ export class FrameParser {
       this.#deliver(chunk, at, length);
       at += FRAME_HEAD_BYTES + length;
     }
-    if (at < chunk.length && !this.#stopped) this.#hold(chunk, at);
+    if (at < chunk.length && !this.#stopped) this.#keepPartialFrame(chunk, at);
   }
 
-  #preface(chunk: Buffer): number {
-    const count = Math.min(PREFACE.length - this.#prefaceSeen, chunk.length);
-    const seen = this.#prefaceSeen;
+  #readPreface(chunk: Buffer): number {
+    const count = Math.min(PREFACE.length - this.#prefaceBytesSeen, chunk.length);
+    const seen = this.#prefaceBytesSeen;
     if (PREFACE.compare(chunk, 0, count, seen, seen + count) !== 0) {
       throw new ConnectionError(ErrorCode.protocolError, 'invalid HTTP/2 preface');
     }
-    this.#prefaceSeen += count;
+    this.#prefaceBytesSeen += count;
     return count;
   }
 
@@ -82,19 +82,19 @@ export class FrameParser {
   }
 
   /** Keeps the beginning of an incomplete frame. */
-  #hold(chunk: Buffer, at: number): void {
+  #keepPartialFrame(chunk: Buffer, at: number): void {
     const rest = chunk.length - at;
-    const known = rest >= FRAME_HEAD_BYTES;
-    const size = FRAME_HEAD_BYTES + (known ? lengthAt(chunk, at) : 0);
+    const isLengthKnown = rest >= FRAME_HEAD_BYTES;
+    const size = FRAME_HEAD_BYTES + (isLengthKnown ? lengthAt(chunk, at) : 0);
     this.#partial = Buffer.allocUnsafe(size);
     chunk.copy(this.#partial, 0, at);
-    this.#held = rest;
+    this.#partialBytes = rest;
   }
 
   /** Adds to the incomplete frame. Returns the position up to which the chunk was used. */
-  #complete(chunk: Buffer, from: number): number {
+  #continuePartialFrame(chunk: Buffer, from: number): number {
     let at = this.#fill(chunk, from, FRAME_HEAD_BYTES);
-    if (this.#held < FRAME_HEAD_BYTES) return at;
+    if (this.#partialBytes < FRAME_HEAD_BYTES) return at;
     const length = lengthAt(this.#partial, 0);
     const size = FRAME_HEAD_BYTES + length;
     if (this.#partial.length < size) {
@@ -103,17 +103,17 @@ export class FrameParser {
       this.#partial = grown;
     }
     at = this.#fill(chunk, at, size);
-    if (this.#held < size) return at;
+    if (this.#partialBytes < size) return at;
     const frame = this.#partial;
-    this.#held = 0;
+    this.#partialBytes = 0;
     this.#deliver(frame, 0, length);
     return at;
   }
 
   #fill(chunk: Buffer, at: number, upTo: number): number {
-    const count = Math.max(0, Math.min(upTo - this.#held, chunk.length - at));
-    chunk.copy(this.#partial, this.#held, at, at + count);
-    this.#held += count;
+    const count = Math.max(0, Math.min(upTo - this.#partialBytes, chunk.length - at));
+    chunk.copy(this.#partial, this.#partialBytes, at, at + count);
+    this.#partialBytes += count;
     return at + count;
   }
 }

@@ -21,16 +21,16 @@ export class Output {
   /** The buffer to write to after `reserve`. */
   bytes: Buffer = NONE;
   readonly socket: Duplex;
-  readonly #recycles: boolean;
-  readonly #schedule: () => void;
+  readonly #canReuseBuffers: boolean;
+  readonly #scheduleFlush: () => void;
   #length = 0;
   #blocked = false;
 
   /** `schedule` is called when the first byte is added after a flush. */
   constructor(socket: Duplex, schedule: () => void) {
     this.socket = socket;
-    this.#recycles = socket instanceof Socket;
-    this.#schedule = schedule;
+    this.#canReuseBuffers = socket instanceof Socket;
+    this.#scheduleFlush = schedule;
   }
 
   /** Whether the socket has asked to wait for 'drain'. */
@@ -46,7 +46,7 @@ export class Output {
   /** Reserves `count` bytes, which the caller must write. Returns their position in `bytes`. */
   reserve(count: number): number {
     if (this.#length + count > this.bytes.length) this.#makeRoom(count);
-    if (this.#length === 0) this.#schedule();
+    if (this.#length === 0) this.#scheduleFlush();
     const at = this.#length;
     this.#length += count;
     return at;
@@ -68,7 +68,7 @@ export class Output {
     const socket = this.socket;
     if (!socket.writable) return recycle(bytes);
     // Copy a chunk that must wait, because even a short chunk would keep its whole buffer in use.
-    const copied = !this.#recycles || socket.writableLength > 0;
+    const copied = !this.#canReuseBuffers || socket.writableLength > 0;
     const chunk = bytes.subarray(0, length);
     if (!socket.write(copied ? Buffer.from(chunk) : chunk)) this.#blocked = true;
     if (copied || socket.writableLength === 0) recycle(bytes);

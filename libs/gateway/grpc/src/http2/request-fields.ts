@@ -61,17 +61,17 @@ function isPadded({ name, value }: HeaderField): boolean {
 export function checkRequestFields(fields: readonly HeaderField[]): FieldsCheck {
   const pseudo = new Set<string>();
   let contentLength: number | undefined;
-  let regular = false;
+  let hasSeenRegularField = false;
   for (const { name, value } of fields) {
     if (FORBIDDEN.test(value)) return malformed(name, 'has a value that HTTP/2 does not allow');
     if (name.startsWith(':')) {
-      if (regular || !PSEUDO.has(name) || pseudo.has(name)) {
+      if (hasSeenRegularField || !PSEUDO.has(name) || pseudo.has(name)) {
         return malformed(name, 'is unknown, or out of order');
       }
       pseudo.add(name);
       continue;
     }
-    regular = true;
+    hasSeenRegularField = true;
     if (!isRegular(name, value)) return malformed(name, 'is not allowed in HTTP/2');
     if (name !== 'content-length') continue;
     const differs = contentLength !== undefined && contentLength !== Number(value);

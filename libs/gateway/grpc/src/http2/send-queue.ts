@@ -13,9 +13,9 @@ const EMPTY = Buffer.alloc(0);
 export class SendQueue {
   length = 0;
   #chunks: Uint8Array[] = [];
-  #first = 0;
+  #firstChunkIndex = 0;
   /** Bytes of the first chunk that were sent. */
-  #at = 0;
+  #firstChunkOffset = 0;
   /** The current block. Its bytes from `#blockStart` to `#blockEnd` come after all chunks. */
   #block: Buffer = EMPTY;
   #blockStart = 0;
@@ -39,22 +39,26 @@ export class SendQueue {
     this.length -= count;
     let left = count;
     while (left > 0) {
-      if (this.#first === this.#chunks.length) this.#closeBlock();
-      const chunk = this.#chunks[this.#first] as Uint8Array;
-      const part = chunk.subarray(this.#at, this.#at + left);
+      if (this.#firstChunkIndex === this.#chunks.length) this.#closeBlock();
+      const chunk = this.#chunks[this.#firstChunkIndex] as Uint8Array;
+      const part = chunk.subarray(this.#firstChunkOffset, this.#firstChunkOffset + left);
       into.set(part, at + count - left);
       left -= part.length;
-      this.#at += part.length;
-      if (this.#at === chunk.length) this.#next();
+      this.#firstChunkOffset += part.length;
+      if (this.#firstChunkOffset === chunk.length) this.#dropFirstChunk();
     }
   }
 
-  #next(): void {
-    this.#at = 0;
-    this.#chunks[this.#first++] = EMPTY;
-    if (this.#first < COMPACT_AFTER_CHUNKS || this.#first * 2 < this.#chunks.length) return;
-    this.#chunks = this.#chunks.slice(this.#first);
-    this.#first = 0;
+  #dropFirstChunk(): void {
+    this.#firstChunkOffset = 0;
+    this.#chunks[this.#firstChunkIndex++] = EMPTY;
+    if (
+      this.#firstChunkIndex < COMPACT_AFTER_CHUNKS ||
+      this.#firstChunkIndex * 2 < this.#chunks.length
+    )
+      return;
+    this.#chunks = this.#chunks.slice(this.#firstChunkIndex);
+    this.#firstChunkIndex = 0;
   }
 
   #newBlock(bytesMin: number): void {

@@ -105,7 +105,7 @@ export class Sender implements StreamSender {
     const flags = Flag.endHeaders | Flag.endStream;
     writeFrameHead(bytes, at, trailers.length, FrameType.headers, flags, id);
     copy(trailers, bytes, at + FRAME_HEAD_BYTES);
-    this.#ended(stream);
+    this.#finishStream(stream);
   }
 
   sendHeaders(stream: Http2Stream, block: Buffer, endStream: boolean): void {
@@ -114,7 +114,7 @@ export class Sender implements StreamSender {
       return;
     }
     this.#writeBlock(stream.id, block, endStream ? Flag.endStream : 0);
-    if (endStream) this.#ended(stream);
+    if (endStream) this.#finishStream(stream);
   }
 
   sendMessage(stream: Http2Stream, prefix: Buffer, message: Uint8Array): void {
@@ -124,7 +124,7 @@ export class Sender implements StreamSender {
     const sendableBytes = Math.min(this.#window, stream.sendWindow, FRAME_BYTES_MAX);
     if (stream.queue !== undefined || length > sendableBytes || out.blocked) {
       this.#enqueue(stream, prefix, message);
-      return this.#advance(stream);
+      return this.#sendQueued(stream);
     }
     this.#window -= length;
     stream.sendWindow -= length;
@@ -137,12 +137,12 @@ export class Sender implements StreamSender {
     if (!this.#maySendElseEndWork(stream)) return;
     if (stream.queue === undefined) {
       this.#writeBlock(stream.id, block, Flag.endStream);
-      this.#ended(stream);
+      this.#finishStream(stream);
       return;
     }
     stream.trailers = block;
     this.#host.workEnded(stream);
-    this.#advance(stream);
+    this.#sendQueued(stream);
   }
 
   abort(stream: Http2Stream, code: ErrorCode): void {
@@ -197,7 +197,7 @@ export class Sender implements StreamSender {
   }
 
   /** Sends as much as possible of one stream. */
-  #advance(stream: Http2Stream): void {
+  #sendQueued(stream: Http2Stream): void {
     while (stream.queue !== undefined && !this.#output.blocked && this.#sendFrame(stream));
   }
 
@@ -237,19 +237,19 @@ export class Sender implements StreamSender {
       stream.roomBelow = -1;
       this.#drainedStreams.push(stream);
     }
-    if (queue.length === 0) this.#emptied(stream);
+    if (queue.length === 0) this.#onQueueEmptied(stream);
     return true;
   }
 
-  #emptied(stream: Http2Stream): void {
+  #onQueueEmptied(stream: Http2Stream): void {
     const { trailers } = stream;
     this.forget(stream);
     if (trailers === undefined) return;
     this.#writeBlock(stream.id, trailers, Flag.endStream);
-    this.#ended(stream);
+    this.#finishStream(stream);
   }
 
-  #ended(stream: Http2Stream): void {
+  #finishStream(stream: Http2Stream): void {
     stream.localOpen = false;
     this.#host.workEnded(stream);
     this.#host.localEnded(stream);

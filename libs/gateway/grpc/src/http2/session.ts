@@ -70,7 +70,7 @@ export class Http2Session {
     this.#openedMs = nowMs;
     this.#lastActivityMs = nowMs;
     this.#output = new Output(socket, () => owner.scheduleFlush(this));
-    const onPingAck = (payload: Buffer): void => this.#pingAnswered(payload);
+    const onPingAck = (payload: Buffer): void => this.#onPingAck(payload);
     const output = this.#output;
     this.#connection = new Http2Connection({ limits, handler, output, nowMs, onPingAck });
     this.#parser = new FrameParser(this.#connection.frame);
@@ -79,7 +79,7 @@ export class Http2Session {
     socket.on('drain', () => this.#onSocketDrain());
     socket.on('end', () => socket.end());
     socket.on('error', () => socket.destroy());
-    socket.on('close', () => this.#closed());
+    socket.on('close', () => this.#onSocketClose());
   }
 
   /** Writes everything that was produced in this turn. */
@@ -102,7 +102,7 @@ export class Http2Session {
       return this.#end();
     }
     // `WINDOW_MAX` (2^31-1) is also the highest stream id, so this GOAWAY refuses nothing.
-    this.#goaway(WINDOW_MAX, ErrorCode.noError, '');
+    this.#sendGoaway(WINDOW_MAX, ErrorCode.noError, '');
     this.#output.frame(FrameType.ping, 0, 0, DRAIN);
     this.#connection.drainStreams();
   }
@@ -141,9 +141,9 @@ export class Http2Session {
       [SettingId.maxHeaderListSize, headerListBytesMax],
     ]);
     this.#output.frame(FrameType.settings, 0, 0, settings);
-    const more = Buffer.alloc(4);
-    more.writeUInt32BE(connectionWindowBytes - WINDOW_DEFAULT);
-    this.#output.frame(FrameType.windowUpdate, 0, 0, more);
+    const windowIncrement = Buffer.alloc(4);
+    windowIncrement.writeUInt32BE(connectionWindowBytes - WINDOW_DEFAULT);
+    this.#output.frame(FrameType.windowUpdate, 0, 0, windowIncrement);
   }
 
   #read(chunk: Buffer): void {
@@ -166,7 +166,7 @@ export class Http2Session {
   }
 
   #fail(code: ErrorCode, message: string): void {
-    this.#goaway(this.#connection.lastId, code, message);
+    this.#sendGoaway(this.#connection.lastId, code, message);
     this.#end();
   }
 
@@ -195,7 +195,7 @@ export class Http2Session {
     }
   }
 
-  #pingAnswered(payload: Buffer): void {
+  #onPingAck(payload: Buffer): void {
     if (this.#state === 'draining' && payload.equals(DRAIN)) this.#sendFinalGoaway();
   }
 
@@ -204,7 +204,7 @@ export class Http2Session {
     if (this.#hasSentFinalGoaway) return;
     this.#hasSentFinalGoaway = true;
     this.#connection.refuseNewStreams();
-    this.#goaway(this.#connection.lastId, ErrorCode.noError, '');
+    this.#sendGoaway(this.#connection.lastId, ErrorCode.noError, '');
   }
 
   /**
@@ -227,14 +227,14 @@ export class Http2Session {
     this.#socket.end();
   }
 
-  #closed(): void {
+  #onSocketClose(): void {
     this.#state = 'closed';
     this.#parser.stop();
     this.#connection.dropAll();
     this.#owner.closed(this);
   }
 
-  #goaway(lastId: number, code: ErrorCode, message: string): void {
+  #sendGoaway(lastId: number, code: ErrorCode, message: string): void {
     const payload = Buffer.alloc(8 + message.length);
     payload.writeUInt32BE(lastId, 0);
     payload.writeUInt32BE(code, 4);

@@ -92,7 +92,7 @@ export class Http2Stream {
     },
     windows: { readonly receive: number; readonly send: number },
     sender: StreamSender,
-    widen: (stream: Http2Stream) => void,
+    replenishReceiveWindow: (stream: Http2Stream) => void,
   ) {
     this.id = request.id;
     this.arrivedMs = request.arrivedMs;
@@ -100,7 +100,7 @@ export class Http2Stream {
     this.receiveWindow = windows.receive;
     this.sendWindow = windows.send;
     this.#sender = sender;
-    this.#replenishReceiveWindow = widen;
+    this.#replenishReceiveWindow = replenishReceiveWindow;
   }
 
   /** Lets the peer send the rest of its request. */

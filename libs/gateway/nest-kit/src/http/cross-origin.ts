@@ -31,10 +31,10 @@ const PREFLIGHT_SECONDS = '600';
 type FlatFields = readonly string[];
 
 export class CrossOrigin {
-  readonly #named: ReadonlySet<string>;
+  readonly #exactOrigins: ReadonlySet<string>;
   /** Each origin with a wildcard, split at its `*`. */
   readonly #patterns: readonly (readonly string[])[];
-  readonly #any: boolean;
+  readonly #allowsAnyOrigin: boolean;
   /**
    * The `Vary` header. Caches must know that the response depends on the origin, even if this
    * request had none.
@@ -43,9 +43,9 @@ export class CrossOrigin {
 
   /** `origins` are written as browsers send them, or `*`. An empty list allows no cross-origin use. */
   constructor(origins: readonly string[]) {
-    this.#any = origins.includes(ANY);
+    this.#allowsAnyOrigin = origins.includes(ANY);
     const listed = origins.filter((origin) => origin !== ANY);
-    this.#named = new Set(listed.filter((origin) => !origin.includes(ANY)));
+    this.#exactOrigins = new Set(listed.filter((origin) => !origin.includes(ANY)));
     this.#patterns = listed
       .filter((origin) => origin.includes(ANY))
       .map((origin) => origin.split(ANY));
@@ -53,7 +53,7 @@ export class CrossOrigin {
   }
 
   get isOff(): boolean {
-    return !this.#any && this.#named.size === 0 && this.#patterns.length === 0;
+    return !this.#allowsAnyOrigin && this.#exactOrigins.size === 0 && this.#patterns.length === 0;
   }
 
   /** Returns the CORS response headers for a request with this `Origin`. */
@@ -105,9 +105,9 @@ export class CrossOrigin {
   /** Returns the value for `Access-Control-Allow-Origin`, or undefined if the origin is not allowed. */
   #allowedFor(origin: string | undefined, target: string): string | undefined {
     if (origin === undefined) return undefined;
-    if (this.#named.has(origin)) return origin;
+    if (this.#exactOrigins.has(origin)) return origin;
     if (isAdministrative(target)) return undefined;
-    if (this.#any) return ANY;
+    if (this.#allowsAnyOrigin) return ANY;
     return this.#patterns.some((pattern) => matches(origin, pattern)) ? origin : undefined;
   }
 }
@@ -151,14 +151,14 @@ export function responseClass(crossOrigin: CrossOrigin): typeof ServerResponse {
       const { headers, url = '' } = this.req;
       const corsHeaders = crossOrigin.fieldsFor(headers.origin, url);
       if (typeof first !== 'string')
-        return super.writeHead(status, [...flat(first), ...corsHeaders]);
-      return super.writeHead(status, first, [...flat(second), ...corsHeaders]);
+        return super.writeHead(status, [...flattenHeaders(first), ...corsHeaders]);
+      return super.writeHead(status, first, [...flattenHeaders(second), ...corsHeaders]);
     }
   };
 }
 
 /** Converts headers to a flat list, which unlike an object can repeat a name. */
-function flat(fields: Fields | undefined): OutgoingHttpHeader[] {
+function flattenHeaders(fields: Fields | undefined): OutgoingHttpHeader[] {
   if (fields === undefined) return [];
   if (Array.isArray(fields)) return fields;
   return Object.entries(fields).flatMap(([name, value]) => {

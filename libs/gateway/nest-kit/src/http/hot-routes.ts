@@ -27,7 +27,7 @@ export function serveHotRoutes(
   limits: HttpLimits,
   crossOrigin = new CrossOrigin([]),
 ): Http1Edge {
-  const accept = server.listeners('connection');
+  const connectionListeners = server.listeners('connection');
   const checked = 'POST' in routes.methods ? withPostChecks(routes) : routes;
   const served = crossOrigin.isOff ? checked : withOrigins(checked, crossOrigin);
   const edge = new Http1Edge({
@@ -47,7 +47,7 @@ export function serveHotRoutes(
       tickMs: limits.timeoutCheckMs,
     },
     handOver: (socket) => {
-      for (const each of accept) Reflect.apply(each, server, [socket]);
+      for (const each of connectionListeners) Reflect.apply(each, server, [socket]);
     },
     refuse: (code, socket) => answerClientError(Object.assign(new Error(code), { code }), socket),
   });

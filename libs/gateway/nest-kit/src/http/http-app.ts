@@ -114,12 +114,12 @@ export class HttpApp {
     await app.init();
     await app.startAllMicroservices();
     const server: Server = app.getHttpServer();
-    const full = `${limits.connectionsMax} HTTP connections are open: further ones are closed`;
+    const limitMessage = `${limits.connectionsMax} HTTP connections are open: further ones are closed`;
     server.on(
       'drop',
       rarely(() => {
         const remedy = 'make clients reuse connections, raise max_connections, or add a gateway';
-        options.log.event('error', full, { remedy });
+        options.log.event('error', limitMessage, { remedy });
       }),
     );
     return new HttpApp(app, limits, crossOrigin, sockets, options.log);
@@ -147,9 +147,9 @@ export class HttpApp {
    */
   putBehind(open: (serve: (socket: Socket) => void) => FrontListener): void {
     const server = this.#server;
-    const own = server.listeners('connection');
+    const originalListeners = server.listeners('connection');
     const listener = open((socket) => {
-      for (const each of own) Reflect.apply(each, server, [socket]);
+      for (const each of originalListeners) Reflect.apply(each, server, [socket]);
     });
     server.removeAllListeners('connection');
     server.on('connection', (socket: Socket) => listener.accept(socket));

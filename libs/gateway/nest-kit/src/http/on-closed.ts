@@ -7,17 +7,17 @@ export function onClosed(response: ServerResponse, callback: () => void): () => 
   // the connection closes. For such a response, listen on the request's socket too.
   const { socket } = response.req;
   const cancel = (): void => {
-    response.off('close', closed);
-    socket.off('close', closed);
+    response.off('close', handleClose);
+    socket.off('close', handleClose);
   };
-  const closed = (): void => {
+  const handleClose = (): void => {
     cancel();
     callback();
   };
   if (response.destroyed || socket.destroyed) queueMicrotask(callback);
   else {
-    response.on('close', closed);
-    if (response.socket === null) socket.setMaxListeners(0).on('close', closed);
+    response.on('close', handleClose);
+    if (response.socket === null) socket.setMaxListeners(0).on('close', handleClose);
   }
   return cancel;
 }

@@ -31,12 +31,12 @@ export class Turns {
       previous.last = response;
       return previous.begins;
     }
-    const begins = isOver ? IMMEDIATELY : closed(previous.last);
+    const begins = isOver ? IMMEDIATELY : whenClosed(previous.last);
     this.#turns.set(socket, { isRead, last: response, begins });
     return begins;
   }
 }
 
-function closed(response: ServerResponse): Promise<void> {
+function whenClosed(response: ServerResponse): Promise<void> {
   return new Promise((resolve) => response.once('close', () => resolve()));
 }

@@ -273,7 +273,7 @@ export class GuardedClient implements KvClient {
     }
     const user = this.#authorizedUser;
     const leaseRefusal = user && refusalOfLeaseQuery(user, query);
-    return leaseRefusal ?? { ...answer, result: this.#visible(query, answer.result) };
+    return leaseRefusal ?? { ...answer, result: this.#filterResult(query, answer.result) };
   }
 
   /**
@@ -282,13 +282,13 @@ export class GuardedClient implements KvClient {
    */
   watch(request: WatchRequest, sink: WatchSink): Watch {
     if (this.#refusal(needsOfWatch, request)?.code !== 'PERMISSION_DENIED')
-      return this.#watch(request, sink);
+      return this.#openWatch(request, sink);
     let watch: Watch | undefined;
     let isClosed = false;
     this.#access
       .confirm(CONFIRM_MS)
       .then(() => {
-        if (!isClosed) watch = this.#watch(request, sink);
+        if (!isClosed) watch = this.#openWatch(request, sink);
       })
       .catch((error: unknown) => {
         crashIfInvariant(error);
@@ -310,7 +310,7 @@ export class GuardedClient implements KvClient {
     };
   }
 
-  #watch(request: WatchRequest, sink: WatchSink): Watch {
+  #openWatch(request: WatchRequest, sink: WatchSink): Watch {
     let hasEnded = false;
     const limitedUser = this.#authorizedUser;
     const rateLimited = limitedUser && this.#limits.watch(limitedUser);
@@ -355,7 +355,9 @@ export class GuardedClient implements KvClient {
   }
 
   async status(timeoutMs: number): Promise<readonly NodeStatus[] | Failure> {
-    return this.#report(needsOfStatus, undefined, () => this.#client.status(timeoutMs));
+    return this.#runAuthorizedReport(needsOfStatus, undefined, () =>
+      this.#client.status(timeoutMs),
+    );
   }
 
   async encryption(
@@ -363,7 +365,7 @@ export class GuardedClient implements KvClient {
     timeoutMs: number,
   ): Promise<readonly NodeStatus[] | Failure> {
     const send = () => this.#client.encryption(request, timeoutMs);
-    if (request === 'status') return this.#report(needsOfEncryption, request, send);
+    if (request === 'status') return this.#runAuthorizedReport(needsOfEncryption, request, send);
     return (await this.#authorizeByCurrentRules(needsOfEncryption, request, timeoutMs)) ?? send();
   }
 
@@ -372,12 +374,12 @@ export class GuardedClient implements KvClient {
    * founded there are no rules to read, and afterwards `init` changes nothing.
    */
   async init(timeoutMs: number): Promise<InitResult> {
-    return this.#report(needsOfInit, undefined, () => this.#client.init(timeoutMs));
+    return this.#runAuthorizedReport(needsOfInit, undefined, () => this.#client.init(timeoutMs));
   }
 
   async members(request: MemberRequest, timeoutMs: number): Promise<MemberList | Failure> {
     const send = (): Promise<MemberList | Failure> => this.#client.members(request, timeoutMs);
-    if (request.kind === 'list') return this.#report(needsOfMembers, request, send);
+    if (request.kind === 'list') return this.#runAuthorizedReport(needsOfMembers, request, send);
     return (await this.#authorizeByCurrentRules(needsOfMembers, request, timeoutMs)) ?? send();
   }
 
@@ -385,15 +387,15 @@ export class GuardedClient implements KvClient {
     const send = (): Promise<BackupReport | Failure> => this.#client.backups(request, timeoutMs);
     const report =
       request.kind === 'list'
-        ? await this.#report(needsOfBackups, request, send)
+        ? await this.#runAuthorizedReport(needsOfBackups, request, send)
         : ((await this.#authorizeByCurrentRules(needsOfBackups, request, timeoutMs)) ??
           (await send()));
-    return isFailure(report) ? report : this.#visibleReport(report);
+    return isFailure(report) ? report : this.#filterBackupReport(report);
   }
 
   /** Returns the keys that this gateway has sampled, filtered to those that the caller may list. */
   async sampledKeys(): Promise<SampledKeys | Failure> {
-    const report = await this.#report(needsOfStatus, undefined, () =>
+    const report = await this.#runAuthorizedReport(needsOfStatus, undefined, () =>
       this.#keyMonitor.reportOfAllThreads(),
     );
     const user = this.#authorizedUser;
@@ -411,7 +413,7 @@ export class GuardedClient implements KvClient {
 
   /** The caller's principal, roles and permissions. */
   async standing(): Promise<Standing | Failure> {
-    const refusal = await this.#report(needsNothing, undefined, async () => undefined);
+    const refusal = await this.#runAuthorizedReport(needsNothing, undefined, async () => undefined);
     return refusal ?? this.#callerInfo;
   }
 
@@ -476,7 +478,7 @@ export class GuardedClient implements KvClient {
    * Authorizes and runs a report about the cluster. It needs no majority, because it takes the
    * rules from one storage (`Access.refreshFromReplica`).
    */
-  async #report<Subject, Report>(
+  async #runAuthorizedReport<Subject, Report>(
     needsOf: NeedsOf<Subject>,
     subject: Subject,
     send: () => Promise<Report>,
@@ -518,7 +520,7 @@ export class GuardedClient implements KvClient {
   }
 
   /** Leaves out the name of a key that the caller may not list. */
-  #visibleReport(report: BackupReport): BackupReport {
+  #filterBackupReport(report: BackupReport): BackupReport {
     const user = this.#authorizedUser;
     const { restore } = report;
     if (user === undefined || restore?.changedKey === undefined) return report;
@@ -529,7 +531,10 @@ export class GuardedClient implements KvClient {
   }
 
   /** Filters out the namespaces and keys that the caller may not list. */
-  #visible<Subject extends Query>(query: Subject, result: ResultOf<Subject>): ResultOf<Subject> {
+  #filterResult<Subject extends Query>(
+    query: Subject,
+    result: ResultOf<Subject>,
+  ): ResultOf<Subject> {
     const user = this.#authorizedUser;
     if (user === undefined) return result;
     const mayList = (namespace: string, key?: Uint8Array): boolean =>

@@ -79,29 +79,29 @@ export class Limits {
   /** Counts a new watch, or refuses it. Call `release` when a counted watch ends. */
   watch(user: KnownUser): Failure | undefined {
     const { watches: max, username } = user;
-    if (max === undefined || this.#meterOf(username).addWatch(max)) return undefined;
-    return exceeded(username, `${max} open watches`);
+    if (max === undefined || this.#userMeter(username).addWatch(max)) return undefined;
+    return rateLimitFailure(username, `${max} open watches`);
   }
 
   release({ watches, username }: KnownUser): void {
-    if (watches !== undefined) this.#meterOf(username).removeWatch();
+    if (watches !== undefined) this.#userMeter(username).removeWatch();
   }
 
   /**
    * Returns the user's meter. Idle meters are dropped whenever the number of meters has doubled,
    * which takes constant time on average.
    */
-  #meterOf(username: string): Meter {
+  #userMeter(username: string): Meter {
     const meters = this.#userMeters;
     if (meters.size >= this.#sweepSize) {
       const nowMs = performance.now();
       for (const [name, meter] of meters) if (meter.isIdle(nowMs)) meters.delete(name);
       this.#sweepSize = Math.max(2 * meters.size, SWEEP_SIZE_MIN);
     }
-    return this.#meterIn('user', username);
+    return this.#getOrOpenMeter('user', username);
   }
 
-  #meterIn(kind: 'user' | 'namespace', name: string): Meter {
+  #getOrOpenMeter(kind: 'user' | 'namespace', name: string): Meter {
     const meters = kind === 'user' ? this.#userMeters : this.#namespaceMeters;
     let meter = meters.get(name);
     if (meter === undefined) {
@@ -121,13 +121,13 @@ export class Limits {
     if (limited === undefined || perSecond === undefined || count === 0) return undefined;
     const isUser = 'username' in limited;
     const meter = isUser
-      ? this.#meterOf(limited.username)
-      : this.#meterIn('namespace', limited.namespace);
+      ? this.#userMeter(limited.username)
+      : this.#getOrOpenMeter('namespace', limited.namespace);
     const waitMs = meter.charge(rate, perSecond, count, cannotBeRefused);
     if (waitMs === 0) return undefined;
     const who = isUser ? limited.username : `All clients of the namespace ${limited.namespace}`;
     const unit = rate === 'requests_per_second' ? 'requests' : 'bytes';
-    return exceeded(who, `${perSecond} ${unit} a second`, waitMs);
+    return rateLimitFailure(who, `${perSecond} ${unit} a second`, waitMs);
   }
 }
 
@@ -157,7 +157,7 @@ function valueBytesOf(request: WriteRequest): number {
   }
 }
 
-function exceeded(who: string, what: string, waitMs = SECOND_MS): Failure {
+function rateLimitFailure(who: string, what: string, waitMs = SECOND_MS): Failure {
   const detail = `${who} may have at most ${what} at this gateway.`;
   return failure('RATE_LIMITED', detail, { retryAfterMs: waitMs });
 }

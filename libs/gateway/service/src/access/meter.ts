@@ -40,15 +40,15 @@ export class CellMeter implements Meter {
 
   charge(rate: Rate, perSecond: number, count: number, isAdmitted: boolean): number {
     const nowMs = performance.now();
-    const debt = DEBT_CELLS[rate];
-    const paid = ((nowMs - this.#get(debt + 1)) * perSecond) / SECOND_MS;
-    const owed = Math.max(this.#get(debt) - paid, 0);
+    const debtCell = DEBT_CELLS[rate];
+    const paid = ((nowMs - this.#get(debtCell + 1)) * perSecond) / SECOND_MS;
+    const owed = Math.max(this.#get(debtCell) - paid, 0);
     // The debt plus `count` must fit one second's allowance. A `count` that alone exceeds the
     // allowance is admitted if nothing is owed.
     const excess = owed - Math.max(perSecond - count, 0);
     if (excess > 0 && !isAdmitted) return Math.ceil((excess / perSecond) * SECOND_MS);
-    this.#set(debt, owed + count);
-    this.#set(debt + 1, nowMs);
+    this.#set(debtCell, owed + count);
+    this.#set(debtCell + 1, nowMs);
     const paidOffAtMs = nowMs + ((owed + count) / perSecond) * SECOND_MS;
     this.#set(PAID_OFF_AT_CELL, Math.max(this.#get(PAID_OFF_AT_CELL), paidOffAtMs));
     return 0;

@@ -41,7 +41,7 @@ const REFUSALS_MAX = 1_000;
 /** The LDAP directory or JWT issuer is consulted again after this time. */
 const FRESH_MS = 60_000;
 const REFUSAL_MS = 1_000;
-const CONFIRM_MS = 2_000;
+const RULES_REFRESH_TIMEOUT_MS = 2_000;
 const CHECKS_MAX = 3;
 const TIMER_MS_MAX = 2 ** 31 - 1;
 
@@ -156,7 +156,7 @@ export class Identities {
     this.#verifiers = verifiers;
     this.#groupRoles = groupRoles;
     this.#onRevoked = onRevoked;
-    access.onChange(() => this.#rulesChanged());
+    access.onChange(() => this.#onRulesChanged());
     // Fires when the identity provider's signing keys change.
     verifiers.onOtherKeys?.(() => void this.#recheckTokens().catch(crash));
   }
@@ -208,7 +208,7 @@ export class Identities {
       const found = await this.#check(parsed, wasAccepted);
       if (!isFailure(found) || found.code !== 'UNAUTHENTICATED') return found;
       if (attempt === 1) {
-        const outage = await this.#access.confirm(CONFIRM_MS);
+        const outage = await this.#access.confirm(RULES_REFRESH_TIMEOUT_MS);
         if (outage !== undefined) return outage;
       }
       if (this.#access.revision === revision) return found;
@@ -307,7 +307,7 @@ export class Identities {
     }
   }
 
-  #rulesChanged(): void {
+  #onRulesChanged(): void {
     const { rules } = this.#access;
     this.#refusals.clear();
     for (const [credentials, { answer }] of this.#entries) {

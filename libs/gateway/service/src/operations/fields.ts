@@ -60,12 +60,15 @@ export function conditionsOf(message: Conditions | undefined): readonly Conditio
     conditions.push({ kind: 'version-is', version: count(version, 'version') });
   }
   if (within.length > 0) {
-    conditions.push({ kind: 'mod-revision-in', revisions: revisions(within, 'mod_revision_in') });
+    conditions.push({
+      kind: 'mod-revision-in',
+      revisions: checkedRevisions(within, 'mod_revision_in'),
+    });
   }
   if (without.length > 0) {
     conditions.push({
       kind: 'mod-revision-not-in',
-      revisions: revisions(without, 'mod_revision_not_in'),
+      revisions: checkedRevisions(without, 'mod_revision_not_in'),
     });
   }
   return conditions;
@@ -105,7 +108,7 @@ export function revisionOf(value: number, field: string): Revision | undefined {
 }
 
 /** Refuses 0: no key has this revision, and a missing key would match it. */
-function revisions(values: readonly number[], field: string): readonly Revision[] {
+function checkedRevisions(values: readonly number[], field: string): readonly Revision[] {
   return values.map((value) =>
     value === 0 ? refuseField(`${field} holds 0`) : revision(count(value, field)),
   );

@@ -24,14 +24,14 @@ const ID_LIST = /^[\da-f]{13}(?:, ?[\da-f]{13})*$/;
 
 type Cluster = Pick<FeedSource, 'clusterTag'>;
 
-export interface Relatives {
+export interface RelatedStoresSource {
   /** The ids of the stores that exchange keys with this one. Undefined if not known yet. */
   readonly relatedStores: readonly string[] | undefined;
 }
 
 export class StoreIdentity {
   readonly #cluster: Cluster;
-  readonly #relatives: Relatives | undefined;
+  readonly #relatives: RelatedStoresSource | undefined;
   /**
    * The last accepted header. Clients send the same header every time, so most requests cost two
    * comparisons.
@@ -40,7 +40,7 @@ export class StoreIdentity {
   /** The cached id, because watches read it for each change. */
   #own: { readonly id: string; readonly clusterTag: number } | undefined;
 
-  constructor(cluster: Cluster, relatives: Relatives | undefined) {
+  constructor(cluster: Cluster, relatives: RelatedStoresSource | undefined) {
     this.#cluster = cluster;
     this.#relatives = relatives;
   }

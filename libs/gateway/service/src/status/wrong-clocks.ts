@@ -14,11 +14,11 @@ export function wrongClocks(nodes: readonly NodeStatus[]): readonly string[] {
       ({ name, aheadMs }) =>
         `the clock of ${name} is ${roughDuration(Math.abs(aheadMs))} ${aheadMs > 0 ? 'ahead' : 'behind'}`,
     );
-  const leadMs =
+  const logTimeAheadMs =
     nodes.find(({ consensus }) => consensus?.role === 'leader')?.consensus?.time?.aheadMs ?? 0;
-  if (leadMs <= TOLERANCE_MS) return lines;
+  if (logTimeAheadMs <= TOLERANCE_MS) return lines;
   return [
     ...lines,
-    `log time, which timestamps keys and backups, is ${roughDuration(leadMs)} ahead of the clocks: see kvstore docs clocks`,
+    `log time, which timestamps keys and backups, is ${roughDuration(logTimeAheadMs)} ahead of the clocks: see kvstore docs clocks`,
   ];
 }

@@ -67,20 +67,22 @@ class SharedMeter implements Meter {
    * that `isAdmitted` already is not refused for lack of a slot.
    */
   charge(rate: Rate, perSecond: number, count: number, isAdmitted: boolean): number {
-    const waitMs = this.#locked((meter) => meter.charge(rate, perSecond, count, isAdmitted));
+    const waitMs = this.#withLockedMeter((meter) =>
+      meter.charge(rate, perSecond, count, isAdmitted),
+    );
     return waitMs ?? (isAdmitted ? 0 : NO_SLOT_RETRY_MS);
   }
 
   addWatch(max: number): boolean {
-    return this.#locked((meter) => meter.addWatch(max)) ?? false;
+    return this.#withLockedMeter((meter) => meter.addWatch(max)) ?? false;
   }
 
   removeWatch(): void {
-    this.#locked((meter) => meter.removeWatch());
+    this.#withLockedMeter((meter) => meter.removeWatch());
   }
 
   clear(): void {
-    this.#locked((meter) => meter.clear());
+    this.#withLockedMeter((meter) => meter.clear());
   }
 
   /** Always true: the meter's state is in the shared table, so this handle can be dropped at any time. */
@@ -89,7 +91,7 @@ class SharedMeter implements Meter {
   }
 
   /** Returns undefined if the set is full. */
-  #locked<Result>(use: (meter: Meter) => Result): Result | undefined {
+  #withLockedMeter<Result>(use: (meter: Meter) => Result): Result | undefined {
     const { locks } = this.#table;
     const set = this.#set;
     if (Atomics.compareExchange(locks, set, Lock.free, Lock.held) !== Lock.free) {

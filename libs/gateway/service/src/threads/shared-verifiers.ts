@@ -17,7 +17,7 @@ export async function shareVerifiers(
   thread: GatewayThread,
   open: () => Promise<Verifiers>,
 ): Promise<Verifiers> {
-  const own = thread.index === 0 ? withHistory(await open()) : undefined;
+  const localVerifiers = thread.index === 0 ? withLoginHistory(await open()) : undefined;
   // Returns a function that any thread can call to execute `run` on the main thread.
   const onMain = <Args extends unknown[], Result>(
     name: string,
@@ -29,28 +29,30 @@ export async function shareVerifiers(
     });
     return (...args: Args) => channel.ask(0, args);
   };
-  const sessions = own?.ldapSessions;
+  const sessions = localVerifiers?.ldapSessions;
   const configured = () => ({
-    jwt: own?.jwt !== undefined,
-    ldap: own?.ldap !== undefined,
-    groups: own?.ldapGroups !== undefined,
+    jwt: localVerifiers?.jwt !== undefined,
+    ldap: localVerifiers?.ldap !== undefined,
+    groups: localVerifiers?.ldapGroups !== undefined,
     sessions: sessions !== undefined,
   });
   const askConfigured = onMain('methods', configured);
-  const isConfigured = own === undefined ? await askConfigured() : configured();
+  const isConfigured = localVerifiers === undefined ? await askConfigured() : configured();
   // Pass the result as JSON text: claims may be nested too deeply for a structured clone, which
   // would fail outside of the request.
-  const jwt = onMain('jwt', async (token: string) => JSON.stringify(await own?.jwt?.(token)));
+  const jwt = onMain('jwt', async (token: string) =>
+    JSON.stringify(await localVerifiers?.jwt?.(token)),
+  );
   let onOtherKeys: (() => void) | undefined;
   const keys = thread.channel<undefined>(KEYS_CHANGED, () => onOtherKeys?.());
-  own?.onOtherKeys?.(() => void keys.askOthers(undefined).then(onOtherKeys, crash));
+  localVerifiers?.onOtherKeys?.(() => void keys.askOthers(undefined).then(onOtherKeys, crash));
   return {
-    password: onMain('password', own?.password.bind(own)),
+    password: onMain('password', localVerifiers?.password.bind(localVerifiers)),
     jwt: isConfigured.jwt
       ? async (token) => JSON.parse(await jwt(token)) as VerifiedIdentity | Failure
       : undefined,
-    ldap: isConfigured.ldap ? onMain('ldap', own?.ldap) : undefined,
-    ...(isConfigured.groups && { ldapGroups: onMain('ldap groups', own?.ldapGroups) }),
+    ldap: isConfigured.ldap ? onMain('ldap', localVerifiers?.ldap) : undefined,
+    ...(isConfigured.groups && { ldapGroups: onMain('ldap groups', localVerifiers?.ldapGroups) }),
     ...(isConfigured.sessions && {
       ldapSessions: {
         open: onMain('new session', sessions?.open.bind(sessions)),
@@ -68,7 +70,7 @@ export async function shareVerifiers(
  * Adds a cache of recent results. A correct password is checked against its stored hash only once.
  * LDAP is queried each time, because its answer may change.
  */
-function withHistory(verifiers: Verifiers): Verifiers {
+function withLoginHistory(verifiers: Verifiers): Verifiers {
   const { ldap, ldapGroups } = verifiers;
   const history = new LoginHistory();
   const withLdapHistory =

@@ -126,7 +126,7 @@ function withUploads<Request extends TransactionRequest>(
   uploads: ReadonlyMap<Put, Uploaded>,
 ): Request {
   type AnyOperation = Operation | NestedOperation;
-  const replaced = (each: AnyOperation): object => {
+  const withUploadReference = (each: AnyOperation): object => {
     if (each.kind === 'branch') return { ...each, ...listsOf(each) };
     const upload = each.kind === 'put' ? uploads.get(each) : undefined;
     if (each.kind !== 'put' || upload === undefined) return each;
@@ -135,8 +135,8 @@ function withUploads<Request extends TransactionRequest>(
     return { ...each, value: EMPTY_VALUE, uploaded: { chunks, checksum, whole: each.value } };
   };
   const listsOf = (branch: Record<'success' | 'failure', readonly AnyOperation[]>) => ({
-    success: branch.success.map(replaced),
-    failure: branch.failure.map(replaced),
+    success: branch.success.map(withUploadReference),
+    failure: branch.failure.map(withUploadReference),
   });
   return { ...request, ...listsOf(request) };
 }

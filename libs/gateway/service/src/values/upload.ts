@@ -87,8 +87,8 @@ export async function upload(
   const staged = await stage(uploading, { ...put, conditions }, parts, announcedBytes);
   if (isFailure(staged)) return staged;
   const { chunks, checksum, discard } = staged;
-  const last = { ...put, kind: 'put-upload', value: EMPTY_VALUE, chunks, checksum } as const;
-  const result = await uploading.steps.put({ ...last, isFollowUp: true }, uploading.timeoutMs);
+  const finalPut = { ...put, kind: 'put-upload', value: EMPTY_VALUE, chunks, checksum } as const;
+  const result = await uploading.steps.put({ ...finalPut, isFollowUp: true }, uploading.timeoutMs);
   if (mayBeUnused(result, idempotencyKey)) discard();
   return result;
 }

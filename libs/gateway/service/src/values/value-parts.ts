@@ -35,12 +35,12 @@ export function sizeOf({ value, chunks }: KvEntry): number {
 }
 
 /** Returns a value without content, for an answer that reports only the length. */
-export function lengthOf(entry: KvEntry): OutgoingValue {
-  return { kind: 'value', bytes: sizeOf(entry), parts: none() };
+export function lengthOnlyValue(entry: KvEntry): OutgoingValue {
+  return { kind: 'value', bytes: sizeOf(entry), parts: noParts() };
 }
 
 export async function* inOnePart(value: Uint8Array): AsyncGenerator<Uint8Array> {
   yield value;
 }
 
-async function* none(): AsyncGenerator<never> {}
+async function* noParts(): AsyncGenerator<never> {}

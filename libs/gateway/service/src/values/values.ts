@@ -192,10 +192,11 @@ export class Values {
           await this.#readSlots.run(() => this.#client.query(query, options, timeoutMs)),
         );
         const { chunk } = answer.result;
-        if (chunk === undefined) throw new FailureException(compacted());
+        if (chunk === undefined) throw new FailureException(compactedFailure());
         sum = crc32c(chunk, sum);
         // Verify before yielding the last chunk, so that no client receives a whole damaged value.
-        if (n === chunks.count - 1 && sum !== checksum) throw new FailureException(damaged());
+        if (n === chunks.count - 1 && sum !== checksum)
+          throw new FailureException(checksumFailure());
         yield chunk;
       }
     } finally {
@@ -249,10 +250,10 @@ function tooMany(what: string): Failure {
   return failure('OVERLOADED', `Too many ${what}.`, { retryAfterMs: RETRY_AFTER_MS });
 }
 
-function compacted(): Failure {
+function compactedFailure(): Failure {
   return failure('REVISION_COMPACTED', 'The value was replaced, and its history was dropped.');
 }
 
-function damaged(): Failure {
+function checksumFailure(): Failure {
   return failure('INTERNAL', 'The stored value does not match its checksum.');
 }

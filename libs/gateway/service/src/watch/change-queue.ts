@@ -69,9 +69,9 @@ export class ChangeQueue {
   /** The reservation for the revision that was declined. */
   #declined: { readonly key: string | undefined; readonly hold: Hold<WatchedRevision> } | undefined;
   /** The reservations of the message that is being built. */
-  #building: Hold[] | undefined;
+  #buildingHolds: Hold[] | undefined;
   /** The reservations for the last message written. Set while the output is full. */
-  #unsent: readonly (Hold | undefined)[] | undefined;
+  #unsentHolds: readonly (Hold | undefined)[] | undefined;
   #isPaused = false;
 
   constructor(
@@ -110,7 +110,7 @@ export class ChangeQueue {
     }
     // Even while the output is full, one revision is queued. Otherwise every short delay would make
     // the watch reread it from history.
-    const waitingMax = this.#unsent === undefined ? WAITING_MAX : 1;
+    const waitingMax = this.#unsentHolds === undefined ? WAITING_MAX : 1;
     this.#isPaused =
       watched.snapshot === undefined ? this.#waiting.length >= waitingMax : !this.#isIdle;
     return !this.#isPaused;
@@ -132,7 +132,7 @@ export class ChangeQueue {
   }
 
   get #isIdle(): boolean {
-    return this.isEmpty && this.#unsent === undefined;
+    return this.isEmpty && this.#unsentHolds === undefined;
   }
 
   #canBypassQueue(watched: WatchedRevision): boolean {
@@ -141,7 +141,7 @@ export class ChangeQueue {
     if (connection.unsentBytes > UNSENT_BYTES_FREE) return false;
     if (format !== undefined)
       return (
-        this.#previousCount(watched) === 0 &&
+        this.#previousEntryCount(watched) === 0 &&
         this.#worstCaseBytes(watched, format) <= SMALL_MESSAGE_BYTES
       );
     return !this.#memory.revisions.isFull && watched.as(sizesOf).heapBytes <= SMALL_MESSAGE_BYTES;
@@ -154,7 +154,7 @@ export class ChangeQueue {
     this.#declined = undefined;
     if (declined === undefined && this.isEmpty && heapBytes <= TINY_BYTES)
       return { watched: watched.as(detached), hold: undefined };
-    const key = this.#keyOf(watched);
+    const key = this.#sharingKeyOf(watched);
     const isRepeated = declined !== undefined && declined.key === key;
     if (!isRepeated) declined?.hold.release();
     const hold = isRepeated ? declined.hold : this.#memory.revisions.hold(heapBytes, key);
@@ -176,7 +176,7 @@ export class ChangeQueue {
 
   #sendNext(): void {
     const { format } = this.#output;
-    while (!this.isClosed && this.#building === undefined && this.#unsent === undefined) {
+    while (!this.isClosed && this.#buildingHolds === undefined && this.#unsentHolds === undefined) {
       const [next] = this.#waiting;
       if (next === undefined) return this.#resumeWatch();
       if (format !== undefined) return void this.#send(next, format).catch(this.#onError);
@@ -199,12 +199,12 @@ export class ChangeQueue {
     const { previous: withPrevious } = this.#target;
     const bytesMax = Math.min(messageBytesMax, format.bytesMax ?? Infinity);
     const reservedBytes = Math.min(this.#worstCaseBytes(watched, format), bytesMax);
-    const key = this.#keyOf(watched);
+    const key = this.#sharingKeyOf(watched);
     const hold = this.#memory.holdMessage(
       reservedBytes,
       key && format.name && `${format.name} ${withPrevious} ${key}`,
     );
-    const holds: Hold[] = (this.#building = [hold]);
+    const holds: Hold[] = (this.#buildingHolds = [hold]);
     await hold.granted;
     if (this.isClosed) return;
     const bytes = format.bytesOf(watched.as(sizesOf));
@@ -227,7 +227,7 @@ export class ChangeQueue {
     }
     this.#write(message, revisionHold, ...holds);
     this.#waiting.shift();
-    this.#building = undefined;
+    this.#buildingHolds = undefined;
     this.#sendNext();
   }
 
@@ -235,21 +235,21 @@ export class ChangeQueue {
     const hasRoom = this.#output.changes(watched);
     this.lastSent = watched.revision;
     this.#memory.backlogs.wrote(this.#output.connection);
-    this.#unsent = holds;
+    this.#unsentHolds = holds;
     if (hasRoom) this.#releaseUnsent();
   }
 
   #releaseUnsent(): void {
-    for (const hold of this.#unsent ?? [])
+    for (const hold of this.#unsentHolds ?? [])
       this.#memory.backlogs.wrote(this.#output.connection, hold);
-    this.#unsent = undefined;
+    this.#unsentHolds = undefined;
   }
 
   #dropWaiting(): void {
     this.#declined?.hold.release();
     this.#declined = undefined;
-    for (const hold of this.#building ?? []) hold.release();
-    this.#building = undefined;
+    for (const hold of this.#buildingHolds ?? []) hold.release();
+    this.#buildingHolds = undefined;
     for (const { hold } of this.#waiting.splice(0)) hold?.release();
   }
 
@@ -259,12 +259,12 @@ export class ChangeQueue {
    */
   #worstCaseBytes(watched: WatchedRevision, format: MessageFormat): number {
     const bytes = format.bytesOf(watched.as(sizesOf));
-    const reads = this.#previousCount(watched);
+    const reads = this.#previousEntryCount(watched);
     if (reads === 0) return bytes;
     return bytes + reads * (LARGEST_ENTRY.heapBytes + format.bytesOf(LARGEST_ENTRY));
   }
 
-  #previousCount(watched: WatchedRevision): number {
+  #previousEntryCount(watched: WatchedRevision): number {
     return this.#target.previous ? watched.as(previousCountOf) : 0;
   }
 
@@ -272,7 +272,7 @@ export class ChangeQueue {
    * Returns a key that is equal for watches that get the same changes. Pages of a snapshot are not
    * shared.
    */
-  #keyOf({ revision, snapshot }: WatchedRevision): string | undefined {
+  #sharingKeyOf({ revision, snapshot }: WatchedRevision): string | undefined {
     const { store } = this.#target;
     return snapshot === undefined ? `${store?.id} ${revision} ${rangeName(this.range)}` : undefined;
   }

@@ -66,7 +66,7 @@ export class CurrentWatch implements Watch {
     // the index became ready may therefore have seen the former index, and needs a new snapshot.
     const isAmbiguous = after === matchOf(request.range)?.index.build.readyAt;
     if (after === INCOMPLETE || isAmbiguous) this.#beginSnapshot();
-    else this.#follow(after);
+    else this.#followChanges(after);
   }
 
   get delivered(): Revision | undefined {
@@ -93,7 +93,7 @@ export class CurrentWatch implements Watch {
     this.#replaceWatch(undefined, {
       open: (revision) => {
         this.#sendSnapshot(revision).catch(this.#parts.threw);
-        this.#open();
+        this.#reportOpen();
       },
       // Ignore changes during the snapshot. They are read from history after the last page.
       deliver: () => true,
@@ -101,10 +101,10 @@ export class CurrentWatch implements Watch {
     });
   }
 
-  #follow(after: Revision): void {
+  #followChanges(after: Revision): void {
     this.#after = after;
     this.#replaceWatch(after, {
-      open: () => this.#open(),
+      open: () => this.#reportOpen(),
       deliver: (revision) => this.#deliver(revision),
       end: (why, delivered) => this.#restartOrEnd(why, delivered),
     });
@@ -119,7 +119,7 @@ export class CurrentWatch implements Watch {
     this.#watch = this.#parts.client.watch({ ...this.#request, after, waitsForStore }, sink);
   }
 
-  #open(): void {
+  #reportOpen(): void {
     if (this.#isOpen) return;
     this.#isOpen = true;
     this.#sink.open(this.#after);
@@ -130,7 +130,7 @@ export class CurrentWatch implements Watch {
     let next: PageStart | 'done';
     await this.#waitForRoom();
     while (this.#watch === watch) {
-      if (next === 'done') return this.#follow(revision);
+      if (next === 'done') return this.#followChanges(revision);
       next = await this.#sendPage(revision, next);
       if (this.#watch === watch) await this.#waitForRoom();
     }

@@ -72,9 +72,9 @@ export class SharedMessage {
     if (valueRoom < 0) return undefined;
     const previous: (KvEntry | undefined)[] = [];
     for (let from = 0; from < changes.length; from += readsMax) {
-      const step = changes.slice(from, from + readsMax);
-      const entries = await Promise.all(step.map((change) => this.#readPrevious(change)));
-      for (const [at, change] of step.entries()) {
+      const batch = changes.slice(from, from + readsMax);
+      const entries = await Promise.all(batch.map((change) => this.#readPrevious(change)));
+      for (const [at, change] of batch.entries()) {
         let entry = entries[at];
         if (entry !== undefined) {
           const bytes =

@@ -15,7 +15,7 @@ import { entryOf, tagsOf, decodeKey } from '../operations/entry.ts';
 import { JSON_FORMAT, sizesOf } from './memory/event-sizes.ts';
 
 const { reply } = streamOf('Watch');
-const EVENT = reply.byName.get('events')?.type as MessageSchema;
+const EVENT_SCHEMA = reply.byName.get('events')?.type as MessageSchema;
 /** A larger message is encoded in pieces, so that its objects and strings are never in memory all at once. */
 const PIECE_BYTES = 256 * 1024;
 
@@ -77,7 +77,7 @@ function jsonOf(watched: WatchedRevision, form: ValueForm): Buffer {
   const pieces = [Buffer.from(`{"revision":${watched.revision},"events":[`)];
   for (const events of piecesOf(watched)) {
     if (pieces.length > 1) pieces.push(Buffer.from(','));
-    pieces.push(Buffer.from(events.map((event) => encodeJson(EVENT, event, form)).join()));
+    pieces.push(Buffer.from(events.map((event) => encodeJson(EVENT_SCHEMA, event, form)).join()));
   }
   return Buffer.concat([...pieces, Buffer.from(']}')]);
 }

@@ -63,7 +63,7 @@ export function watchTargetOf(request: WatchCall): WatchTarget {
     refuseField(`progress_ms must be between ${PROGRESS_MS_MIN} and ${PROGRESS_MS_MAX}`);
   }
   const { lease } = request;
-  const range = request.lease_only ? noKeys(request) : rangeOf(request);
+  const range = request.lease_only ? leaseOnlyRange(request) : rangeOf(request);
   return {
     range,
     liveQuery: liveQueryOf(request, range),
@@ -98,7 +98,7 @@ function rangeOf(request: StreamRequestOf<'Watch'>): WatchRange {
 }
 
 /** Returns a range that matches only the empty key. That key cannot exist, so the watch gets no changes. */
-function noKeys(request: WatchCall): WatchRange {
+function leaseOnlyRange(request: WatchCall): WatchRange {
   if (request.lease === undefined) refuseField('lease_only needs lease');
   const selectors = ['key', 'prefix', 'start', 'end', 'index', 'current', 'previous'] as const;
   const given = selectors.find((name) => request[name]);

@@ -63,7 +63,7 @@ export class Watching implements WatchSink {
     this.#target = target;
     this.#queue = new ChangeQueue(parts.client, target, output, parts.memory, {
       hasRoom: () => this.#watch.resume(),
-      tooLarge: (watched, bytesMax) => this.#tooLarge(watched, bytesMax),
+      tooLarge: (watched, bytesMax) => this.#onTooLarge(watched, bytesMax),
       threw: (error) => this.#onError(error),
     });
     if (target.liveQuery === undefined && parts.renewal === undefined)
@@ -171,7 +171,7 @@ export class Watching implements WatchSink {
     // already open, and so has a progress timer, always waits.
     const waitsForStore = this.#target.waitsForStore === true || this.#progressTimer !== undefined;
     const request = { range, after, timeoutMs, waitsForStore };
-    if (this.#target.leaseOnly === true) return client.watch(request, this.#sinkWithoutKeys());
+    if (this.#target.leaseOnly === true) return client.watch(request, this.#leaseOnlySink());
     const snapshots = {
       client,
       reads: memory.snapshotReads,
@@ -186,7 +186,7 @@ export class Watching implements WatchSink {
    * Returns the sink for a watch that only keeps a lease alive. Such a watch misses nothing in a
    * gap of history, so it restarts at the present revision.
    */
-  #sinkWithoutKeys(): WatchSink {
+  #leaseOnlySink(): WatchSink {
     return {
       open: (revision) => this.open(revision),
       deliver: () => true,
@@ -216,7 +216,7 @@ export class Watching implements WatchSink {
    * Handles a revision that is too large for one message. The client sees a gap in history, and
    * recovers as it would after a compaction.
    */
-  #tooLarge({ revision, snapshot }: WatchedRevision, limit: number): void {
+  #onTooLarge({ revision, snapshot }: WatchedRevision, limit: number): void {
     const { lastSent } = this.#queue;
     const cause = `more than ${limit} bytes, which is this node's limit for one message of a watch`;
     if (snapshot !== undefined) {

@@ -43,7 +43,7 @@ export async function dialLink(
   const end = (): void => void socket.destroy();
   signal.addEventListener('abort', end, { once: true });
   try {
-    await connected(socket, signal);
+    await waitUntilConnected(socket, signal);
     if (tls !== undefined && socket instanceof TLSSocket) checkDialled(socket, tls);
     socket.setNoDelay(true);
     const link = await initiateHandshake(socket, identity, { lane, to });
@@ -57,7 +57,7 @@ export async function dialLink(
   }
 }
 
-async function connected(socket: Socket, signal: AbortSignal): Promise<void> {
+async function waitUntilConnected(socket: Socket, signal: AbortSignal): Promise<void> {
   const event = socket instanceof TLSSocket ? 'secureConnect' : 'connect';
   try {
     await once(socket, event, {

@@ -32,7 +32,7 @@ export interface SendingOptions {
   readonly onClosed: (why: LinkFault) => void;
 }
 
-interface Kept {
+interface UnackedMessage {
   readonly message: LinkMessage;
   /** The stream offset at which the message ends. */
   readonly end: number;
@@ -53,7 +53,7 @@ export class SendingLink {
   #sentBytes = 0;
   #ackedBytes = 0;
   /** The oldest unacknowledged messages. */
-  #kept: Kept[] = [];
+  #kept: UnackedMessage[] = [];
   #keptBytes = 0;
   /** When the oldest unacknowledged message was sent, or the last receipt arrived. */
   #waitingSinceMs = 0;

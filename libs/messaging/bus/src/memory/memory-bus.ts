@@ -68,12 +68,12 @@ export class MemoryBus implements Bus {
   subscribe(subject: string, handler: (message: BusMessage) => void): BusSubscription {
     if (this.#isClosed) return { unsubscribe: ignore };
     const listener = { owner: this, hearsItself: this.#receivesOwn, handler };
-    const end = this.#exchange.listen(subject, listener);
-    this.#unsubscribers.add(end);
+    const stopListening = this.#exchange.listen(subject, listener);
+    this.#unsubscribers.add(stopListening);
     return {
       unsubscribe: () => {
-        this.#unsubscribers.delete(end);
-        end();
+        this.#unsubscribers.delete(stopListening);
+        stopListening();
       },
     };
   }
@@ -87,7 +87,7 @@ export class MemoryBus implements Bus {
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#requests.giveUp('the bus was closed');
-    for (const end of this.#unsubscribers) end();
+    for (const stopListening of this.#unsubscribers) stopListening();
     this.#unsubscribers.clear();
   }
 

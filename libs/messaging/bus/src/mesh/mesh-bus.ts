@@ -216,7 +216,7 @@ export class MeshBus implements Bus {
       onEvent: (event) => {
         if (event.kind === 'opened') {
           peers.learn(peer, event.endpoint);
-          this.#send(peer, meshName(MeshKind.interest), this.#interest);
+          this.#send(peer, meshName(MeshKind.interest), this.#announcement);
         } else {
           // The next link may lead to a restarted process.
           this.#processes.delete(peer);
@@ -246,7 +246,7 @@ export class MeshBus implements Bus {
     this.#isAnnouncing = true;
     queueMicrotask(() => {
       this.#isAnnouncing = false;
-      const interest = this.#interest;
+      const interest = this.#announcement;
       let isMissed = false;
       for (const peer of this.#links.keys()) {
         const isSent = this.#send(peer, meshName(MeshKind.interest), interest);
@@ -257,7 +257,7 @@ export class MeshBus implements Bus {
     });
   }
 
-  get #interest(): Uint8Array {
+  get #announcement(): Uint8Array {
     const { endpoint, peers } = this.#options;
     const { process, endpoints } = peers;
     return encodeInterest({
@@ -295,7 +295,7 @@ export class MeshBus implements Bus {
     if (known !== undefined && known !== process && this.reaches(from)) {
       // Probe the process that holds the name. If it is dead, the probe is not acknowledged and its
       // link closes, so the new process succeeds when it retries.
-      this.#send(from, meshName(MeshKind.interest), this.#interest);
+      this.#send(from, meshName(MeshKind.interest), this.#announcement);
       return 'name-taken';
     }
     this.#processes.set(from, process);

@@ -249,9 +249,9 @@ export class NatsBus implements Bus {
     return true;
   }
 
-  #isFull(socket: Socket, more: number): boolean {
+  #isFull(socket: Socket, additionalBytes: number): boolean {
     const waitingBytes = socket.writableLength;
-    if (waitingBytes + more <= WAITING_BYTES_MAX) {
+    if (waitingBytes + additionalBytes <= WAITING_BYTES_MAX) {
       if (waitingBytes < WAITING_BYTES_MAX / 2) this.#isSlowReported = false;
       return false;
     }
@@ -342,9 +342,9 @@ export class NatsBus implements Bus {
     if (this.#closing !== undefined || this.#socket !== undefined) return;
     if (!socket.writable) return;
     this.#server = serverInfoOf(this.connection);
-    const unfit = incompatibilityOf(this.#server);
-    if (unfit !== undefined) {
-      this.#onEvent({ kind: 'unfit', message: unfit.message });
+    const incompatibility = incompatibilityOf(this.#server);
+    if (incompatibility !== undefined) {
+      this.#onEvent({ kind: 'unfit', message: incompatibility.message });
       socket.destroy();
       return;
     }
@@ -378,13 +378,13 @@ export class NatsBus implements Bus {
     this.#socket = undefined;
     this.#liveness.stop();
     this.#requests.giveUp('the bus was closed');
-    if (connected) await flushed(this.connection);
+    if (connected) await flushWithTimeout(this.connection);
     await this.connection.close();
   }
 }
 
 /** Resolves when the server has received everything, or after `CLOSE_FLUSH_MS_MAX`. */
-function flushed(connection: NatsConnection): Promise<void> {
+function flushWithTimeout(connection: NatsConnection): Promise<void> {
   return new Promise((resolve) => {
     const timer = setTimeout(resolve, CLOSE_FLUSH_MS_MAX);
     connection

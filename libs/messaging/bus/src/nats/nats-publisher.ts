@@ -46,7 +46,7 @@ export class NatsPublisher {
         ? `PUB ${subject} ${payload.length}\r\n`
         : `PUB ${subject} ${reply} ${payload.length}\r\n`;
     if (payload.length <= JOINED_BYTES_MAX) {
-      socket.write(joined(line, payload));
+      socket.write(joinLineAndPayload(line, payload));
       return;
     }
     socket.write(line, 'utf8');
@@ -64,7 +64,7 @@ export class NatsPublisher {
   }
 }
 
-function joined(line: string, payload: Uint8Array): Buffer {
+function joinLineAndPayload(line: string, payload: Uint8Array): Buffer {
   const lineBytes = Buffer.byteLength(line);
   const bytes = Buffer.allocUnsafe(lineBytes + payload.length + CRLF.length);
   bytes.write(line, 0);

@@ -51,7 +51,7 @@ export function filesOf({ ca, own }: NatsTls): TlsFiles {
 }
 
 /** Starts TLS on the connection to `host`. Its certificate may name any of `servers`. */
-export function secure(
+export function startTls(
   to: { readonly socket: Socket; readonly host: string },
   servers: readonly string[],
   files: TlsFiles,
@@ -88,7 +88,7 @@ export async function tlsFault(
     }
     const tls = read();
     const fault = await handshakeFault(socket, { at, server, tls, signal });
-    return fault && (ownExpiry(at, tls) ?? fault);
+    return fault && (ownExpiryFault(at, tls) ?? fault);
   } catch {
     return undefined;
   } finally {
@@ -97,7 +97,7 @@ export async function tlsFault(
 }
 
 /** Returns a fault if this process's own certificate or CA has expired or is not valid yet. */
-function ownExpiry(at: string, tls: NatsTls): TlsFault | undefined {
+function ownExpiryFault(at: string, tls: NatsTls): TlsFault | undefined {
   const nowMs = Date.now();
   for (const validity of validitiesOf(filesOf(tls), nowMs)) {
     const why = whyInvalid(validity, nowMs);
@@ -127,7 +127,7 @@ async function handshakeFault(
   socket: Socket,
   { at, server, tls, signal }: Handshake,
 ): Promise<TlsFault | undefined> {
-  const encrypted = secure({ socket, host: addressOf(server).host }, [server], filesOf(tls));
+  const encrypted = startTls({ socket, host: addressOf(server).host }, [server], filesOf(tls));
   try {
     await once(encrypted, 'secureConnect', { signal });
   } catch (error) {

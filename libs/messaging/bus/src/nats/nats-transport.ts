@@ -11,7 +11,7 @@ import { TLSSocket } from 'node:tls';
 import { connectTls, type DialOptions, dialOptions, type ReadTls } from '@kvstore/outbound';
 import { assert } from '@kvstore/std';
 import { checkOptions, type ConnectionOptions, type Server, type Transport } from 'nats';
-import { greeting, secure } from './nats-tls.ts';
+import { greeting, startTls } from './nats-tls.ts';
 
 /** The client passes the options of a connection to each of its transports. */
 export interface TransportOptions extends ConnectionOptions {
@@ -40,14 +40,16 @@ export class SocketTransport implements Transport {
 
   async connect({ hostname, port, tlsName }: Server, options: TransportOptions): Promise<void> {
     const { signal } = this.#ended;
-    const resolving = options.dial ?? dialOptions();
-    let socket = this.#use(dial({ host: hostname, port, noDelay: true, ...resolving }));
+    const lookupOptions = options.dial ?? dialOptions();
+    let socket = this.#adoptSocket(dial({ host: hostname, port, noDelay: true, ...lookupOptions }));
     const { info, bytes } = await greeting(socket, signal);
     checkOptions(info, options);
     if (info.tls_required === true || info.tls_available === true) {
       const { certifiedServers: servers = options.servers, readTls } = options;
-      const to = { socket, host: tlsName || hostname };
-      socket = this.#use(readTls === undefined ? connectTls(to) : secure(to, servers, readTls()));
+      const tlsTarget = { socket, host: tlsName || hostname };
+      socket = this.#adoptSocket(
+        readTls === undefined ? connectTls(tlsTarget) : startTls(tlsTarget, servers, readTls()),
+      );
       await once(socket, 'secureConnect', { signal });
     }
     this.#incoming = chunks(bytes, on(socket, 'data', { close: ['close'] }));
@@ -92,7 +94,7 @@ export class SocketTransport implements Transport {
     this.disconnect();
   }
 
-  #use(socket: Socket): Socket {
+  #adoptSocket(socket: Socket): Socket {
     this.#socket = socket;
     // Errors need no handling here, because a `close` event follows each.
     return socket.on('error', () => undefined).on('close', () => this.disconnect());

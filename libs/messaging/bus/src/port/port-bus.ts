@@ -37,8 +37,8 @@ interface Subscribed {
 export class PortBus implements Bus {
   readonly #channel: PortChannel;
   readonly #requests = new PendingRequests();
-  readonly #subscribed = new Map<number, Subscribed>();
-  #lastSubscription = 0;
+  readonly #subscriptions = new Map<number, Subscribed>();
+  #lastSubscriptionId = 0;
   #isClosed = false;
 
   constructor(end: PortEnd) {
@@ -61,36 +61,36 @@ export class PortBus implements Bus {
   }
 
   subscribe(subject: string, handler: Handler): BusSubscription {
-    const id = ++this.#lastSubscription;
+    const id = ++this.#lastSubscriptionId;
     if (!this.#isClosed) {
-      this.#subscribed.set(id, { subject, handler });
-      this.#control(PortOperation.subscribe, id, subject);
+      this.#subscriptions.set(id, { subject, handler });
+      this.#sendControl(PortOperation.subscribe, id, subject);
     }
     return {
       unsubscribe: () => {
-        if (this.#subscribed.delete(id)) this.#control(PortOperation.unsubscribe, id);
+        if (this.#subscriptions.delete(id)) this.#sendControl(PortOperation.unsubscribe, id);
       },
     };
   }
 
   reconnect(): void {
-    this.#control(PortOperation.reconnect);
+    this.#sendControl(PortOperation.reconnect);
   }
 
   probe(): void {
-    this.#control(PortOperation.probe);
+    this.#sendControl(PortOperation.probe);
   }
 
   /** Messages that were already published are still delivered. */
   async close(): Promise<void> {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    this.#subscribed.clear();
+    this.#subscriptions.clear();
     this.#requests.giveUp('the bus was closed');
     this.#channel.close();
   }
 
-  #control(kind: PortOperation, id = 0, subject = ''): void {
+  #sendControl(kind: PortOperation, id = 0, subject = ''): void {
     this.#channel.send(kind, id, 0, subject, EMPTY);
   }
 
@@ -120,7 +120,7 @@ export class PortBus implements Bus {
 
   /** `token` identifies the request to the other side, or is 0 if no answer is expected. */
   #deliver(subscription: number, token: number, payload: Uint8Array): void {
-    const subscribed = this.#subscribed.get(subscription);
+    const subscribed = this.#subscriptions.get(subscription);
     if (subscribed === undefined) return;
     const { subject, handler } = subscribed;
     const respond = (sent: Payload): void => {

@@ -42,7 +42,7 @@ export const del: WriteType<DeleteCommand> = {
   },
   invalidReason: ({ key }) => invalidKey(key),
   apply(keyspace, command) {
-    const at = keyspace.touch(command.namespace, command.key);
-    return refusedByConditions(keyspace, command.conditions, at) ?? keyspace.delete(at);
+    const keyState = keyspace.touch(command.namespace, command.key);
+    return refusedByConditions(keyspace, command.conditions, keyState) ?? keyspace.delete(keyState);
   },
 };

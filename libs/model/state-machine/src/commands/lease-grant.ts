@@ -5,7 +5,7 @@
  */
 import { invalidLeaseTtl } from '../command-validity.ts';
 import { WIDE_LEASES_LEVEL } from '../feature-level.ts';
-import { leased } from '../leased-keys.ts';
+import { leasedOutcome } from '../leased-keys.ts';
 import { rejected, RejectCode } from '../outcome.ts';
 import { readWideId, writeWideId } from '../wide-ids.ts';
 import type { Write } from './write.ts';
@@ -52,7 +52,7 @@ export const leaseGrant: WriteType<LeaseGrantCommand> = {
     if (wide !== undefined && leases.findIn(namespace, wide.id) !== undefined) {
       return rejected(RejectCode.leaseExists, revision, `the lease ${wide.id} exists already`);
     }
-    return leased(
+    return leasedOutcome(
       keyspace,
       leases.grant(namespace, ttlMs, principal, wide?.id),
       wide !== undefined,

@@ -7,7 +7,7 @@
  */
 import { invalidLeaseTtl } from '../command-validity.ts';
 import { LEASE_IMPORT_LEVEL } from '../feature-level.ts';
-import { leased } from '../leased-keys.ts';
+import { leasedOutcome } from '../leased-keys.ts';
 import { rejected, RejectCode } from '../outcome.ts';
 import { readWideId, writeWideId } from '../wide-ids.ts';
 import { keyWriteBytesMax } from './wire-fields.ts';
@@ -54,6 +54,6 @@ export const leaseImport: WriteType<LeaseImportCommand> = {
     if (lease.wideId === undefined) {
       return rejected(RejectCode.leaseExists, revision, `the lease ${id} belongs to another API`);
     }
-    return leased(keyspace, leases.importTimes(lease, ttlMs, remainingMs), true);
+    return leasedOutcome(keyspace, leases.importTimes(lease, ttlMs, remainingMs), true);
   },
 };

@@ -4,7 +4,7 @@
  *
  *   lease (`wide-ids.ts`)
  */
-import { leased, leaseNotFound } from '../leased-keys.ts';
+import { leasedOutcome, leaseNotFound } from '../leased-keys.ts';
 import { type LeaseId, levelOfLeaseId, readLeaseId, writeLeaseId } from '../wide-ids.ts';
 import type { Write } from './write.ts';
 import { keyWriteBytesMax } from './wire-fields.ts';
@@ -33,6 +33,6 @@ export const leaseKeepAlive: WriteType<LeaseKeepAliveCommand> = {
   apply(keyspace, { namespace, lease: id }) {
     const lease = keyspace.leases.findIn(namespace, id);
     if (lease === undefined) return leaseNotFound(keyspace);
-    return leased(keyspace, keyspace.leases.keepAlive(lease), typeof id === 'bigint');
+    return leasedOutcome(keyspace, keyspace.leases.keepAlive(lease), typeof id === 'bigint');
   },
 };

@@ -83,13 +83,14 @@ class Merge {
 
   /** Appends the patched form of the value at `start`, and returns the offset after that value. */
   value(start: number, patch: Patch | undefined): number {
-    if (typeof patch === 'object' && this.#target[start] === '{') return this.#object(start, patch);
+    if (typeof patch === 'object' && this.#target[start] === '{')
+      return this.#appendObject(start, patch);
     const end = skipJsonValue(this.#target, start);
     this.result += patch === undefined ? this.#target.slice(start, end) : newValue(patch);
     return end;
   }
 
-  #object(start: number, patch: ReadonlyMap<string, Patch>): number {
+  #appendObject(start: number, patch: ReadonlyMap<string, Patch>): number {
     const target = this.#target;
     const unapplied = new Map(patch);
     let separator = '';

@@ -24,7 +24,7 @@ import {
 import type { WriteType } from './write-type.ts';
 import type { SingleKeyWrite } from './write.ts';
 
-const NUMBER = 31;
+const COMMAND_NUMBER = 31;
 
 export interface PatchCommand extends SingleKeyWrite, Pick<Content, 'ttlMs'> {
   readonly kind: 'patch';
@@ -38,7 +38,7 @@ export interface PatchCommand extends SingleKeyWrite, Pick<Content, 'ttlMs'> {
 }
 
 export const patch: WriteType<PatchCommand> = {
-  number: NUMBER,
+  number: COMMAND_NUMBER,
   level: () => PATCH_LEVEL,
   // The 22 bytes are the two flags, the TTL, the length of the patch and the mod revision.
   bytesMax: (request) =>
@@ -69,7 +69,7 @@ export const patch: WriteType<PatchCommand> = {
       patch: reader.bytes32(),
       // The digest excludes the validated revision, because a retry of the request may be validated
       // for a later one.
-      digest: digestOf(reader, start, NUMBER, { namespace, idempotencyKey, key }),
+      digest: digestOf(reader, start, COMMAND_NUMBER, { namespace, idempotencyKey, key }),
       validatedFor: reader.flag() ? reader.u64() : undefined,
     };
   },

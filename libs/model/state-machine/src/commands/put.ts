@@ -25,14 +25,14 @@ import {
 import type { WriteType } from './write-type.ts';
 import type { SingleKeyWrite } from './write.ts';
 
-const NUMBER = 1;
+const COMMAND_NUMBER = 1;
 
 export interface PutCommand extends SingleKeyWrite, Content {
   readonly kind: 'put';
 }
 
 export const put: WriteType<PutCommand> = {
-  number: NUMBER,
+  number: COMMAND_NUMBER,
   level: contentLevel,
   bytesMax: (request) =>
     keyWriteBytesMax(request.key, request.conditions) + contentBytesMax(request),
@@ -52,12 +52,12 @@ export const put: WriteType<PutCommand> = {
     // The digest is a hash of the request. It tells a retry from a different request with the same
     // idempotency key.
     const digested = { namespace, idempotencyKey, key };
-    let digest = digestOf(reader, start, NUMBER, digested);
+    let digest = digestOf(reader, start, COMMAND_NUMBER, digested);
     if (level > 1) {
       content = readExtras(reader, content, level);
       // Recompute the digest to include the extras, but only if the content uses them. A retry of a
       // plain put may be encoded at level 1, without extras, and must get the same digest.
-      if (contentLevel(content) > 1) digest = digestOf(reader, start, NUMBER, digested);
+      if (contentLevel(content) > 1) digest = digestOf(reader, start, COMMAND_NUMBER, digested);
     }
     return {
       kind: 'put',

@@ -19,7 +19,7 @@ import {
 } from './wire-fields.ts';
 import type { WriteType } from './write-type.ts';
 
-const NUMBER = 5;
+const COMMAND_NUMBER = 5;
 
 export interface SetTtlCommand extends SingleKeyWrite {
   readonly kind: 'set-ttl';
@@ -28,7 +28,7 @@ export interface SetTtlCommand extends SingleKeyWrite {
 }
 
 export const setTtl: WriteType<SetTtlCommand> = {
-  number: NUMBER,
+  number: COMMAND_NUMBER,
   level: () => 2,
   bytesMax: ({ key, conditions }) => keyWriteBytesMax(key, conditions),
   encode(writer, { key, idempotencyKey, conditions, ttlMs }) {
@@ -43,7 +43,7 @@ export const setTtl: WriteType<SetTtlCommand> = {
     const start = reader.offset;
     const conditions = readConditions(reader);
     const ttlMs = reader.u64();
-    const digest = digestOf(reader, start, NUMBER, { namespace, idempotencyKey, key });
+    const digest = digestOf(reader, start, COMMAND_NUMBER, { namespace, idempotencyKey, key });
     return {
       kind: 'set-ttl',
       namespace,
@@ -57,11 +57,11 @@ export const setTtl: WriteType<SetTtlCommand> = {
   },
   invalidReason: ({ key, ttlMs }) => invalidKey(key) ?? invalidTtl(ttlMs),
   apply(keyspace, command) {
-    const at = keyspace.touch(command.namespace, command.key);
-    const refusal = refusedByConditions(keyspace, command.conditions, at);
+    const loadedKey = keyspace.touch(command.namespace, command.key);
+    const refusal = refusedByConditions(keyspace, command.conditions, loadedKey);
     if (refusal !== undefined) return refusal;
     return (
-      keyspace.setExpiry(at, command.ttlMs) ??
+      keyspace.setExpiry(loadedKey, command.ttlMs) ??
       rejected(RejectCode.keyNotFound, keyspace.revision, 'there is no such key')
     );
   },

@@ -44,7 +44,7 @@ import {
 import type { WriteType } from './write-type.ts';
 import type { Write } from './write.ts';
 
-const NUMBER = 7;
+const COMMAND_NUMBER = 7;
 /** Limit for the operations of both lists together, and for the comparisons. */
 const OPERATIONS_MAX = 512;
 /** Upper bounds for the size of a failed comparison and of a result in the outcome. */
@@ -57,7 +57,7 @@ export interface TransactionCommand extends Write, FlatTransaction {
 }
 
 export const transaction: WriteType<TransactionCommand> = {
-  number: NUMBER,
+  number: COMMAND_NUMBER,
   level({ compares, success, failure }) {
     let level = Math.max(levelOfOperations(success), levelOfOperations(failure));
     for (const each of compares) level = Math.max(level, compareLevel(each));
@@ -99,7 +99,7 @@ export const transaction: WriteType<TransactionCommand> = {
     const success = reader.list(reader.u16(), read);
     const failure = reader.list(reader.u16(), read);
     uploads?.end();
-    const digest = digestOf(reader, start, NUMBER, { namespace, idempotencyKey });
+    const digest = digestOf(reader, start, COMMAND_NUMBER, { namespace, idempotencyKey });
     const kind = 'transaction';
     return { kind, namespace, principal, idempotencyKey, digest, compares, success, failure };
   },

@@ -41,14 +41,14 @@ export const uploadBegin: WriteType<UploadBeginCommand> = {
     invalidKey(key) ??
     (bytes > UPLOAD_BYTES_MAX ? `a value has at most ${UPLOAD_BYTES_MAX} bytes` : undefined),
   apply(keyspace, { namespace, key, conditions, bytes }) {
-    const at = keyspace.touch(namespace, key);
+    const keyState = keyspace.touch(namespace, key);
     const refusal =
-      refusedByConditions(keyspace, conditions, at) ??
-      keyspace.features.refuseGrowth(namespace, growthOf(at, bytes), 0);
+      refusedByConditions(keyspace, conditions, keyState) ??
+      keyspace.features.refuseGrowth(namespace, growthOf(keyState, bytes), 0);
     if (refusal !== undefined) return refusal;
     if (!keyspace.uploads.hasRoom(1, bytes)) return uploadsFull(keyspace);
     // The upload records the size of the value that it replaces, which is deducted from its quota
     // usage.
-    return uploadOutcome(keyspace.uploads.begin(namespace, at.live?.valueLength ?? 0));
+    return uploadOutcome(keyspace.uploads.begin(namespace, keyState.live?.valueLength ?? 0));
   },
 };

@@ -121,7 +121,7 @@ export function readIndexQuery(reader: ByteReader): IndexQuery {
     limit: reader.u32(),
     bytesMax: reader.u32(),
     at: readReadPoint(reader),
-    resumeAt: optional(reader.bytes16()),
+    resumeAt: undefinedIfEmpty(reader.bytes16()),
     prefix: (flags & QueryFlag.prefix) === 0 ? undefined : reader.bytes16(),
   };
 }
@@ -158,6 +158,6 @@ export function writeIndexResultHead(writer: ByteWriter, head: ResultHead): void
   if (head.leftOut !== undefined) writer.u64(head.leftOut);
 }
 
-function optional(bytes: Uint8Array): Uint8Array | undefined {
+function undefinedIfEmpty(bytes: Uint8Array): Uint8Array | undefined {
   return bytes.length === 0 ? undefined : bytes;
 }

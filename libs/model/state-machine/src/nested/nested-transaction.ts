@@ -28,7 +28,7 @@ import { readBranch, writeBranch } from './branch-codec.ts';
 import { type Branch, type Leaf, NestedLimits, partsOf, type Span, uploadsOf } from './branch.ts';
 import { NestedRun } from './nested-run.ts';
 
-const NUMBER = 29;
+const COMMAND_NUMBER = 29;
 /** Upper bound for a comparison, an operation or its part of the outcome, without keys and values. */
 const PART_BYTES = 16;
 const NO_KEY = new Uint8Array(0);
@@ -38,7 +38,7 @@ export interface NestedTransactionCommand extends Write, Branch {
 }
 
 export const nestedTransaction: WriteType<NestedTransactionCommand> = {
-  number: NUMBER,
+  number: COMMAND_NUMBER,
   level: () => NESTED_TRANSACTIONS_LEVEL,
   bytesMax(request) {
     const { compares, leaves, branches } = partsOf(request);
@@ -65,7 +65,7 @@ export const nestedTransaction: WriteType<NestedTransactionCommand> = {
     const start = reader.offset;
     const { compares, success, failure } = readBranch(reader, uploads);
     uploads.end();
-    const digest = digestOf(reader, start, NUMBER, { namespace, idempotencyKey });
+    const digest = digestOf(reader, start, COMMAND_NUMBER, { namespace, idempotencyKey });
     const kind = 'nested-transaction';
     return { kind, namespace, principal, idempotencyKey, digest, compares, success, failure };
   },
@@ -101,9 +101,9 @@ function invalidSpan({ key, end = NO_KEY }: Span): string | undefined {
 
 function invalidLeaf(leaf: Leaf): string | undefined {
   if (leaf.kind !== 'put') return invalidSpan(leaf);
-  const values =
+  const valueSourceCount =
     Number(leaf.keepsValue) + Number(leaf.value.length > 0) + Number(leaf.uploaded !== undefined);
-  if (values > 1) return 'a put has a value, names an upload, or keeps the value';
+  if (valueSourceCount > 1) return 'a put has a value, names an upload, or keeps the value';
   if (leaf.keepsLease && leaf.lease !== 0n) return 'a put has a lease, or keeps the lease';
   return invalidKey(leaf.key);
 }

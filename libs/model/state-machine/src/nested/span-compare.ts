@@ -1,8 +1,8 @@
 /**
- * Evaluates a comparison of a nested transaction for one key. It differs from `holds` only in
+ * Evaluates a comparison of a nested transaction for one key. It differs from `comparisonHolds` only in
  * comparing leases by their wide (64-bit etcd) ids.
  */
-import { type ComparedKey, satisfiesRelation, holds } from '../compare.ts';
+import { type ComparedKey, satisfiesRelation, comparisonHolds } from '../compare.ts';
 import { wideLeaseId } from '../wide-ids.ts';
 import type { SpanCompare } from './branch.ts';
 
@@ -20,6 +20,6 @@ export function spanCompareHolds(
   subject: AliasedKey | undefined,
   valueOf: (length: number) => Uint8Array,
 ): boolean {
-  if (compare.target !== 'lease') return holds(compare, subject, valueOf);
+  if (compare.target !== 'lease') return comparisonHolds(compare, subject, valueOf);
   return satisfiesRelation(compare.relation, Number(wideLeaseId(subject ?? {}) - compare.operand));
 }

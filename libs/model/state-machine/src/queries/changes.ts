@@ -188,10 +188,11 @@ function filterOf({ namespace, from, to }: ChangesQuery): (identity: Uint8Array)
   // Skip the reserved namespaces, which belong to indexes. Their changes exist only to record the
   // time of revisions in which an index was worked on.
   if (namespace === '') return (identity) => identity[0] !== RESERVED_START[1];
-  const first = identityOf(newestVersionKey(namespace, from));
+  const rangeStart = identityOf(newestVersionKey(namespace, from));
   const hasNoUpperBound = to === undefined || to.length === 0;
-  const last = hasNoUpperBound
+  const rangeEnd = hasNoUpperBound
     ? namespaceEnd(namespace).subarray(1)
     : identityOf(newestVersionKey(namespace, to));
-  return (identity) => compareBytes(identity, first) >= 0 && compareBytes(identity, last) < 0;
+  return (identity) =>
+    compareBytes(identity, rangeStart) >= 0 && compareBytes(identity, rangeEnd) < 0;
 }

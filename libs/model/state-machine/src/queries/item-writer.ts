@@ -28,7 +28,7 @@ export class ItemWriter {
 
   /** Writes a common prefix, which stands for a group of keys in a listing with a delimiter. */
   prefix(key: Uint8Array, keyLength: number): void {
-    this.#begin(ItemKind.prefix, key, keyLength, 0);
+    this.#beginItem(ItemKind.prefix, key, keyLength, 0);
   }
 
   /**
@@ -36,22 +36,22 @@ export class ItemWriter {
    * `from` of `bytes`, which must not be a tombstone.
    */
   key(key: Uint8Array, keyLength: number, bytes: Uint8Array, from: number): void {
-    const at = this.#begin(ItemKind.key, key, keyLength, 16);
+    const at = this.#beginItem(ItemKind.key, key, keyLength, 16);
     this.#copy(bytes, from + MOD_REVISION_AT, at, 8);
     this.#copy(bytes, from + VERSION_AT, at + 8, 8);
   }
 
   /** Writes a key with its whole record: `length` bytes at offset `from` of `bytes`. */
   entry(key: Uint8Array, keyLength: number, bytes: Uint8Array, from: number, length: number): void {
-    const at = this.#begin(ItemKind.entry, key, keyLength, 4 + length);
+    const at = this.#beginItem(ItemKind.entry, key, keyLength, 4 + length);
     this.#targetView.setUint32(at, length);
     this.#copy(bytes, from, at + 4, length);
   }
 
-  /** Writes kind and key. Returns the offset at which the caller must write `more` bytes. */
-  #begin(kind: number, key: Uint8Array, keyLength: number, more: number): number {
+  /** Writes kind and key. Returns the offset at which the caller must write `extraBytes` bytes. */
+  #beginItem(kind: number, key: Uint8Array, keyLength: number, extraBytes: number): number {
     const start = this.#writer.length;
-    const target = this.#writer.extend(3 + keyLength + more);
+    const target = this.#writer.extend(3 + keyLength + extraBytes);
     if (target !== this.#target) this.#targetView = viewOf((this.#target = target));
     target[start] = kind;
     this.#targetView.setUint16(start + 1, keyLength);

@@ -92,7 +92,7 @@ export class KeyWalk {
   /** Moves to the next key, live or not. Returns false in the same cases as `next`. */
   nextStored(): boolean {
     if (this.#lookahead === undefined || this.#slice.isSpent) return false;
-    this.#takeKey(this.#lookahead);
+    this.#setKey(this.#lookahead);
     this.#consumeVersions(this.#lookahead);
     this.#slice.progress();
     this.isLive = this.#isLive();
@@ -133,7 +133,7 @@ export class KeyWalk {
     else this.#seek(versionKey, to);
   }
 
-  #takeKey({ key, keyLength }: PairView): void {
+  #setKey({ key, keyLength }: PairView): void {
     if (keyLength > this.key.length) this.key = new Uint8Array(2 * keyLength);
     const into = this.key;
     for (let at = 0; at < keyLength; at++) into[at] = key[at] as number;
@@ -157,7 +157,7 @@ export class KeyWalk {
         // version may still follow, so loading is left to one lookup at the end.
         needsLookup = pair.isSeparated;
         if (needsLookup && !reverse) pair.load();
-        this.#takeRecord(pair.bytes, pair.valueAt, pair.valueLength);
+        this.#setRecord(pair.bytes, pair.valueAt, pair.valueLength);
         if (!reverse) {
           this.#step(versionPrefixLength(pair.key, pair.keyLength));
           return;
@@ -180,11 +180,11 @@ export class KeyWalk {
     const probe = this.versionKey;
     setRevision(probe, this.#revision);
     const record = this.#store.newest(probe, versionPrefixLength(probe)) ?? NOTHING;
-    this.#takeRecord(record, 0, record.length);
+    this.#setRecord(record, 0, record.length);
     this.#slice.spend(STEPS_MAX);
   }
 
-  #takeRecord(bytes: Uint8Array, at: number, length: number): void {
+  #setRecord(bytes: Uint8Array, at: number, length: number): void {
     this.bytes = bytes;
     this.recordAt = at;
     this.recordLength = length;

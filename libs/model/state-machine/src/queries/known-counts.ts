@@ -78,7 +78,7 @@ export function countFrom(
   at: ReadPoint,
   slice: Slice,
 ): { readonly count: NamespaceCount; readonly resumeAt: Uint8Array | undefined } {
-  const keyAt = namespacePrefix(name).length;
+  const keyOffset = namespacePrefix(name).length;
   const bounds = { from, to: namespaceEnd(name), reverse: false };
   const walk = new KeyWalk(store, bounds, at, slice);
   let keys = 0;
@@ -86,12 +86,12 @@ export function countFrom(
   try {
     while (walk.next()) {
       keys += 1;
-      bytes += userKeyLength(walk.key, walk.keyLength, keyAt);
+      bytes += userKeyLength(walk.key, walk.keyLength, keyOffset);
       bytes += readValueLength(walk.bytes, walk.recordAt);
     }
     // `ahead` is the next version key that the walk would visit, or undefined at the end.
     const { ahead } = walk;
-    const resumeAt = ahead && userKeyOf(ahead, keyAt);
+    const resumeAt = ahead && userKeyOf(ahead, keyOffset);
     return { count: { name, keys, bytes }, resumeAt };
   } finally {
     walk.close();

@@ -81,14 +81,14 @@ const NONE = new Uint8Array(0);
  */
 export function runNamespaces(
   source: Source,
-  { at: asked, resumeAt: from }: NamespacesQuery,
+  { at: requestedPoint, resumeAt: from }: NamespacesQuery,
   at: ReadPoint,
   isTimeUp: () => boolean,
   writer: ByteWriter,
 ): void {
   writeReadPoint(writer, at);
   const known =
-    asked === undefined && from === undefined ? knownCounts(source, isTimeUp) : undefined;
+    requestedPoint === undefined && from === undefined ? knownCounts(source, isTimeUp) : undefined;
   const { namespaces, resumeAt } =
     known === undefined
       ? countSlice(source.store, from, at, new Slice(isTimeUp))

@@ -175,7 +175,7 @@ class RangePage {
   readonly #itemWriter: ItemWriter;
   readonly #at: ReadPoint;
   /** The offset of the user's key within a version key, the store's key for one version of it. */
-  readonly #keyAt: number;
+  readonly #keyOffset: number;
   /** A buffer that starts with the current key. */
   #key = new Uint8Array(64);
   #count = 0;
@@ -187,7 +187,7 @@ class RangePage {
     this.#writer = writer;
     this.#itemWriter = new ItemWriter(writer);
     this.#at = at;
-    this.#keyAt = namespacePrefix(query.namespace).length;
+    this.#keyOffset = namespacePrefix(query.namespace).length;
   }
 
   fill(source: RangeSource, slice: Slice): void {
@@ -210,7 +210,7 @@ class RangePage {
       const { from, to } = boundsOf(query);
       const { count, ahead } = counts.count(from, to, revision, slice);
       this.#count = count;
-      return ahead && userKeyOf(ahead, this.#keyAt);
+      return ahead && userKeyOf(ahead, this.#keyOffset);
     }
     const resumeAt = this.#walk(store, slice);
     if (resumeAt === undefined || this.#items < Math.max(1, query.limit)) return resumeAt;
@@ -238,14 +238,14 @@ class RangePage {
     } else {
       while (walk.next()) {
         if (walk.keyLength > this.#key.length) this.#key = new Uint8Array(walk.key.length);
-        const length = copyUserKey(walk.key, walk.keyLength, this.#keyAt, this.#key);
+        const length = copyUserKey(walk.key, walk.keyLength, this.#keyOffset, this.#key);
         const common = commonPrefixLength(this.#key, length, this.#query.prefix.length, delimiter);
         if (!this.#add(walk, length, common)) return this.#resumeAt(this.#key.slice(0, length));
-        if (common > 0) this.#skip(walk, this.#key.slice(0, common));
+        if (common > 0) this.#skipCommonPrefix(walk, this.#key.slice(0, common));
       }
     }
     const { ahead } = walk;
-    return ahead && this.#resumeAt(userKeyOf(ahead, this.#keyAt));
+    return ahead && this.#resumeAt(userKeyOf(ahead, this.#keyOffset));
   }
 
   /**
@@ -292,10 +292,10 @@ class RangePage {
   }
 
   /** Skips the other keys that begin with `common`. */
-  #skip(walk: KeyWalk, common: Uint8Array): void {
+  #skipCommonPrefix(walk: KeyWalk, common: Uint8Array): void {
     const { ahead } = walk;
     if (ahead === undefined) return;
-    const next = userKeyOf(ahead, this.#keyAt);
+    const next = userKeyOf(ahead, this.#keyOffset);
     if (!sharesPrefix(next, common, common.length)) return;
     const { namespace, reverse } = this.#query;
     if (reverse) walk.skipTo(newestVersionKey(namespace, common));

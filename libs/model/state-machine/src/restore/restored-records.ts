@@ -35,8 +35,8 @@ interface Restore {
 
 const NOTHING = new Uint8Array(0);
 
-export function markRestored(store: OrderedStore, first: Revision): void {
-  store.put(RESTORED_KEY, new ByteWriter(8).u64(first).finish());
+export function markRestored(store: OrderedStore, restoreRevision: Revision): void {
+  store.put(RESTORED_KEY, new ByteWriter(8).u64(restoreRevision).finish());
 }
 
 /** Wraps `store` if it was restored from files, and otherwise returns it unchanged. Throws `DecodeError`. */
@@ -45,9 +45,11 @@ export function withRestoredRecords(store: OrderedStore): OrderedStore {
     revision: revision(reader.u64()),
     at: logTimeMs(reader.u64()),
   }));
-  const first =
+  const restoreRevision =
     decoded(store.get(RESTORED_KEY), (reader) => revision(reader.u64())) ?? reset?.revision;
-  return first === undefined ? store : new RestoredRecords(store, { revision: first, reset });
+  return restoreRevision === undefined
+    ? store
+    : new RestoredRecords(store, { revision: restoreRevision, reset });
 }
 
 function decoded<Value>(
@@ -82,7 +84,7 @@ class RestoredRecords implements OrderedStore {
 
   first(from: Uint8Array, prefixLength: number): KeyValue | undefined {
     const pair = this.#store.first(from, prefixLength);
-    return pair && this.#pair(pair);
+    return pair && this.#adjustPair(pair);
   }
 
   newest(from: Uint8Array, prefixLength: number): Uint8Array | undefined {
@@ -91,7 +93,7 @@ class RestoredRecords implements OrderedStore {
   }
 
   *scan(bounds: KeyBounds): Iterable<KeyValue> {
-    for (const pair of this.#store.scan(bounds)) yield this.#pair(pair);
+    for (const pair of this.#store.scan(bounds)) yield this.#adjustPair(pair);
   }
 
   cursor(bounds: KeyBounds): PairCursor {
@@ -116,14 +118,14 @@ class RestoredRecords implements OrderedStore {
    * revision. Only the first byte of `key` is read, so a search key will do.
    */
   value(key: Uint8Array, stored: Uint8Array): Uint8Array {
-    const { revision: first, reset } = this.#restore;
-    const isOld = key[0] === Space.versions && readModRevision(stored) < first;
+    const { revision: restoreRevision, reset } = this.#restore;
+    const isOld = key[0] === Space.versions && readModRevision(stored) < restoreRevision;
     if (!isOld || !isValueRecord(stored)) return stored;
     const isReset = reset !== undefined && readModRevision(stored) < reset.revision;
-    return asCreatedAt(stored, first, isReset ? reset.at : undefined, this.#slab);
+    return asCreatedAt(stored, restoreRevision, isReset ? reset.at : undefined, this.#slab);
   }
 
-  #pair(pair: KeyValue): KeyValue {
+  #adjustPair(pair: KeyValue): KeyValue {
     const { key } = pair;
     return this.isOld(key, key.length) ? { key, value: this.value(key, pair.value) } : pair;
   }

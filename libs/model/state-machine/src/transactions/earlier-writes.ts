@@ -15,7 +15,7 @@ export function earlierWrites(operations: readonly KeyedOperation[]): readonly n
   return operations.map(({ key }, place) => {
     for (let before = 0; before < place; before++) {
       const other = operations[before] as KeyedOperation;
-      if (other.kind !== 'get' && isSame(other.key, key)) return before;
+      if (other.kind !== 'get' && isSameKey(other.key, key)) return before;
     }
     return -1;
   });
@@ -27,14 +27,14 @@ function bySorting(operations: readonly KeyedOperation[]): readonly number[] {
   const sorted = [...operations.entries()].sort((a, b) => compareBytes(a[1].key, b[1].key));
   let written: { readonly place: number; readonly key: Uint8Array } | undefined;
   for (const [place, { kind, key }] of sorted) {
-    if (written !== undefined && isSame(written.key, key)) earlier[place] = written.place;
+    if (written !== undefined && isSameKey(written.key, key)) earlier[place] = written.place;
     else if (kind !== 'get') written = { place, key };
   }
   return earlier;
 }
 
 /** Compares backwards, because the keys of a transaction often share a prefix. */
-function isSame(a: Uint8Array, b: Uint8Array): boolean {
+function isSameKey(a: Uint8Array, b: Uint8Array): boolean {
   if (a.length !== b.length) return false;
   for (let at = a.length - 1; at >= 0; at--) if (a[at] !== b[at]) return false;
   return true;

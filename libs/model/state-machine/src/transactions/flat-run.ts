@@ -4,7 +4,7 @@
  */
 import { encodeUtf8, type Revision } from '@kvstore/std';
 import type { Content } from '../commands/content.ts';
-import { type Compare, holds } from '../compare.ts';
+import { type Compare, comparisonHolds } from '../compare.ts';
 import type { LoadedKey, NewValue } from '../key-change.ts';
 import type { Keyspace } from '../keyspace.ts';
 import {
@@ -65,7 +65,7 @@ function failedCompares(
   const failed: FailedCompare[] = [];
   for (const [place, compare] of compares.entries()) {
     const at = keyspace.touch(namespace, compare.key);
-    if (holds(compare, at.live, (length) => keyspace.valueUpTo(at, length))) continue;
+    if (comparisonHolds(compare, at.live, (length) => keyspace.valueUpTo(at, length))) continue;
     const { modRevision = 0 as Revision, version = 0 } = at.live ?? {};
     failed.push({ place, modRevision, version });
   }
@@ -142,7 +142,7 @@ function runSteps(
   steps: readonly Step[],
   earlier: readonly number[],
 ): readonly OperationResult[] {
-  let room = RECORDS_BYTES_MAX;
+  let bytesLeft = RECORDS_BYTES_MAX;
   return steps.map((step, place): OperationResult => {
     const { operation, content } = step;
     if (content !== undefined) {
@@ -153,8 +153,8 @@ function runSteps(
     // A get looks its key up again only if the transaction has written it.
     const { at, record } =
       earlier[place] === -1 ? step : stepOf(keyspace, step.at.namespace, operation);
-    const fits = record !== undefined && record.length <= room;
-    if (fits) room -= record.length;
+    const fits = record !== undefined && record.length <= bytesLeft;
+    if (fits) bytesLeft -= record.length;
     const modRevision = at.live?.modRevision ?? (0 as Revision);
     return { kind: 'got', modRevision, record: fits ? record : undefined };
   });

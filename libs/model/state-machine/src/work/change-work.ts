@@ -16,34 +16,42 @@ const PAIRS_PER_CHANGE = 2;
  */
 export function changeWork(
   keyspace: WithFeatures,
-  at: LoadedKey,
+  keyState: LoadedKey,
   content: NewValue | undefined,
 ): number {
-  const derived = at.derived && keyspace.features.derivedWork(at, content);
+  const derived = keyState.derived && keyspace.features.derivedWork(keyState, content);
   const getsExpiry =
     (content?.ttlMs ?? content?.lease ?? content?.restored?.expiresAt) !== undefined;
-  return pairsWork(keyspace, at, getsExpiry) + (content ? valueWork(content) : 0) + (derived ?? 0);
+  return (
+    pairsWork(keyspace, keyState, getsExpiry) + (content ? valueWork(content) : 0) + (derived ?? 0)
+  );
 }
 
 /** The work of a new version that keeps the value: the record is copied. */
-export function copyWork(keyspace: WithFeatures, at: LoadedKey): number {
-  return pairsWork(keyspace, at, true) + at.recordBytes;
+export function copyWork(keyspace: WithFeatures, keyState: LoadedKey): number {
+  return pairsWork(keyspace, keyState, true) + keyState.recordBytes;
 }
 
 /**
  * The work of deleting this key later, when its lease ends. `content` is the key's new value, or
  * undefined if it keeps the current one.
  */
-export function leasedWork(keyspace: WithFeatures, at: LoadedKey, content?: NewValue): number {
-  const derived = at.derived && keyspace.features.derivedRemovalWork(at, content);
-  const read = readWork(content ? valueWork(content) : at.recordBytes);
+export function leasedWork(
+  keyspace: WithFeatures,
+  keyState: LoadedKey,
+  content?: NewValue,
+): number {
+  const derived = keyState.derived && keyspace.features.derivedRemovalWork(keyState, content);
+  const read = readWork(content ? valueWork(content) : keyState.recordBytes);
   // The extra pair is the one that links the key to its lease.
-  return (PAIRS_PER_CHANGE + 1) * pairWork(at) + read + (derived ?? 0);
+  return (PAIRS_PER_CHANGE + 1) * pairWork(keyState) + read + (derived ?? 0);
 }
 
 /** A TTL or a lease costs one pair when it is set, and another when it is removed. */
-function pairsWork({ features }: WithFeatures, at: LoadedKey, getsExpiry: boolean): number {
-  const hadExpiry = (at.live?.expiresAt ?? at.live?.lease) !== undefined;
-  const featurePairs = features.pairsPerWrite(at.namespace) ?? 0;
-  return (PAIRS_PER_CHANGE + Number(hadExpiry) + Number(getsExpiry) + featurePairs) * pairWork(at);
+function pairsWork({ features }: WithFeatures, keyState: LoadedKey, getsExpiry: boolean): number {
+  const hadExpiry = (keyState.live?.expiresAt ?? keyState.live?.lease) !== undefined;
+  const featurePairs = features.pairsPerWrite(keyState.namespace) ?? 0;
+  return (
+    (PAIRS_PER_CHANGE + Number(hadExpiry) + Number(getsExpiry) + featurePairs) * pairWork(keyState)
+  );
 }

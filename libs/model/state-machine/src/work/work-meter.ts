@@ -32,11 +32,11 @@ export class WorkMeter {
   readonly #state: SystemState;
   #limit: WorkLimit;
   #spent = 0;
-  #stepBeganAt = 0;
+  #spentBeforeStep = 0;
   /** The work of removing expired keys within `interruptible`. Undefined outside of it. */
   #expiryWork: number | undefined;
   #observer: WorkObserver | undefined;
-  #reportAt = Infinity;
+  #nextReportThreshold = Infinity;
 
   /** Throws `DecodeError`. */
   constructor(store: OrderedStore, state: SystemState) {
@@ -60,7 +60,7 @@ export class WorkMeter {
 
   /** Whether further work has to wait for another entry. */
   get isStepOver(): boolean {
-    return this.#spent - this.#stepBeganAt >= STEP_WORK && this.isEnforced;
+    return this.#spent - this.#spentBeforeStep >= STEP_WORK && this.isEnforced;
   }
 
   setLimit(limit: WorkLimit): void {
@@ -70,9 +70,9 @@ export class WorkMeter {
 
   beginEntry(observer?: WorkObserver): void {
     this.#spent = 0;
-    this.#stepBeganAt = 0;
+    this.#spentBeforeStep = 0;
     this.#observer = observer;
-    this.#reportAt = observer?.threshold ?? Infinity;
+    this.#nextReportThreshold = observer?.threshold ?? Infinity;
   }
 
   /**
@@ -80,13 +80,13 @@ export class WorkMeter {
    * cannot starve them.
    */
   beginStep(): void {
-    this.#stepBeganAt = this.#spent;
+    this.#spentBeforeStep = this.#spent;
   }
 
   spend(work: number): void {
     this.#spent += work;
-    if (this.#spent < this.#reportAt) return;
-    this.#reportAt = 2 * this.#spent;
+    if (this.#spent < this.#nextReportThreshold) return;
+    this.#nextReportThreshold = 2 * this.#spent;
     this.#observer?.onHeavy(this.#spent);
   }
 
@@ -95,7 +95,7 @@ export class WorkMeter {
    * ends, so that no later command overtakes this one.
    */
   defer(): Rejected {
-    this.#stepBeganAt = -Infinity;
+    this.#spentBeforeStep = -Infinity;
     return deferred(this.#state.revision);
   }
 

@@ -36,11 +36,12 @@ export function limitText({ work }: Keyspace): string {
  * keeps the key's index terms in memory.
  */
 function exceedsLimit(keyspace: Keyspace, writes: readonly KeyWrite[], otherWork: number): boolean {
-  let left = keyspace.work.limit.bytes - otherWork;
+  let remainingWork = keyspace.work.limit.bytes - otherWork;
   for (const { at, content, isRead, keepsValue } of writes) {
     if (isRead === true) continue;
-    left -= keepsValue === true ? copyWork(keyspace, at) : changeWork(keyspace, at, content);
-    if (left < 0) return true;
+    remainingWork -=
+      keepsValue === true ? copyWork(keyspace, at) : changeWork(keyspace, at, content);
+    if (remainingWork < 0) return true;
   }
   return false;
 }

@@ -42,7 +42,7 @@ export class SecretIdNote {
   }
 
   read(secretId: string): SecretIdFacts {
-    const note = this.#document();
+    const note = this.#readNote();
     if (fieldOf(note, 'hash') !== this.#hashOf(secretId)) return {};
     const validUntilMs = fieldOf(note, 'validUntilMs');
     const refusal = fieldOf(note, 'refusal') as Refusal | undefined;
@@ -78,7 +78,7 @@ export class SecretIdNote {
     }
   }
 
-  #document(): unknown {
+  #readNote(): unknown {
     try {
       const text = this.#unwritten ?? (this.path && readFileSync(this.path, 'utf8'));
       return text === undefined ? undefined : JSON.parse(text);

@@ -31,25 +31,37 @@ export class VaultMasterKey implements MasterKey {
   async wrap(secret: Uint8Array): Promise<Wrapping> {
     const body = { plaintext: Buffer.from(secret).toString('base64') };
     const name = this.prefix.slice(0, -1);
-    const [text, version] = await this.#ask('encrypt', name, body, 'ciphertext', CIPHERTEXT);
+    const [text, version] = await this.#callTransit(
+      'encrypt',
+      name,
+      body,
+      'ciphertext',
+      CIPHERTEXT,
+    );
     return { masterKey: `${this.prefix}${version}`, wrapped: encodeUtf8(text) };
   }
 
   async unwrap({ masterKey, wrapped }: Wrapping): Promise<Uint8Array> {
     const body = { ciphertext: Buffer.from(wrapped).toString() };
-    const [text] = await this.#ask('decrypt', masterKey, body, 'plaintext', BASE64);
+    const [text] = await this.#callTransit('decrypt', masterKey, body, 'plaintext', BASE64);
     return Uint8Array.from(Buffer.from(text, 'base64'));
   }
 
   /**
-   * Calls the Transit operation `verb`, and returns the match of `form` against `field` of the
+   * Calls the Transit operation `verb`, and returns the match of `pattern` against `field` of the
    * response. `masterKey` is used only in errors.
    */
-  async #ask(verb: string, masterKey: string, body: object, field: string, form: RegExp) {
+  async #callTransit(
+    verb: string,
+    masterKey: string,
+    body: object,
+    field: string,
+    pattern: RegExp,
+  ) {
     const path = `${this.#mount}/${verb}/${this.#name}`;
     try {
       const value = fieldOf(await this.#client.post(path, body), field);
-      const match = typeof value === 'string' && form.exec(value);
+      const match = typeof value === 'string' && pattern.exec(value);
       if (match) return match;
       throw new Error(`its answer has no valid ${field}`);
     } catch (error) {

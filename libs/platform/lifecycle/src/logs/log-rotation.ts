@@ -50,7 +50,7 @@ const CHUNK_BYTES = 64 * 1024;
 export function rotateByRename(log: string, rotation = LOG_ROTATION): boolean {
   try {
     if (logSize(log) < rotation.bytes) return false;
-    shift(log, rotation);
+    shiftRotatedFiles(log, rotation);
     renameSync(log, `${log}.1`);
     return true;
   } catch {
@@ -78,7 +78,7 @@ export async function rotateOwnLog(log: string, rotation = LOG_ROTATION): Promis
  */
 export function withLogLock(write: (line: string) => void): (line: string) => void {
   const lock = getEnvironmentData(LOCK_KEY) as Int32Array | undefined;
-  return lock === undefined ? write : (line) => locked(lock, () => write(line));
+  return lock === undefined ? write : (line) => runLocked(lock, () => write(line));
 }
 
 /** 0 if there is no such file. */
@@ -97,8 +97,8 @@ async function copyAndTruncate(
   const copy = `${log}.next`;
   try {
     await copyFile(log, copy);
-    shift(log, rotation);
-    locked(lock, () => {
+    shiftRotatedFiles(log, rotation);
+    runLocked(lock, () => {
       appendRest(log, copy);
       // Rename before truncating the log, so that a kill may duplicate a line but never loses one.
       renameSync(copy, `${log}.1`);
@@ -125,7 +125,7 @@ function appendRest(log: string, copy: string): void {
 }
 
 /** Frees the name `<log>.1`. */
-function shift(log: string, { files }: LogRotation): void {
+function shiftRotatedFiles(log: string, { files }: LogRotation): void {
   if (logSize(`${log}.1`) === 0) return;
   rmSync(`${log}.${files}`, { force: true });
   for (let number = files - 1; number >= 1; number--) {
@@ -134,7 +134,7 @@ function shift(log: string, { files }: LogRotation): void {
   }
 }
 
-function locked(lock: Int32Array, action: () => void): void {
+function runLocked(lock: Int32Array, action: () => void): void {
   while (Atomics.exchange(lock, 0, 1) === 1) {
     if (Atomics.wait(lock, 0, 1, LOCK_WAIT_MS) === 'timed-out') break;
   }

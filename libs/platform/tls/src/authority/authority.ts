@@ -24,10 +24,10 @@ export class Authority {
   readonly #nowMs: number;
   readonly #keyPair: KeyPair;
 
-  private constructor(folder: string, nowMs: number, own: KeyPair) {
+  private constructor(folder: string, nowMs: number, keyPair: KeyPair) {
     this.#folder = folder;
     this.#nowMs = nowMs;
-    this.#keyPair = own;
+    this.#keyPair = keyPair;
   }
 
   /**
@@ -40,20 +40,26 @@ export class Authority {
     const { certFile, keyFile } = filesIn(folder, 'ca');
     const [cert, key] = [contentOf(certFile), contentOf(keyFile)];
     if (cert === undefined && key === undefined) {
-      const own = newAuthority(name, nowMs);
-      save(folder, 'ca', own);
-      return new Authority(folder, nowMs, own);
+      const keyPair = newAuthority(name, nowMs);
+      save(folder, 'ca', keyPair);
+      return new Authority(folder, nowMs, keyPair);
     }
     if (cert === undefined || key === undefined) {
       const missing = cert === undefined ? certFile : keyFile;
-      throw unusable(`${missing} is missing`, folder);
+      throw unusableAuthorityError(`${missing} is missing`, folder);
     }
     const certificate = certificateIn({ cert, key });
     if (certificate === undefined) {
-      throw unusable(`${certFile} and ${keyFile} are damaged, or do not belong together`, folder);
+      throw unusableAuthorityError(
+        `${certFile} and ${keyFile} are damaged, or do not belong together`,
+        folder,
+      );
     }
     if (Date.parse(certificate.validTo) <= nowMs) {
-      throw unusable(`the authority in ${certFile} expired on ${certificate.validTo}`, folder);
+      throw unusableAuthorityError(
+        `the authority in ${certFile} expired on ${certificate.validTo}`,
+        folder,
+      );
     }
     return new Authority(folder, nowMs, { cert, key });
   }
@@ -79,21 +85,21 @@ export class Authority {
   keep(file: string, subject: Subject): CertificateFiles {
     const files = filesIn(this.#folder, file);
     const [cert, key] = [contentOf(files.certFile), contentOf(files.keyFile)];
-    const isKept =
+    const canReuse =
       cert !== undefined && key !== undefined && this.#isReusable({ cert, key }, subject);
-    if (!isKept) save(this.#folder, file, this.issue(subject));
+    if (!canReuse) save(this.#folder, file, this.issue(subject));
     return files;
   }
 
   #isReusable(pair: KeyPair, { name, hosts }: Subject): boolean {
     const certificate = certificateIn(pair);
     if (certificate === undefined || certificate.subject !== `CN=${name}`) return false;
-    const isNamed = (host: string): boolean =>
+    const coversHost = (host: string): boolean =>
       (isIP(host) === 0 ? certificate.checkHost(host) : certificate.checkIP(host)) !== undefined;
     return (
       Date.parse(certificate.validTo) - this.#nowMs >= RENEW_BEFORE_MS &&
       certificate.verify(new X509Certificate(this.#keyPair.cert).publicKey) &&
-      hosts.every(isNamed)
+      hosts.every(coversHost)
     );
   }
 }
@@ -127,7 +133,7 @@ function save(folder: string, file: string, { cert, key }: KeyPair): void {
   replaceFileSync(certFile, cert, { mode: 0o600 });
 }
 
-function unusable(what: string, folder: string): StartError {
+function unusableAuthorityError(what: string, folder: string): StartError {
   const remedy = `Restore it, or remove ${folder} to create a new authority, which all clients must then trust.`;
   return new StartError('CONFIGURATION', what, remedy);
 }

@@ -11,7 +11,7 @@
 import { Limits } from '@kvstore/contract';
 import { type Outcome, RejectCode } from '@kvstore/state-machine';
 import type { OutstandingBatch, PendingWrite } from '../outstanding-batch.ts';
-import { type Flow, flowOf, othersFirst } from './flows.ts';
+import { type Flow, flowOf, moveFlowToEnd } from './flows.ts';
 
 const NONE: readonly PendingWrite[] = [];
 
@@ -72,7 +72,7 @@ export class Deferrals {
     const ordered = queue.toSorted((a, b) => batchOf(a) - batchOf(b));
     this.#batchOf.clear();
     this.#window = 1;
-    return this.#lastFlow === undefined ? ordered : othersFirst(ordered, this.#lastFlow);
+    return this.#lastFlow === undefined ? ordered : moveFlowToEnd(ordered, this.#lastFlow);
   }
 }
 

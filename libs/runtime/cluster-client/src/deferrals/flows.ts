@@ -34,7 +34,7 @@ export function flowOf(command: Encodable): Flow | undefined {
  * Moves the flow's writes to the end of the queue, along with later writes by the same principal
  * that may touch the same keys.
  */
-export function othersFirst(queue: readonly PendingWrite[], flow: Flow): PendingWrite[] {
+export function moveFlowToEnd(queue: readonly PendingWrite[], flow: Flow): PendingWrite[] {
   const first: PendingWrite[] = [];
   const last: PendingWrite[] = [];
   const held = new SpanSet();

@@ -51,11 +51,11 @@ export class Audience {
 
   remove(range: WatchRange, listener: Listener): void {
     const groups = this.#namespaces.get(range.namespace);
-    const group = groups && find(groups, range);
+    const group = groups && findGroup(groups, range);
     if (group === undefined || !group.listeners.delete(listener)) return;
     this.#size -= 1;
     if (group.listeners.size > 0 || groups === undefined) return;
-    forget(groups, range);
+    removeGroup(groups, range);
     const { ofKey, ofPrefix, ofRange } = groups;
     if (ofKey.size + ofPrefix.size + ofRange.size === 0) this.#namespaces.delete(range.namespace);
   }
@@ -132,7 +132,7 @@ export class Audience {
       groups = { ofKey: new Map(), ofPrefix: new Map(), ofRange: new Map() };
       this.#namespaces.set(range.namespace, groups);
     }
-    const found = find(groups, range);
+    const found = findGroup(groups, range);
     if (found !== undefined) return found;
     const group: Group = { listeners: new Set() };
     if (range.kind === 'key') groups.ofKey.set(mapKeyOf(range.key), group);
@@ -161,13 +161,13 @@ function* groupsOf({ ofKey, ofPrefix, ofRange }: Groups, key: string): Generator
   }
 }
 
-function find({ ofKey, ofPrefix, ofRange }: Groups, range: WatchRange): Group | undefined {
+function findGroup({ ofKey, ofPrefix, ofRange }: Groups, range: WatchRange): Group | undefined {
   if (range.kind === 'key') return ofKey.get(mapKeyOf(range.key));
   if (range.kind === 'range') return ofRange.get(rangeName(range))?.group;
   return ofPrefix.get(range.prefix.length)?.get(mapKeyOf(range.prefix));
 }
 
-function forget({ ofKey, ofPrefix, ofRange }: Groups, range: WatchRange): void {
+function removeGroup({ ofKey, ofPrefix, ofRange }: Groups, range: WatchRange): void {
   if (range.kind === 'key') ofKey.delete(mapKeyOf(range.key));
   else if (range.kind === 'range') ofRange.delete(rangeName(range));
   else {

@@ -175,13 +175,13 @@ export const backupOptions = {
   },
 } as const;
 
-function retentionRow(period: 'daily' | 'weekly' | 'monthly', count: string, of: string) {
+function retentionRow(period: 'daily' | 'weekly' | 'monthly', count: string, unit: string) {
   return {
     ...row(
       `backup_${period}`,
       integer('integer', 0, 10_000),
       count,
-      `Number of ${of} whose last backup is kept, not counting ${of} without a backup. The newest backup is always kept.`,
+      `Number of ${unit} whose last backup is kept, not counting ${unit} without a backup. The newest backup is always kept.`,
     ),
     ...within('backup.retention', period),
   };

@@ -5,14 +5,14 @@
  */
 import type { Disk } from '@kvstore/std';
 
-export function guardedDisk(disk: Disk, untilInPlace: () => Promise<void>): Disk {
+export function guardedDisk(disk: Disk, waitForDirectory: () => Promise<void>): Disk {
   return {
-    open: (path) => untilInPlace().then(() => disk.open(path)),
-    create: (path) => untilInPlace().then(() => disk.create(path)),
-    rename: (from, to) => untilInPlace().then(() => disk.rename(from, to)),
-    unlink: (path) => untilInPlace().then(() => disk.unlink(path)),
-    syncDirectory: (path) => untilInPlace().then(() => disk.syncDirectory(path)),
-    list: (path) => untilInPlace().then(() => disk.list(path)),
-    makeDirectory: (path) => untilInPlace().then(() => disk.makeDirectory(path)),
+    open: (path) => waitForDirectory().then(() => disk.open(path)),
+    create: (path) => waitForDirectory().then(() => disk.create(path)),
+    rename: (from, to) => waitForDirectory().then(() => disk.rename(from, to)),
+    unlink: (path) => waitForDirectory().then(() => disk.unlink(path)),
+    syncDirectory: (path) => waitForDirectory().then(() => disk.syncDirectory(path)),
+    list: (path) => waitForDirectory().then(() => disk.list(path)),
+    makeDirectory: (path) => waitForDirectory().then(() => disk.makeDirectory(path)),
   };
 }

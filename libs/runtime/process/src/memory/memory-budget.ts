@@ -167,7 +167,7 @@ type Share = keyof typeof WEIGHTS;
 export function budgetMemory(options: MemoryBudgetOptions): MemoryBudget {
   const { tuning, set } = options;
   const fixed = fixedBudget(options);
-  return tuning === 'auto' && set.blockCacheBytes === undefined ? pooled(fixed, set) : fixed;
+  return tuning === 'auto' && set.blockCacheBytes === undefined ? pooledBudget(fixed, set) : fixed;
 }
 
 /**
@@ -175,7 +175,7 @@ export function budgetMemory(options: MemoryBudgetOptions): MemoryBudget {
  * Memtables get as large as the pool allows, because the cache has their memory whenever they do
  * not use it.
  */
-function pooled(fixed: MemoryBudget, set: Partial<MemorySettings>): MemoryBudget {
+function pooledBudget(fixed: MemoryBudget, set: Partial<MemorySettings>): MemoryBudget {
   const { blockCacheBytes, memtableBytes, numMemtables } = fixed;
   if (set.memtableBytes !== undefined) {
     // The operator has fixed the memtable size. `fixedBudget` reserved memory for memtables from
@@ -184,13 +184,13 @@ function pooled(fixed: MemoryBudget, set: Partial<MemorySettings>): MemoryBudget
   }
   const poolBytes = bytesOf({ blockCacheBytes, memtableBytes, numMemtables });
   const cacheBytes = Math.min(blockCacheBytes, Math.floor(poolBytes * POOL_CACHE_SHARE_MIN));
-  const larger = Math.floor((poolBytes - cacheBytes) / (numMemtables + FLUSH_COPIES));
+  const pooledMemtableBytes = Math.floor((poolBytes - cacheBytes) / (numMemtables + FLUSH_COPIES));
   return {
     ...fixed,
     poolBytes,
     blockCacheBytes: cacheBytes,
-    memtableBytes: larger,
-    memtableLogBytes: Math.floor((fixed.memtableLogBytes * larger) / memtableBytes),
+    memtableBytes: pooledMemtableBytes,
+    memtableLogBytes: Math.floor((fixed.memtableLogBytes * pooledMemtableBytes) / memtableBytes),
   };
 }
 
@@ -203,10 +203,10 @@ function fixedBudget(options: MemoryBudgetOptions): MemoryBudget {
   const workers = gatewayThreads > 1 ? gatewayThreads : 0;
   const baselineBytes =
     baselineOf(options) + garbageBytes + workers * (GATEWAY_THREAD_BYTES + garbageBytes);
-  const setBytes = bytesOf(set);
+  const configuredBytes = bytesOf(set);
   const spareBytes = usableBytes - baselineBytes;
   const entryBytes = options.parts.includes('storage') ? limitBytes * ENTRY_SHARE : 0;
-  const shares = divideByWeight(spareBytes - setBytes - entryBytes, unsetShares(options));
+  const shares = divideByWeight(spareBytes - configuredBytes - entryBytes, unsetShares(options));
   const memtables = memtablesWithin(shares.memtables, set);
   const { proposals } = shares;
   const requests = shares.requests / gatewayThreads;
@@ -217,7 +217,7 @@ function fixedBudget(options: MemoryBudgetOptions): MemoryBudget {
     limitBytes,
     gatewayThreads,
     autoThreads: options.parts.includes('gateway') ? autoThreads(options) : 1,
-    neededBytes: Math.ceil((baselineBytes + setBytes) / (1 - KERNEL_SHARE)),
+    neededBytes: Math.ceil((baselineBytes + configuredBytes) / (1 - KERNEL_SHARE)),
     poolBytes: 0,
     cacheSizedBy: set.blockCacheBytes === undefined ? cacheSizedBy : 'option',
     memtableLogBytes: Math.min(DEFAULTS.memtableLogBytes, memtables.memtableBytes),
@@ -235,7 +235,10 @@ function fixedBudget(options: MemoryBudgetOptions): MemoryBudget {
     garbageBytes,
     isShort,
     pauseAboveBytes: isShort ? Math.max(0, usableBytes - marginBytes) : undefined,
-    warning: spareBytes < setBytes ? warningOf(limitBytes, baselineBytes, setBytes) : undefined,
+    warning:
+      spareBytes < configuredBytes
+        ? warningOf(limitBytes, baselineBytes, configuredBytes)
+        : undefined,
   };
 }
 
@@ -317,10 +320,12 @@ function clamp(min: number, bytes: number, max: number): number {
   return Math.floor(Math.min(max, Math.max(min, bytes)));
 }
 
-function warningOf(limitBytes: number, baselineBytes: number, setBytes: number): string {
+function warningOf(limitBytes: number, baselineBytes: number, configuredBytes: number): string {
   const mib = (bytes: number): string => `${Math.ceil(bytes / MIB)} MiB`;
   const need = `this process needs ${mib(baselineBytes / (1 - KERNEL_SHARE))} before it holds any data`;
   const rest =
-    setBytes === 0 ? '' : `, and the configured memtables and caches need ${mib(setBytes)}`;
+    configuredBytes === 0
+      ? ''
+      : `, and the configured memtables and caches need ${mib(configuredBytes)}`;
   return `memory is limited to ${mib(limitBytes)}, but ${need}${rest}: it may be killed`;
 }

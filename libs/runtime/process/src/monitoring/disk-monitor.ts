@@ -89,7 +89,7 @@ function noteOf(refusal: string): string {
 export class DiskReport {
   readonly #log: EventLog;
   readonly #path: string;
-  #refuses = false;
+  #isRefusing = false;
 
   constructor(log: EventLog, path: string) {
     this.#log = log;
@@ -98,8 +98,8 @@ export class DiskReport {
 
   check(refusal: string | undefined): void {
     const refuses = refusal !== undefined;
-    if (refuses === this.#refuses) return;
-    this.#refuses = refuses;
+    if (refuses === this.#isRefusing) return;
+    this.#isRefusing = refuses;
     if (refuses) {
       this.#log.event('error', `the disk of ${this.#path} takes no more data: ${refusal}`, {
         consequence: 'reads continue; writes are refused once the remaining space is used up',

@@ -25,14 +25,17 @@ export function monitorSecondSecret(options: SecondSecretOptions): void {
     // The first series is a placeholder, so that the sum is 0 instead of missing when there are no
     // senders.
     () =>
-      [['', 0] as const, ...sum(codecs)].map(([from, value]) => ({
+      [['', 0] as const, ...frameCountsBySender(codecs)].map(([from, value]) => ({
         value,
         labels: { ...labels, from },
       })),
   );
   if (!codecs.some(({ hasSecondSecret }) => hasSecondSecret)) return;
   const report = new SecondSecretReport(log);
-  const timer = setInterval(() => report.check(sum(codecs), performance.now()), POLL_MS).unref();
+  const timer = setInterval(
+    () => report.check(frameCountsBySender(codecs), performance.now()),
+    POLL_MS,
+  ).unref();
   shutdown.add('second secret', async () => clearInterval(timer));
 }
 
@@ -68,7 +71,7 @@ export class SecondSecretReport {
   }
 }
 
-function sum(codecs: SecondSecretOptions['codecs']): ReadonlyMap<string, number> {
+function frameCountsBySender(codecs: SecondSecretOptions['codecs']): ReadonlyMap<string, number> {
   const total = new Map<string, number>();
   for (const { underSecondSecret } of codecs) {
     for (const [from, count] of underSecondSecret) total.set(from, (total.get(from) ?? 0) + count);

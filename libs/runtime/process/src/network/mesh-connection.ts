@@ -18,7 +18,7 @@ import { MetricRegistry } from '@kvstore/metrics';
 import {
   assert,
   hostPort,
-  isStarted,
+  isLaunchedByStart,
   type NodeId,
   parseHostPort,
   reachableHost,
@@ -80,10 +80,11 @@ export async function connectToMesh(
   const { linkHost: host = ownEndpoint?.host ?? config.host } = config;
   // Without a configured port, reuse this node's last known port, where the other nodes expect it.
   const firstPort = config.linkPort || ownEndpoint?.port || 0;
-  // `isStarted` means that the node was launched by the `start` command. If such a node finds its
+  // `isLaunchedByStart` means that the node was launched by the `start` command. If such a node finds its
   // reused port taken, it tries the following ports and announces the new one. In all other cases
   // only `firstPort` is tried.
-  const isPortFixed = firstPort === 0 || Boolean(config.linkPort) || !isStarted(process.env);
+  const isPortFixed =
+    firstPort === 0 || Boolean(config.linkPort) || !isLaunchedByStart(process.env);
   const plainLinks = await PlainLinks.open(config.dataDir, node);
   const alarm = OtherStoreAlarm.of(metrics, log);
   const calledHere = new Set<string>();

@@ -89,14 +89,14 @@ export async function openLinks(options: LinksOptions): Promise<LinkedLanes> {
   return { lanes: { data, control }, link: hostPort(address, listener.port) };
 }
 
-/** Listens on the first free port, up to `last`. Throws `StartError`. */
+/** Listens on the first free port, up to `lastPort`. Throws `StartError`. */
 export async function listen(
   options: Omit<LinksOptions, 'lanes' | 'frames' | 'shutdown'> & {
     readonly onRefused?: (refusal: LinkRefusal) => void;
   },
   host: string,
-  first: number,
-  last = first,
+  firstPort: number,
+  lastPort = firstPort,
 ): Promise<LinkListener> {
   const { config, group, node: name, secret, localTag, tls, plainLinks, metrics, log } = options;
   const { cluster } = config;
@@ -109,7 +109,7 @@ export async function listen(
     'Connections to link_port that were closed, because they failed authentication or violated the protocol.',
   );
   const logRefusal = refusalLogger(log);
-  for (let port = first; ; port++) {
+  for (let port = firstPort; ; port++) {
     try {
       const listener = await LinkListener.open({
         identity: {
@@ -133,7 +133,7 @@ export async function listen(
       return listener;
     } catch (error) {
       const isTaken = (error as NodeJS.ErrnoException).code === 'EADDRINUSE';
-      if (!isTaken || port >= last) throw listenError(error, 'link_port', host, port);
+      if (!isTaken || port >= lastPort) throw listenError(error, 'link_port', host, port);
     }
   }
 }
@@ -141,14 +141,14 @@ export async function listen(
 function linkedBus(lane: keyof Lanes, options: LinksOptions, listener: LinkListener): LinkedBus {
   const { config, group, node, lanes, log } = options;
   const subjects = new Subjects(config.cluster, group);
-  const own = subjects.consensus(node, OPERATIONS[lane]);
+  const ownSubject = subjects.consensus(node, OPERATIONS[lane]);
   return new LinkedBus({
     // The NATS connection, which carries everything that does not go over a link.
     behind: lanes[lane],
     listener,
     lane,
     peerOf: subjects.nodeOf(OPERATIONS[lane]),
-    isOwn: (subject) => subject === own,
+    isOwn: (subject) => subject === ownSubject,
     locate: (peer) => locate(peer, subjects, options),
     // The control lane carries Raft's heartbeats.
     hasBeats: lane === 'control',

@@ -15,11 +15,11 @@ export class PlainLinks {
   peers: () => readonly string[] = () => [];
   readonly #disk: Disk;
   #areRefused: boolean;
-  #isRecorded: boolean;
+  #isMarkerWritten: boolean;
 
   private constructor(disk: Disk, areRefused: boolean) {
     this.#disk = disk;
-    this.#areRefused = this.#isRecorded = areRefused;
+    this.#areRefused = this.#isMarkerWritten = areRefused;
   }
 
   static async open(dataDir: string, node: NodeId): Promise<PlainLinks> {
@@ -41,14 +41,14 @@ export class PlainLinks {
    * call tries again. The data directory must be open.
    */
   async learnLevel(featureLevel: number): Promise<void> {
-    if (this.#isRecorded || featureLevel < ENCRYPTED_LINKS_LEVEL) return;
-    this.#areRefused = this.#isRecorded = true;
+    if (this.#isMarkerWritten || featureLevel < ENCRYPTED_LINKS_LEVEL) return;
+    this.#areRefused = this.#isMarkerWritten = true;
     try {
       await (await this.#disk.create(FILE)).close();
       await this.#disk.syncDirectory('');
     } catch (error) {
       // A marker file that already exists counts as written.
-      this.#isRecorded = fallbackOnDiskError(error, (error as DiskError).code === 'EXISTS');
+      this.#isMarkerWritten = fallbackOnDiskError(error, (error as DiskError).code === 'EXISTS');
     }
   }
 }

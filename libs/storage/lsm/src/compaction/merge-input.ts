@@ -62,11 +62,11 @@ export class MergeInput implements PlacedEntry {
   code = 0;
   readonly #segments: readonly SegmentMetadata[];
   readonly #sources: readonly SegmentSource[];
-  #segment = 0;
+  #segmentIndex = 0;
   /** Number of the block that is opened next. */
   #nextBlock = 0;
   /** Offset of the next entry. */
-  #next = 0;
+  #nextOffset = 0;
   /** Where the entries end. At least eight bytes follow. */
   #restartsAt = 0;
   /** Position of the next element in the block's array of restart offsets. */
@@ -90,7 +90,7 @@ export class MergeInput implements PlacedEntry {
   /** Moves forward to the first entry at or after `target`. Its code is then relative to `base`. */
   seek(target: Uint8Array, base: Uint8Array): void {
     if (this.keyLength < 0 || this.#isBelow(target)) {
-      this.#jump(target);
+      this.#skipTo(target);
       do this.next();
       while (this.code !== END && this.#isBelow(target));
     }
@@ -104,7 +104,7 @@ export class MergeInput implements PlacedEntry {
 
   /** Moves to the next entry. Its code is relative to the one before. */
   next(): void {
-    if (this.#next === this.#restartsAt && !this.#openBlock()) {
+    if (this.#nextOffset === this.#restartsAt && !this.#openBlock()) {
       this.code = END;
       return;
     }
@@ -115,32 +115,32 @@ export class MergeInput implements PlacedEntry {
     const bytes = this.bytes;
     // No bounds check is needed here: an overrun stays within the block's trailer, and is caught by
     // the check of `end`.
-    let at = this.#next;
+    let at = this.#nextOffset;
     let shared = bytes[at++] as number;
     if (shared > 0x7f) {
-      shared = this.#varint(at - 1);
-      at = this.#next;
+      shared = this.#readVarint(at - 1);
+      at = this.#nextOffset;
     }
     let suffixLength = bytes[at++] as number;
     this.isSeparated = false;
     if (suffixLength > 0x7f) {
-      suffixLength = this.#varint(at - 1);
-      at = this.#next;
+      suffixLength = this.#readVarint(at - 1);
+      at = this.#nextOffset;
       this.isSeparated = suffixLength >= SEPARATED;
       suffixLength %= SEPARATED;
     }
     let value = bytes[at++] as number;
     if (value > 0x7f) {
-      value = this.#varint(at - 1);
-      at = this.#next;
+      value = this.#readVarint(at - 1);
+      at = this.#nextOffset;
     }
     const valueAt = at + suffixLength;
     const end = value === 0 ? valueAt : valueAt + value - 1;
-    if (end > this.#restartsAt) throw this.#corrupt('entry');
-    this.#next = end;
+    if (end > this.#restartsAt) throw this.#corruptionError('entry');
+    this.#nextOffset = end;
     this.valueAt = valueAt;
     this.valueLength = value - 1;
-    if (this.isSeparated && value - 1 !== REFERENCE_BYTES) throw this.#corrupt('reference');
+    if (this.isSeparated && value - 1 !== REFERENCE_BYTES) throw this.#corruptionError('reference');
     this.#setKey(at, shared, shared + suffixLength, isRestart);
   }
 
@@ -149,7 +149,7 @@ export class MergeInput implements PlacedEntry {
     const { key, keyLength, bytes } = this;
     let common = shared;
     if (isRestart) {
-      if (shared !== 0) throw this.#corrupt('restart');
+      if (shared !== 0) throw this.#corruptionError('restart');
       const limit = Math.min(length, keyLength);
       while (common < limit && key[common] === bytes[at + common]) common++;
     }
@@ -157,15 +157,15 @@ export class MergeInput implements PlacedEntry {
     const byte = common < length ? (bytes[keyAt + common] as number) : -1;
     const ascends =
       common === keyLength ? byte >= 0 : common < keyLength && byte > (key[common] as number);
-    if (!ascends && keyLength >= 0) throw this.#corrupt('keys do not ascend');
-    if (length > KEY_BYTES_MAX) throw this.#corrupt('key too long');
+    if (!ascends && keyLength >= 0) throw this.#corruptionError('keys do not ascend');
+    if (length > KEY_BYTES_MAX) throw this.#corruptionError('key too long');
     for (let i = common; i < length; i++) key[i] = bytes[keyAt + i] as number;
     this.keyLength = length;
     this.code = codeOf(common, byte);
   }
 
-  /** Reads the varint at `offset`, and sets `#next` to the offset after it. */
-  #varint(offset: number): number {
+  /** Reads the varint at `offset`, and sets `#nextOffset` to the offset after it. */
+  #readVarint(offset: number): number {
     let at = offset;
     let value = 0;
     for (let shift = 0; shift < 35 && at < this.#restartsAt; shift += 7) {
@@ -173,15 +173,17 @@ export class MergeInput implements PlacedEntry {
       if (shift === 28 && byte > 7) break;
       value |= (byte & 0x7f) << shift;
       if (byte > 0x7f) continue;
-      this.#next = at;
+      this.#nextOffset = at;
       return value;
     }
-    throw this.#corrupt('varint');
+    throw this.#corruptionError('varint');
   }
 
   #passRestart(): void {
-    if (this.#nextRestart === this.bytes.length - 4) throw this.#corrupt('too few restarts');
-    if (u32(this.bytes, this.#nextRestart) !== this.#next) throw this.#corrupt('restart');
+    if (this.#nextRestart === this.bytes.length - 4)
+      throw this.#corruptionError('too few restarts');
+    if (u32(this.bytes, this.#nextRestart) !== this.#nextOffset)
+      throw this.#corruptionError('restart');
     this.#nextRestart += 4;
     this.#untilRestart = RESTART_INTERVAL;
   }
@@ -189,24 +191,25 @@ export class MergeInput implements PlacedEntry {
   /** Returns false at the end of the run. */
   #openBlock(): boolean {
     if (this.bytes.length > 0 && this.#nextRestart !== this.bytes.length - 4) {
-      throw this.#corrupt('too many restarts');
+      throw this.#corruptionError('too many restarts');
     }
     this.#leaveBlock();
-    let segment = this.#segments[this.#segment];
+    let segment = this.#segments[this.#segmentIndex];
     if (segment !== undefined && this.#nextBlock === segment.blocks) {
-      if (!this.isAt(segment.lastKey)) throw this.#corrupt('not the last key of the segment');
-      this.#segment += 1;
+      if (!this.isAt(segment.lastKey))
+        throw this.#corruptionError('not the last key of the segment');
+      this.#segmentIndex += 1;
       this.#index = undefined;
       this.#nextBlock = 0;
-      segment = this.#segments[this.#segment];
+      segment = this.#segments[this.#segmentIndex];
     }
     if (segment === undefined) return false;
     const number = this.#nextBlock++;
-    const found = (this.#sources[this.#segment] as SegmentSource).block(number);
+    const found = (this.#sources[this.#segmentIndex] as SegmentSource).block(number);
     const bytes = verifiedBytes(segment, found, number, `block ${number}`);
     const restarts = bytes.length < 8 ? 0 : u32(bytes, bytes.length - 4);
     const restartsAt = bytes.length - 4 - 4 * restarts;
-    if (restarts === 0 || restartsAt <= 0) throw this.#corrupt('restarts');
+    if (restarts === 0 || restartsAt <= 0) throw this.#corruptionError('restarts');
     this.bytes = bytes;
     this.#restartsAt = restartsAt;
     this.#nextRestart = restartsAt;
@@ -214,24 +217,24 @@ export class MergeInput implements PlacedEntry {
   }
 
   /** Skips segments and blocks whose keys are all below `target`. */
-  #jump(target: Uint8Array): void {
-    let segment = this.#segments[this.#segment];
+  #skipTo(target: Uint8Array): void {
+    let segment = this.#segments[this.#segmentIndex];
     while (segment !== undefined && compareBytes(segment.lastKey, target) < 0) {
-      segment = this.#segments[++this.#segment];
+      segment = this.#segments[++this.#segmentIndex];
       this.#index = undefined;
       this.#nextBlock = 0;
       this.#leaveBlock();
     }
     if (segment === undefined || compareBytes(segment.firstKey, target) >= 0) return;
-    this.#index ??= this.#indexOf(segment);
+    this.#index ??= this.#loadBlockIndex(segment);
     const block = this.#index.blockAtOrAfter(target);
     if (block < this.#nextBlock) return;
     this.#nextBlock = block;
     this.#leaveBlock();
   }
 
-  #indexOf(segment: SegmentMetadata): BlockIndex {
-    const found = (this.#sources[this.#segment] as SegmentSource).part(SegmentPart.index);
+  #loadBlockIndex(segment: SegmentMetadata): BlockIndex {
+    const found = (this.#sources[this.#segmentIndex] as SegmentSource).part(SegmentPart.index);
     const bytes = verifiedBytes(segment, found, SegmentPart.index, 'index');
     try {
       const index = new BlockIndex(bytes);
@@ -244,7 +247,7 @@ export class MergeInput implements PlacedEntry {
 
   #leaveBlock(): void {
     this.bytes = EMPTY_BYTES;
-    this.#next = 0;
+    this.#nextOffset = 0;
     this.#restartsAt = 0;
     this.#nextRestart = 0;
     this.#untilRestart = 0;
@@ -261,10 +264,12 @@ export class MergeInput implements PlacedEntry {
 
   /** The current segment. */
   get segment(): SegmentMetadata {
-    return this.#segments[Math.min(this.#segment, this.#segments.length - 1)] as SegmentMetadata;
+    return this.#segments[
+      Math.min(this.#segmentIndex, this.#segments.length - 1)
+    ] as SegmentMetadata;
   }
 
-  #corrupt(detail: string): unknown {
+  #corruptionError(detail: string): unknown {
     const { segment } = this;
     return corruptionOf(segment, new DecodeError(detail), `block ${this.#nextBlock - 1}`);
   }

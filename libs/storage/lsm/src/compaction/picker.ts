@@ -227,7 +227,8 @@ function descend(
   }
   const overlapped = levels.overlapped(to, upper);
   const isLowest = levels.isLowest(to, [...upper, ...overlapped]);
-  const lower = from === 0 ? [...overlapped, ...smallChanges(levels, to, config)] : overlapped;
+  const lower =
+    from === 0 ? [...overlapped, ...smallChangeSegment(levels, to, config)] : overlapped;
   return { kind: 'merge', from, to, upper, lower, isLowest, urgency };
 }
 
@@ -235,7 +236,7 @@ function descend(
  * Returns the level's last segment if it holds only changes and is less than half full. Every merge
  * from level 0 adds changes, so including that segment avoids many small ones.
  */
-function smallChanges(levels: LevelMetadata, level: number, config: LsmConfig): Segments {
+function smallChangeSegment(levels: LevelMetadata, level: number, config: LsmConfig): Segments {
   const last = levels.all[level]?.at(-1);
   const isSmall = last !== undefined && 2 * levels.bytesOf([last]) < config.segmentBytes;
   return isSmall && !(levels.merged[level] ?? []).includes(last) ? [last] : [];

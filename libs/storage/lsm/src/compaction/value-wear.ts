@@ -20,12 +20,12 @@ const WORN_SHARE = 0.5;
  */
 const REWRITTEN_MAX = 4;
 /** A value file counts as small up to this fraction of the full size. */
-const SMALL = 1 / 8;
+const SMALL_FILE_FRACTION = 1 / 8;
 /**
  * Small value files are combined only once there are this many. Combining fewer at a time would
  * rewrite the same values more often.
  */
-const JOINED_MIN = 8;
+const COMBINED_FILES_MIN = 8;
 
 /** The number of bytes that `segments` refer to, by value file id. */
 export function referencedBytes(segments: Iterable<SegmentMetadata>): ReadonlyMap<number, number> {
@@ -81,7 +81,7 @@ export class ValueWear {
     let rewritten = 0;
     for (const file of new Set([
       ...worn,
-      ...this.#smallFiles(referenced, SMALL * valueFileBytes),
+      ...this.#smallFiles(referenced, SMALL_FILE_FRACTION * valueFileBytes),
     ])) {
       const bytes = referenced.get(file.id);
       if (bytes === undefined) continue;
@@ -98,7 +98,7 @@ export class ValueWear {
       const file = this.#files.get(id);
       if (file !== undefined && valueBytesOf(file) <= bytesMax) small.push(file);
     }
-    return small.length < JOINED_MIN ? [] : small;
+    return small.length < COMBINED_FILES_MIN ? [] : small;
   }
 
   /**

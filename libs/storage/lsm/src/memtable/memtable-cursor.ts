@@ -29,13 +29,14 @@ export class MemtableCursor implements Cursor {
   }
 
   /**
-   * When ascending, a positive `sharing` skips all keys that begin with that many bytes of the
+   * When ascending, a positive `skipPrefixLength` skips all keys that begin with that many bytes of the
    * current key.
    */
-  next(sharing = 0): void {
+  next(skipPrefixLength = 0): void {
     const memtable = this.#memtable;
     if (this.#reverse) this.#moveTo(memtable.previousOf(this.#node));
-    else if (sharing > 0) this.#moveTo(memtable.nextAfter(this.#node, this.entry.key, sharing));
+    else if (skipPrefixLength > 0)
+      this.#moveTo(memtable.nextAfter(this.#node, this.entry.key, skipPrefixLength));
     else this.#moveTo(memtable.nextOf(this.#node));
   }
 

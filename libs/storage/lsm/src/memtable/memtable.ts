@@ -165,19 +165,23 @@ export class Memtable implements Layer {
   }
 
   descend(before: Uint8Array | undefined): Cursor {
-    if (before === undefined) return new MemtableCursor(this, this.#last(), true);
+    if (before === undefined) return new MemtableCursor(this, this.#lastNode(), true);
     this.#startSearch(before);
     const after = this.#seekAtOrAfter();
-    return new MemtableCursor(this, after === END ? this.#last() : this.previousOf(after), true);
+    return new MemtableCursor(
+      this,
+      after === END ? this.#lastNode() : this.previousOf(after),
+      true,
+    );
   }
 
   /** The first node, or 0. Cursors and the segment writer use it with `nextOf` and `previousOf`. */
   firstNode(): number {
-    return this.#link(HEAD, 0);
+    return this.#nextOnLevel(HEAD, 0);
   }
 
   nextOf(node: number): number {
-    return this.#link(node, 0);
+    return this.#nextOnLevel(node, 0);
   }
 
   previousOf(node: number): number {
@@ -206,8 +210,8 @@ export class Memtable implements Layer {
   nextAfter(node: number, key: Uint8Array, length: number): number {
     const oldest = this.#word(node, OLDEST);
     const canSkipVersions = oldest !== END && length <= this.filterPrefixLengthOf(node);
-    let next = this.#link(canSkipVersions ? oldest : node, 0);
-    while (next !== END && this.#startsWith(next, key, length)) next = this.#link(next, 0);
+    let next = this.#nextOnLevel(canSkipVersions ? oldest : node, 0);
+    while (next !== END && this.#startsWith(next, key, length)) next = this.#nextOnLevel(next, 0);
     return next;
   }
 
@@ -275,7 +279,7 @@ export class Memtable implements Layer {
     const found = this.#seekByFinger(finger);
     if (found !== END && this.#compare(found) === 0) return found;
     const height = this.#randomHeight();
-    const node = this.#create(key, filterPrefix, height);
+    const node = this.#createNode(key, filterPrefix, height);
     this.#linkAtFinger(node, height, finger);
     return node;
   }
@@ -288,12 +292,12 @@ export class Memtable implements Layer {
       'a filter prefix must not lie within another one',
     );
     const height = this.#randomHeight();
-    const node = this.#create(key, filterPrefix, height);
+    const node = this.#createNode(key, filterPrefix, height);
     this.#setWord(node, OLDEST, this.#word(after, OLDEST) || after);
     this.#supersededValueBytes += Math.max(0, this.#word(after, VALUE_LENGTH));
     if (height <= 2) {
-      this.#linkIn(node, before, after);
-      if (height === 2) this.#linkAbove(node, before);
+      this.#linkOnLevel0(node, before, after);
+      if (height === 2) this.#linkOnLevel1(node, before);
     } else {
       const finger = fingerOf(key);
       this.#descendTo(this.#fingers, finger);
@@ -303,18 +307,18 @@ export class Memtable implements Layer {
   }
 
   /** Links `node` on level 1. Its predecessor there is `before`, or a few nodes further back. */
-  #linkAbove(node: number, before: number): void {
+  #linkOnLevel1(node: number, before: number): void {
     let taller = before;
     while (taller !== HEAD && (this.#word(taller, SHAPE) & 0xf) === 1) {
       taller = this.#word(taller, PREVIOUS);
     }
-    this.#setWord(node, LINKS + 1, this.#link(taller, 1));
+    this.#setWord(node, LINKS + 1, this.#nextOnLevel(taller, 1));
     this.#setWord(taller, LINKS + 1, node);
     this.#height = Math.max(this.#height, 2);
   }
 
   /** `key` must be the current search key. The padding in its last word is undefined. */
-  #create(key: Uint8Array, filterPrefix: number, height: number): number {
+  #createNode(key: Uint8Array, filterPrefix: number, height: number): number {
     const node = COLD_WORDS + this.#nodes.allocate((COLD_WORDS + LINKS + height) * 4 + key.length);
     const words = this.#nodes.words[node >>> CHUNK_WORDS_LOG2] as Int32Array;
     const at = node & WORD_MASK;
@@ -334,13 +338,13 @@ export class Memtable implements Layer {
     if (height > this.#height) this.#height = height;
     for (let level = 0; level < height; level++) {
       let before = this.#fingers[finger + level] as number;
-      let after = this.#link(before, level);
+      let after = this.#nextOnLevel(before, level);
       while (after !== END && this.#compare(after) > 0) {
         before = after;
-        after = this.#link(before, level);
+        after = this.#nextOnLevel(before, level);
       }
       if (level === 0) {
-        this.#linkIn(node, before, after);
+        this.#linkOnLevel0(node, before, after);
       } else {
         this.#setWord(node, LINKS + level, after);
         this.#setWord(before, LINKS + level, node);
@@ -350,7 +354,7 @@ export class Memtable implements Layer {
   }
 
   /** Links `node` on level 0 between two neighbours. */
-  #linkIn(node: number, before: number, after: number): void {
+  #linkOnLevel0(node: number, before: number, after: number): void {
     this.#setWord(node, LINKS, after);
     this.#setWord(node, PREVIOUS, before);
     this.#setWord(before, LINKS, node);
@@ -384,7 +388,7 @@ export class Memtable implements Layer {
     const order = before === HEAD ? 1 : this.#compare(before);
     if (order === 0) return before;
     if (order > 0) {
-      const after = this.#link(before, 0);
+      const after = this.#nextOnLevel(before, 0);
       if (after === END || this.#compare(after) <= 0) return after;
     }
     return this.#descendTo(this.#fingers, finger);
@@ -402,21 +406,25 @@ export class Memtable implements Layer {
     let after = END;
     for (let level = this.#height - 1; level >= 0; level--) {
       const bound = after;
-      after = this.#link(before, level);
+      after = this.#nextOnLevel(before, level);
       // The node that ended the search on the level above is not compared again.
       while (after !== END && after !== bound && this.#compare(after) > 0) {
         before = after;
-        after = this.#link(before, level);
+        after = this.#nextOnLevel(before, level);
       }
       if (path !== undefined) path[offset + level] = before;
     }
     return after;
   }
 
-  #last(): number {
+  #lastNode(): number {
     let node = HEAD;
     for (let level = this.#height - 1; level >= 0; level--) {
-      for (let next = this.#link(node, level); next !== END; next = this.#link(node, level)) {
+      for (
+        let next = this.#nextOnLevel(node, level);
+        next !== END;
+        next = this.#nextOnLevel(node, level)
+      ) {
         node = next;
       }
     }
@@ -508,7 +516,7 @@ export class Memtable implements Layer {
     return height;
   }
 
-  #link(node: number, level: number): number {
+  #nextOnLevel(node: number, level: number): number {
     return this.#word(node, LINKS + level);
   }
 

@@ -46,12 +46,12 @@ export class Block {
    * The fields of the entry that `#decode` decoded last. `#valueLength` is -1 for a tombstone, and
    * `#isSeparated` means that the value is a reference to a value file.
    */
-  #shared = 0;
+  #sharedLength = 0;
   #suffixAt = 0;
   #suffixLength = 0;
   #valueLength = 0;
   #isSeparated = false;
-  #next = 0;
+  #nextOffset = 0;
 
   constructor(bytes: Uint8Array) {
     this.bytes = bytes;
@@ -80,7 +80,7 @@ export class Block {
   /** The cursor writes each of its entries into `entry`. */
   ascend(from: Uint8Array, entry = new CursorEntry()): Cursor {
     if (this.#seek(from) === this.#restartsAt) return new BlockCursor(this, entry, NONE, false);
-    return new BlockCursor(this, this.#fillFoundEntry(from, entry), this.#next, false);
+    return new BlockCursor(this, this.#fillFoundEntry(from, entry), this.#nextOffset, false);
   }
 
   descend(before: Uint8Array | undefined, entry = new CursorEntry()): Cursor {
@@ -99,7 +99,7 @@ export class Block {
     if (offset - start >= SHORTCUT_BYTES_MIN) this.#cacheShortcut(end, { sharing, to: offset });
     if (offset === this.#restartsAt) return NONE;
     this.#fillEntry(entry);
-    return this.#next;
+    return this.#nextOffset;
   }
 
   /**
@@ -109,16 +109,19 @@ export class Block {
   stepBack(end: number, entry: CursorEntry): number {
     if (end === 0) return NONE;
     const restart = this.#restartsBefore(end) - 1;
-    if (restart < 0 || (restart > 0 && this.#restart(restart - 1) >= this.#restart(restart))) {
+    if (
+      restart < 0 ||
+      (restart > 0 && this.#restartOffset(restart - 1) >= this.#restartOffset(restart))
+    ) {
       throw new DecodeError('block restarts do not ascend');
     }
     entry.keyLength = 0;
-    for (let offset = this.#restart(restart), n = 0; n < RESTART_INTERVAL; n++) {
+    for (let offset = this.#restartOffset(restart), n = 0; n < RESTART_INTERVAL; n++) {
       this.#decode(offset);
       this.#fillEntry(entry);
-      if (this.#next === end) return offset;
-      if (this.#next > end) throw new DecodeError('block entry');
-      offset = this.#next;
+      if (this.#nextOffset === end) return offset;
+      if (this.#nextOffset > end) throw new DecodeError('block entry');
+      offset = this.#nextOffset;
     }
     throw new DecodeError('block run');
   }
@@ -133,7 +136,7 @@ export class Block {
       if (skipped === LINEAR_SKIPS_MAX) offset = this.#skipRestarts(offset, key, length);
       this.#decode(offset);
       if (length === 0 || !this.#startsWith(key, length)) break;
-      offset = this.#next;
+      offset = this.#nextOffset;
     }
     return offset;
   }
@@ -153,10 +156,10 @@ export class Block {
   #skipRestarts(start: number, key: Uint8Array, length: number): number {
     let skipped = start;
     for (let restart = this.#restartsBefore(start); restart < this.#restartCount; restart++) {
-      const offset = this.#restart(restart);
+      const offset = this.#restartOffset(restart);
       if (offset < skipped) throw new DecodeError('block restarts do not ascend');
       this.#decode(offset);
-      if (this.#shared !== 0) throw new DecodeError('block restart');
+      if (this.#sharedLength !== 0) throw new DecodeError('block restart');
       if (!this.#startsWith(key, length)) break;
       skipped = offset;
     }
@@ -169,7 +172,7 @@ export class Block {
     let high = this.#restartCount;
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if (this.#restart(middle) < offset) low = middle + 1;
+      if (this.#restartOffset(middle) < offset) low = middle + 1;
       else high = middle;
     }
     return low;
@@ -180,15 +183,15 @@ export class Block {
    */
   #seek(key: Uint8Array): number {
     const restart = this.#restartBelow(key);
-    let offset = this.#restart(restart < 0 ? 0 : restart);
+    let offset = this.#restartOffset(restart < 0 ? 0 : restart);
     // How many bytes `key` shares with the previous entry, which is below `key`. An entry that
     // shares fewer bytes with that entry is above `key`, and one that shares more is still below
     // it.
     let matched = 0;
     while (offset < this.#restartsAt) {
       this.#decode(offset);
-      if (this.#shared < matched) return offset;
-      if (this.#shared === matched) {
+      if (this.#sharedLength < matched) return offset;
+      if (this.#sharedLength === matched) {
         const limit = Math.min(this.#suffixLength, key.length - matched);
         let same = 0;
         while (same < limit && this.bytes[this.#suffixAt + same] === key[matched + same]) same++;
@@ -203,17 +206,17 @@ export class Block {
         }
         matched += same;
       }
-      offset = this.#next;
+      offset = this.#nextOffset;
     }
     return this.#restartsAt;
   }
 
   /** Whether the entry that `#seek(key)` has found has exactly this key. */
   #matches(key: Uint8Array): boolean {
-    if (this.#shared + this.#suffixLength !== key.length) return false;
-    const rest = this.#shared;
+    if (this.#sharedLength + this.#suffixLength !== key.length) return false;
+    const sharedLength = this.#sharedLength;
     for (let i = 0; i < this.#suffixLength; i++) {
-      if (this.bytes[this.#suffixAt + i] !== key[rest + i]) return false;
+      if (this.bytes[this.#suffixAt + i] !== key[sharedLength + i]) return false;
     }
     return true;
   }
@@ -223,11 +226,11 @@ export class Block {
    * must do so.
    */
   #startsWith(key: Uint8Array, length: number): boolean {
-    const rest = this.#shared;
-    if (rest + this.#suffixLength < length) return false;
+    const sharedLength = this.#sharedLength;
+    if (sharedLength + this.#suffixLength < length) return false;
     // Compare backwards, because adjacent keys tend to share a prefix.
-    for (let at = length - 1; at >= rest; at--) {
-      if (this.bytes[this.#suffixAt + at - rest] !== key[at]) return false;
+    for (let at = length - 1; at >= sharedLength; at--) {
+      if (this.bytes[this.#suffixAt + at - sharedLength] !== key[at]) return false;
     }
     return true;
   }
@@ -238,8 +241,8 @@ export class Block {
     let high = this.#restartCount;
     while (low < high) {
       const middle = (low + high) >>> 1;
-      this.#decode(this.#restart(middle));
-      if (this.#shared !== 0) throw new DecodeError('block restart');
+      this.#decode(this.#restartOffset(middle));
+      if (this.#sharedLength !== 0) throw new DecodeError('block restart');
       if (compareSlice(this.bytes, this.#suffixAt, this.#suffixLength, key) < 0) low = middle + 1;
       else high = middle;
     }
@@ -251,7 +254,7 @@ export class Block {
    * taken from `key`, which has it too.
    */
   #fillFoundEntry(key: Uint8Array, entry: CursorEntry): CursorEntry {
-    entry.setKey(0, key, 0, Math.min(this.#shared, key.length));
+    entry.setKey(0, key, 0, Math.min(this.#sharedLength, key.length));
     this.#fillEntry(entry);
     return entry;
   }
@@ -261,8 +264,8 @@ export class Block {
    * previous entry.
    */
   #fillEntry(entry: CursorEntry): void {
-    if (this.#shared > entry.keyLength) throw new DecodeError('block key');
-    entry.setKey(this.#shared, this.bytes, this.#suffixAt, this.#suffixLength);
+    if (this.#sharedLength > entry.keyLength) throw new DecodeError('block key');
+    entry.setKey(this.#sharedLength, this.bytes, this.#suffixAt, this.#suffixLength);
     entry.bytes = this.bytes;
     entry.valueAt = this.#suffixAt + this.#suffixLength;
     entry.valueLength = this.#valueLength;
@@ -284,29 +287,29 @@ export class Block {
    * for a value reference), and the value length plus 1 (0 for a tombstone).
    */
   #decode(offset: number): void {
-    this.#next = offset;
-    this.#shared = this.#varint();
-    const unshared = this.#varint();
+    this.#nextOffset = offset;
+    this.#sharedLength = this.#readVarint();
+    const unshared = this.#readVarint();
     this.#isSeparated = unshared >= SEPARATED;
     this.#suffixLength = unshared % SEPARATED;
-    this.#valueLength = this.#varint() - 1;
-    this.#suffixAt = this.#next;
-    this.#next += this.#suffixLength + Math.max(0, this.#valueLength);
-    if (this.#next > this.#restartsAt) throw new DecodeError('block entry');
+    this.#valueLength = this.#readVarint() - 1;
+    this.#suffixAt = this.#nextOffset;
+    this.#nextOffset += this.#suffixLength + Math.max(0, this.#valueLength);
+    if (this.#nextOffset > this.#restartsAt) throw new DecodeError('block entry');
   }
 
-  #varint(): number {
+  #readVarint(): number {
     let value = 0;
     for (let shift = 0; shift < 35; shift += 7) {
-      if (this.#next >= this.#restartsAt) throw new DecodeError('block varint');
-      const byte = this.bytes[this.#next++] as number;
+      if (this.#nextOffset >= this.#restartsAt) throw new DecodeError('block varint');
+      const byte = this.bytes[this.#nextOffset++] as number;
       value = (value | ((byte & 0x7f) << shift)) >>> 0;
       if (byte < 0x80) return value;
     }
     throw new DecodeError('block varint');
   }
 
-  #restart(index: number): number {
+  #restartOffset(index: number): number {
     const offset = u32At(this.bytes, this.#restartsAt + 4 * index);
     if (offset >= this.#restartsAt) throw new DecodeError('block restart');
     return offset;

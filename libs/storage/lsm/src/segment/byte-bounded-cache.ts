@@ -42,7 +42,7 @@ export class ByteBoundedCache<Value> {
   /** The keys of the transient entries, the oldest first. */
   readonly #transient = new Set<number>();
   #transientBytes = 0;
-  #isTransient = false;
+  #isInTransientRead = false;
   #bytes = 0;
   #hits = 0;
   #misses = 0;
@@ -71,11 +71,11 @@ export class ByteBoundedCache<Value> {
 
   /** Runs `read`. The entries that it adds are transient, because it needs them only briefly. */
   transiently<Result>(read: () => Result): Result {
-    this.#isTransient = true;
+    this.#isInTransientRead = true;
     try {
       return read();
     } finally {
-      this.#isTransient = false;
+      this.#isInTransientRead = false;
     }
   }
 
@@ -86,7 +86,7 @@ export class ByteBoundedCache<Value> {
       return undefined;
     }
     this.#hits += 1;
-    if (!this.#isTransient) {
+    if (!this.#isInTransientRead) {
       entry.used = true;
       this.#endTransient(key, entry);
     }
@@ -96,7 +96,7 @@ export class ByteBoundedCache<Value> {
   /** Stores `value`, unless it is larger than the whole cache. The key must not be in the cache. */
   add(key: number, value: Value, byteLength: number): void {
     const bytes = byteLength + ENTRY_OVERHEAD_BYTES;
-    const isTransient = this.#isTransient;
+    const isTransient = this.#isInTransientRead;
     if (bytes > this.#bytesMax || (isTransient && byteLength > TRANSIENT_ENTRY_BYTES_MAX)) return;
     if (isTransient) this.#addTransient(key, bytes);
     this.#makeRoom(bytes);

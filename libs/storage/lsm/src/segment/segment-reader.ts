@@ -200,14 +200,14 @@ export class SegmentReader implements Layer {
     const cached = indexes.get(id);
     if (cached !== undefined) return cached;
     try {
-      const index = new BlockIndex(this.#part(SegmentPart.index, PART_NAMES.index));
+      const index = new BlockIndex(this.#readPart(SegmentPart.index, PART_NAMES.index));
       if (index.blocks !== blocks) throw new DecodeError('block count');
       if (level === VALUE_LEVEL) {
         const separators = new BlockSeparators(index);
         indexes.add(id, separators, separators.byteLength);
         return separators;
       }
-      const filterBytes = this.#part(SegmentPart.filter, PART_NAMES.filter);
+      const filterBytes = this.#readPart(SegmentPart.filter, PART_NAMES.filter);
       const loaded = { index, filter: new BloomFilter(filterBytes) };
       indexes.add(id, loaded, index.byteLength + filterBytes.length);
       return loaded;
@@ -222,7 +222,7 @@ export class SegmentReader implements Layer {
       const detail = `format version ${metadata.formatVersion} is newer than ${SEGMENT_FORMAT_VERSION}`;
       throw new SegmentError('UNKNOWN_FORMAT', metadata.file, detail);
     }
-    const bytes = this.#part(SegmentPart.properties, PART_NAMES.properties);
+    const bytes = this.#readPart(SegmentPart.properties, PART_NAMES.properties);
     try {
       const found = decodeProperties(bytes);
       const same =
@@ -242,7 +242,7 @@ export class SegmentReader implements Layer {
     }
   }
 
-  #part(part: SegmentPart, name: string): Uint8Array {
+  #readPart(part: SegmentPart, name: string): Uint8Array {
     return verifiedBytes(this.metadata, this.#source.part(part), part, name);
   }
 
@@ -283,17 +283,17 @@ class SegmentCursor implements Cursor {
   }
 
   /**
-   * When ascending, a positive `sharing` skips all keys that begin with that many bytes of the
+   * When ascending, a positive `skipPrefixLength` skips all keys that begin with that many bytes of the
    * current key.
    */
-  next(sharing = 0): void {
+  next(skipPrefixLength = 0): void {
     const cursor = this.#cursor as Cursor;
     try {
-      cursor.next(sharing);
+      cursor.next(skipPrefixLength);
       if (!cursor.done) return;
       if (this.#reverse) this.#open(this.#blockNumber - 1, undefined);
-      else if (sharing === 0) this.#open(this.#blockNumber + 1, undefined);
-      else this.#skipPrefix(sharing);
+      else if (skipPrefixLength === 0) this.#open(this.#blockNumber + 1, undefined);
+      else this.#skipPrefix(skipPrefixLength);
     } catch (error) {
       throw this.#segment.corruption(error, `block ${this.#blockNumber}`);
     }

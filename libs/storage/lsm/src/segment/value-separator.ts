@@ -24,7 +24,7 @@ export interface SegmentSinks {
 
 export class ValueSeparator {
   readonly #options: SegmentOptions;
-  readonly #values: ValueOptions | undefined;
+  readonly #valueOptions: ValueOptions | undefined;
   readonly #sinks: SegmentSinks;
   readonly #reference = new Uint8Array(REFERENCE_BYTES);
   #writer: SegmentWriter | undefined;
@@ -33,7 +33,7 @@ export class ValueSeparator {
   /** `options` are those of the segment. */
   constructor(options: SegmentOptions, sinks: SegmentSinks) {
     this.#options = options;
-    this.#values = options.formatVersion >= 2 ? options.values : undefined;
+    this.#valueOptions = options.formatVersion >= 2 ? options.values : undefined;
     this.#sinks = sinks;
   }
 
@@ -52,12 +52,12 @@ export class ValueSeparator {
    * `isOlder`: there is a newer version of the same key.
    */
   separate(entry: PlacedEntry, isOlder: boolean): PlacedEntry {
-    const values = this.#values;
+    const values = this.#valueOptions;
     if (values === undefined || entry.isSeparated) return entry;
     if (entry.valueLength < (isOlder ? values.historyThreshold : values.threshold)) return entry;
     const { key, keyLength, bytes, valueAt, valueLength } = entry;
     this.#count += 1;
-    this.#writer ??= this.#begin(values);
+    this.#writer ??= this.#createWriter(values);
     // The prefix length 0 keeps the key out of the value file's Bloom filter.
     this.#writer.append(entry, this.#writer.sharedWith(entry), 0);
     writeReference(this.#reference, bytes[valueAt] as number, values.id, valueLength);
@@ -76,7 +76,7 @@ export class ValueSeparator {
     return this.#writer === undefined ? [] : [this.#writer.finish()];
   }
 
-  #begin({ id, compression }: ValueOptions): SegmentWriter {
+  #createWriter({ id, compression }: ValueOptions): SegmentWriter {
     const options = { ...this.#options, id, compression, level: VALUE_LEVEL };
     return new SegmentWriter(options, undefined, this.#sinks.values());
   }

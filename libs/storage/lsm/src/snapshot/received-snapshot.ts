@@ -39,17 +39,17 @@ export class ReceivedSnapshot {
     return this.#state.position;
   }
 
-  write(file: number, offset: number, bytes: Uint8Array): Promise<void> {
-    return this.#incoming.write(this.#segment(file), offset, bytes);
+  write(fileIndex: number, offset: number, bytes: Uint8Array): Promise<void> {
+    return this.#incoming.write(this.#segment(fileIndex), offset, bytes);
   }
 
   /**
    * Makes the file durable and verifies it. Resolves to false if it differs from the manifest and
    * must be received again.
    */
-  async finish(file: number): Promise<boolean> {
-    const isValid = await this.#incoming.finish(this.#segment(file));
-    if (isValid) this.#finished.add(file);
+  async finish(fileIndex: number): Promise<boolean> {
+    const isValid = await this.#incoming.finish(this.#segment(fileIndex));
+    if (isValid) this.#finished.add(fileIndex);
     return isValid;
   }
 
@@ -62,8 +62,8 @@ export class ReceivedSnapshot {
     await this.#install();
   }
 
-  #segment(file: number): SnapshotSegment {
-    const segment = this.#state.segments[file];
+  #segment(fileIndex: number): SnapshotSegment {
+    const segment = this.#state.segments[fileIndex];
     assert(segment !== undefined, 'the file index must be within the snapshot');
     return segment;
   }

@@ -43,7 +43,7 @@ export class Levels {
     }
     const [zero, ...runs] = levels as [SegmentReader[], ...SegmentReader[][]];
     this.zero = zero.sort((a, b) => b.metadata.id - a.metadata.id);
-    this.runs = runs.filter(({ length }) => length > 0).map(ordered);
+    this.runs = runs.filter(({ length }) => length > 0).map(toSortedRun);
     this.valueFiles = valueFiles;
   }
 
@@ -63,7 +63,7 @@ export class Levels {
   }
 }
 
-function ordered(run: readonly SegmentReader[]): Run {
+function toSortedRun(run: readonly SegmentReader[]): Run {
   const sorted = run.toSorted((a, b) => compareBytes(a.metadata.firstKey, b.metadata.firstKey));
   for (let at = 1; at < sorted.length; at++) {
     const [before, after] = [sorted[at - 1], sorted[at]] as [SegmentReader, SegmentReader];
@@ -90,8 +90,8 @@ export function indexAtOrAfter(run: Run, key: Uint8Array): number {
 function indexBelow(run: Run, key: Uint8Array): number {
   const index = indexAtOrAfter(run, key);
   const segment = run[index];
-  const begins = segment !== undefined && compareBytes(segment.metadata.firstKey, key) < 0;
-  return begins ? index : index - 1;
+  const startsBelowKey = segment !== undefined && compareBytes(segment.metadata.firstKey, key) < 0;
+  return startsBelowKey ? index : index - 1;
 }
 
 export interface CursorBounds extends MergeBounds {
@@ -124,20 +124,20 @@ export class RunCursor implements Cursor {
   }
 
   /**
-   * When ascending, a positive `sharing` skips all keys that begin with that many bytes of the
+   * When ascending, a positive `skippedPrefixLength` skips all keys that begin with that many bytes of the
    * current key.
    */
-  next(sharing = 0): void {
+  next(skippedPrefixLength = 0): void {
     const cursor = this.#cursor as Cursor;
-    cursor.next(sharing);
+    cursor.next(skippedPrefixLength);
     if (!cursor.done) return;
     const { from, reverse } = this.#bounds;
-    if (reverse || sharing === 0) {
+    if (reverse || skippedPrefixLength === 0) {
       this.#index += reverse ? -1 : 1;
       this.#open(from);
       return;
     }
-    const end = prefixEnd(this.entry.key, sharing);
+    const end = prefixEnd(this.entry.key, skippedPrefixLength);
     this.#index = end === undefined ? this.#run.length : indexAtOrAfter(this.#run, end);
     this.#open(end ?? from);
   }

@@ -64,9 +64,9 @@ export class LiveSegments {
     this.#state = recovered;
     this.#levels = new Levels(readers);
     this.#nextId = 1 + Math.max(0, ...readers.map(({ metadata }) => metadata.id));
-    this.#holds = new SegmentHolds((free) => {
-      for (const segment of free) segment.close();
-      const files = free.map(({ metadata }) => metadata);
+    this.#holds = new SegmentHolds((unheldSegments) => {
+      for (const segment of unheldSegments) segment.close();
+      const files = unheldSegments.map(({ metadata }) => metadata);
       // Files that cannot be removed now are removed at the next open.
       const removed = segments.remove(files).catch(() => undefined);
       for (const file of files) this.#beingRemoved.add(file);
@@ -82,7 +82,7 @@ export class LiveSegments {
       levels: () => this.#levels,
       watermark: () => this.watermark,
       mayEncrypt: () => this.mayEncrypt,
-      onCompacted: (removed, added, edit) => this.#compacted(removed, added, edit),
+      onCompacted: (removed, added, edit) => this.#applyCompaction(removed, added, edit),
       onIdle: () => this.onIdle(),
     });
   }
@@ -150,7 +150,7 @@ export class LiveSegments {
    */
   flushed(segments: readonly SegmentReader[], edit: ManifestEdit): void {
     for (const { metadata } of segments) this.#flushedBytes += metadata.bytes;
-    this.#change(edit, new Set(), segments);
+    this.#applyChange(edit, new Set(), segments);
   }
 
   /**
@@ -158,7 +158,7 @@ export class LiveSegments {
    * compactor. Must be called once, after `watermark` was set.
    */
   start(): void {
-    this.#change({ removed: [], added: [] }, new Set(), []);
+    this.#applyChange({ removed: [], added: [] }, new Set(), []);
   }
 
   /** Ends compactions. Resolves when none runs any more, and their old files are removed. */
@@ -173,18 +173,18 @@ export class LiveSegments {
     for (const segment of this.#holds.retired) segment.close();
   }
 
-  #compacted(
+  #applyCompaction(
     removed: readonly SegmentReader[],
     added: readonly SegmentReader[],
     edit: ManifestEdit,
   ): void {
-    this.#change(edit, new Set(removed), added);
+    this.#applyChange(edit, new Set(removed), added);
     const kept = new Set(added);
     this.#holds.retire(removed.filter((segment) => !kept.has(segment)));
     this.onCompacted();
   }
 
-  #change(
+  #applyChange(
     edit: ManifestEdit,
     removed: ReadonlySet<SegmentReader>,
     added: readonly SegmentReader[],

@@ -29,7 +29,7 @@ const EXPECTED = {
 
 /** Throws `FailureException`. An empty body is the empty message. */
 export function decodeJson(layout: Layout, text: string): Message {
-  return read(layout, text.trim() === '' ? {} : parse(text), new NestingLimit(), 0);
+  return readMessage(layout, text.trim() === '' ? {} : parse(text), new NestingLimit(), 0);
 }
 
 export function encodeJson(layout: Layout, message: object): string {
@@ -106,7 +106,7 @@ function keepDigits(_name: string, value: unknown, context?: { source?: string }
   return typeof value === 'number' && !Number.isSafeInteger(value) ? context?.source : value;
 }
 
-function read(layout: Layout, input: unknown, limit: NestingLimit, depth: number): Message {
+function readMessage(layout: Layout, input: unknown, limit: NestingLimit, depth: number): Message {
   limit.count(depth);
   if (typeof input !== 'object' || input === null || Array.isArray(input))
     refuse('A message is not a JSON object.');
@@ -117,7 +117,7 @@ function read(layout: Layout, input: unknown, limit: NestingLimit, depth: number
     if (slot.isList !== Array.isArray(value))
       refuse(`${name} must ${slot.isList ? '' : 'not '}be a list.`);
     for (const item of slot.isList ? (value as unknown[]) : [value]) {
-      const decoded = slot.of ? read(slot.of, item, limit, depth + 1) : scalarOf(slot, item);
+      const decoded = slot.of ? readMessage(slot.of, item, limit, depth + 1) : scalarOf(slot, item);
       assign(message, layout, slot, decoded ?? refuse(`${name} must be ${expectedOf(slot)}.`));
     }
   }

@@ -16,11 +16,11 @@ export function decodeProtobuf(layout: Layout, bytes: Buffer, messagesMax?: numb
 }
 
 /** One writer is shared, which is safe because encoding is synchronous. */
-const shared = new ProtoWriter();
+const sharedWriter = new ProtoWriter();
 
 export function encodeProtobuf(layout: Layout, message: object): Buffer {
-  write(shared.clear(), layout, message as Message);
-  return shared.finish();
+  write(sharedWriter.clear(), layout, message as Message);
+  return sharedWriter.finish();
 }
 
 /**
@@ -59,9 +59,9 @@ async function* largeRowParts(
   number: number,
   { row, valueBytes, parts }: LargeRow,
 ): AsyncGenerator<Uint8Array> {
-  writeKeyValue(shared.clear(), { ...row, lease: 0n });
-  const before = shared.bytesToFollow(5, valueBytes).finish();
-  const after = shared.clear().bigInt(6, row.lease).finish();
+  writeKeyValue(sharedWriter.clear(), { ...row, lease: 0n });
+  const before = sharedWriter.bytesToFollow(5, valueBytes).finish();
+  const after = sharedWriter.clear().bigInt(6, row.lease).finish();
   yield Buffer.concat([fieldHead(number, before.length + valueBytes + after.length), before]);
   yield* parts;
   if (after.length > 0) yield after;
@@ -79,7 +79,7 @@ export function protobufLength(pieces: readonly Piece[]): number {
  * then patching the wire type.
  */
 function fieldHead(number: number, length: number): Buffer {
-  const head = shared.clear().entryInt(number, length).finish();
+  const head = sharedWriter.clear().entryInt(number, length).finish();
   head.writeUInt8(head.readUInt8() | WireType.bytes);
   return head;
 }

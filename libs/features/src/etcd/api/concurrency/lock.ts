@@ -13,9 +13,9 @@ export function serveLock(registry: EtcdRegistry, kv: KvService): void {
     const queue = new Queue(kv, registry.keyspace, name, context);
     // Wait to be first in the queue. The result has no `kv` if the caller's key was removed
     // meanwhile.
-    const { header, kv: own } = await queue.acquire(lease, NO_BYTES, signal);
+    const { header, kv: ownEntry } = await queue.acquire(lease, NO_BYTES, signal);
     // `lease` is for the audit log. It is not a field of the response, and is not sent.
-    return own === undefined ? EXPIRED : { header, key: own.key, lease: own.lease };
+    return ownEntry === undefined ? EXPIRED : { header, key: ownEntry.key, lease: ownEntry.lease };
   });
   registry.unary('Unlock', ({ key }, context) =>
     kv.deleteRange({ key, range_end: NO_BYTES, prev_kv: false }, context),

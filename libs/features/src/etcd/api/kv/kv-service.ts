@@ -52,7 +52,7 @@ export class KvService {
     const options = request.serializable ? keyspace.serializable : LINEARIZABLE;
     const revision = request.revision as Revision;
     const at = revision > 0 ? { revision, logTime: undefined } : undefined;
-    const reads = this.#reads(context, options);
+    const reads = this.#openReads(context, options);
     try {
       if (at !== undefined) {
         const history = await historyOf(keyspace, context, options);
@@ -66,7 +66,7 @@ export class KvService {
   }
 
   async put(request: m.PutRequest, context: OperationContext): Promise<m.PutResponse> {
-    if (!isPlain(request)) {
+    if (!isPlainPut(request)) {
       const { header, responses } = await this.txn(
         singleOperationTxn({ request_put: request }),
         context,
@@ -105,7 +105,7 @@ export class KvService {
     const outcome = orThrow(await kv.transact(command, timeoutMs));
     const decision = outcome.kind === 'nested' ? outcome : decisionOf(outcome);
     const { before, revision } = decision;
-    const reads = this.#reads(context, LINEARIZABLE);
+    const reads = this.#openReads(context, LINEARIZABLE);
     // A large response is still being read while it is sent. Such a late failure must also say that
     // the write was committed.
     if (revision !== before.revision)
@@ -141,7 +141,7 @@ export class KvService {
   ): Promise<m.TxnResponse> {
     const keyspace = this.#keyspace;
     const options = isSerializable(request) ? keyspace.serializable : LINEARIZABLE;
-    const reads = this.#reads(context, options);
+    const reads = this.#openReads(context, options);
     try {
       const history = await historyOf(keyspace, context, options);
       reads.follow(history.present);
@@ -152,7 +152,7 @@ export class KvService {
     }
   }
 
-  #reads(context: OperationContext, options: QueryOptions): Reads {
+  #openReads(context: OperationContext, options: QueryOptions): Reads {
     return new Reads(this.#keyspace.namespace, context, options, this.#delivery);
   }
 }
@@ -173,7 +173,7 @@ export function plainPut(namespace: string, principal: string, key: Uint8Array, 
 }
 
 /** Whether the request can run as a native put, which is cheaper than a transaction. */
-function isPlain(put: m.PutRequest): boolean {
+function isPlainPut(put: m.PutRequest): boolean {
   const hasOptions = put.lease !== 0n || put.prev_kv || put.ignore_value || put.ignore_lease;
   return (
     !hasOptions && put.value.length <= Limits.inlineBytesMax && checkKey(put.key) === undefined

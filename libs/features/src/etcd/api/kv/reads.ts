@@ -32,7 +32,7 @@ const SMALL_BYTES_MAX = 8 * 1024 * 1024;
 const SMALL_SHARE = 1 / 16;
 /** Size of the rows that are encoded in one batch. */
 const BATCH_BYTES = 256 * 1024;
-const READS_AT_ONCE_MAX = 32;
+const READ_CONCURRENCY_MAX = 32;
 /** The worst-case memory of one page, which is reached with many very small keys. */
 const PAGE_BYTES_MAX = 2 * 1024 * 1024;
 /** The largest message that etcd's clients accept, minus some room for headers. */
@@ -121,7 +121,7 @@ export class Reads {
 
   /** How many ranges of a Txn may be read concurrently. */
   get rangesAtOnce(): number {
-    return this.#memory.budget.readsAtOnce(PAGE_BYTES_MAX, READS_AT_ONCE_MAX);
+    return this.#memory.budget.readsAtOnce(PAGE_BYTES_MAX, READ_CONCURRENCY_MAX);
   }
 
   /** The memory limit for sorting values. */
@@ -247,7 +247,7 @@ export class Reads {
 
   /** Reads these keys in batches. A batch is released when the next one is asked for. */
   async *batches(keys: readonly Row[], at: ReadPoint): AsyncGenerator<readonly Row[]> {
-    const width = this.#memory.budget.readsAtOnce(Limits.inlineBytesMax, READS_AT_ONCE_MAX);
+    const width = this.#memory.budget.readsAtOnce(Limits.inlineBytesMax, READ_CONCURRENCY_MAX);
     for (let start = 0; start < keys.length; start += width) {
       const pages = await Promise.all(
         keys.slice(start, start + width).map(({ key }) => this.#get(key, at)),

@@ -64,28 +64,28 @@ export class TxnAnswer {
 
   /** Builds the response to `request`. Throws `FailureException`. */
   async to(request: TxnRequest, header: ResponseHeader): Promise<TxnResponse> {
-    const response = this.#txn(request, header);
+    const response = this.#answerTxn(request, header);
     while (this.#pending.length > 0)
       await Promise.all(this.#pending.splice(0, this.#reads.rangesAtOnce).map((read) => read()));
     return response;
   }
 
-  #txn({ success, failure }: TxnRequest, header: ResponseHeader): TxnResponse {
+  #answerTxn({ success, failure }: TxnRequest, header: ResponseHeader): TxnResponse {
     const succeeded = this.#decision.branches[this.#nextBranchIndex++];
     const responses = (succeeded ? success : failure).map((each, index) =>
-      this.#operation(each, index),
+      this.#answerOperation(each, index),
     );
     return { header, succeeded, responses };
   }
 
-  #operation(operation: RequestOp, index: number): ResponseOp {
-    if (operation.request_put) return this.#put(operation.request_put);
-    if (operation.request_range) return this.#range(operation.request_range, index);
-    if (operation.request_delete_range) return this.#delete(operation.request_delete_range);
-    return { response_txn: this.#txn(operation.request_txn as TxnRequest, {}) };
+  #answerOperation(operation: RequestOp, index: number): ResponseOp {
+    if (operation.request_put) return this.#answerPut(operation.request_put);
+    if (operation.request_range) return this.#answerRange(operation.request_range, index);
+    if (operation.request_delete_range) return this.#answerDelete(operation.request_delete_range);
+    return { response_txn: this.#answerTxn(operation.request_txn as TxnRequest, {}) };
   }
 
-  #put({ key, prev_kv: withPrevious }: PutRequest): ResponseOp {
+  #answerPut({ key, prev_kv: withPrevious }: PutRequest): ResponseOp {
     const span = { key, end: undefined };
     this.#written.push(span);
     const response: Draft<ResponseOp['response_put'] & MaybePaged> = { header: this.#header };
@@ -104,7 +104,7 @@ export class TxnAnswer {
     return { response_put: response };
   }
 
-  #delete(request: DeleteRangeRequest): ResponseOp {
+  #answerDelete(request: DeleteRangeRequest): ResponseOp {
     const span = spanOf(request);
     const writes = this.#written.length;
     const deleted = this.#decision.deleted[this.#nextDeleteIndex++];
@@ -124,7 +124,7 @@ export class TxnAnswer {
     return { response_delete_range: response };
   }
 
-  #range(request: RangeRequest, index: number): ResponseOp {
+  #answerRange(request: RangeRequest, index: number): ResponseOp {
     const header = this.#header;
     const known = scannedFromResult(this.#decision.results?.[index], request.key);
     if (known !== undefined) return { response_range: selectRows(request, known, header) };

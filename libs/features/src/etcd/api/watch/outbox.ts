@@ -34,14 +34,14 @@ export interface Recipient extends Pick<CreateRequest, 'id' | 'withPrevious' | '
   readonly hasFailed: boolean;
 }
 
-export interface OutboxOwner<To extends Recipient> {
+export interface OutboxOwner<Watch extends Recipient> {
   /** Called when there is room again after `addEvents` returned false. */
   hasRoom(): void;
   /**
    * Called if an event of `revision` cannot be sent. Must set `hasFailed`, and returns what to send
    * in its place.
    */
-  failed(to: To, why: Failure, revision: number): StreamResponse | undefined;
+  failed(to: Watch, why: Failure, revision: number): StreamResponse | undefined;
   /** Called with an unexpected exception. */
   threw(error: unknown): void;
 }
@@ -56,8 +56,8 @@ export interface OutboxLimits {
 }
 
 /** Events of one revision: all of them, or a slice. */
-interface Events<To> {
-  readonly to: To;
+interface Events<Watch> {
+  readonly to: Watch;
   readonly revision: number;
   readonly changes: readonly Change[];
   readonly isLast: boolean;
@@ -66,35 +66,36 @@ interface Events<To> {
 }
 
 /** Whole revisions of one watch. */
-interface Gathered<To> {
-  readonly to: To;
+interface Gathered<Watch> {
+  readonly to: Watch;
   readonly events: WatchEvent[];
   revision: number;
   bytes: number;
 }
 
-type Item<To> = Events<To> | { readonly to: To | undefined; readonly response: StreamResponse };
+type Item<Watch> =
+  Events<Watch> | { readonly to: Watch | undefined; readonly response: StreamResponse };
 
 const EVENT_BYTES = 256;
 const DELETION_BYTES = 128;
 const ATTEMPTS_MAX = 10;
 const PAUSE_MS = 200;
 
-export class Outbox<To extends Recipient> {
+export class Outbox<Watch extends Recipient> {
   readonly #source: WatchSource;
   readonly #output: StreamOutput;
-  readonly #owner: OutboxOwner<To>;
+  readonly #owner: OutboxOwner<Watch>;
   readonly #limits: OutboxLimits;
   readonly #memory: ResponseMemory;
-  #items: Item<To>[] = [];
+  #items: Item<Watch>[] = [];
   /** The number of events of the first item that earlier batches have taken. */
-  #taken = 0;
-  #bytes = 0;
+  #eventsTaken = 0;
+  #queuedBytes = 0;
   /** Events of a revision whose response is not complete yet. */
   #partialEvents: WatchEvent[] = [];
   #partialBytes = 0;
   /** Past revisions that share a response. They are sent before anything else, and at the latest when the queue is empty. */
-  #gathered: Gathered<To> | undefined;
+  #gathered: Gathered<Watch> | undefined;
   /** Set while the output is full. */
   #drained: PromiseWithResolvers<void> | undefined;
   #isSending = false;
@@ -103,7 +104,7 @@ export class Outbox<To extends Recipient> {
   constructor(
     source: WatchSource,
     output: StreamOutput,
-    owner: OutboxOwner<To>,
+    owner: OutboxOwner<Watch>,
     limits: OutboxLimits,
   ) {
     this.#source = source;
@@ -118,7 +119,9 @@ export class Outbox<To extends Recipient> {
    * queue full.
    */
   get isFull(): boolean {
-    return this.#bytes >= (this.#source.memory.revisions.isFull ? 1 : this.#limits.waitingBytes);
+    return (
+      this.#queuedBytes >= (this.#source.memory.revisions.isFull ? 1 : this.#limits.waitingBytes)
+    );
   }
 
   /** Whether everything was sent, and the output has room. */
@@ -127,13 +130,13 @@ export class Outbox<To extends Recipient> {
   }
 
   /** Queues a response. It is dropped if the watch `to` fails first. */
-  add(response: StreamResponse, to?: To): void {
+  add(response: StreamResponse, to?: Watch): void {
     if (this.isIdle) return this.#send(response);
     this.#enqueue({ to, response });
   }
 
   /** If this returns false, add no more events until `hasRoom` is called. */
-  addEvents(to: To, revision: number, changes: readonly Change[]): boolean {
+  addEvents(to: Watch, revision: number, changes: readonly Change[]): boolean {
     const bytes = bytesOf(changes);
     const isSmall = bytes <= Math.min(SMALL_MESSAGE_BYTES, this.#limits.fragmentBytes);
     const isComplete =
@@ -165,14 +168,14 @@ export class Outbox<To extends Recipient> {
   }
 
   close(): void {
-    this.#addQueuedBytes(-this.#bytes);
+    this.#addQueuedBytes(-this.#queuedBytes);
     this.#memory.release();
     this.#isClosed = true;
     this.#items = [];
     this.resume();
   }
 
-  #enqueue(item: Item<To>): void {
+  #enqueue(item: Item<Watch>): void {
     if (this.#isClosed) return;
     this.#items.push(item);
     this.#addQueuedBytes('response' in item ? EVENT_BYTES : item.bytes);
@@ -185,7 +188,7 @@ export class Outbox<To extends Recipient> {
   }
 
   #addQueuedBytes(bytes: number): void {
-    this.#bytes += bytes;
+    this.#queuedBytes += bytes;
     this.#source.memory.revisions.add(bytes);
   }
 
@@ -193,7 +196,7 @@ export class Outbox<To extends Recipient> {
     while (this.#items.length > 0) {
       await this.#drained?.promise;
       if (!this.#isClosed) await this.#sendBatch();
-      if (!this.isFull && this.#bytes <= this.#limits.waitingBytes / 2) this.#owner.hasRoom();
+      if (!this.isFull && this.#queuedBytes <= this.#limits.waitingBytes / 2) this.#owner.hasRoom();
     }
     this.#isSending = false;
   }
@@ -225,14 +228,14 @@ export class Outbox<To extends Recipient> {
   }
 
   /** Takes whole items, or one slice of a revision with more events than a batch. */
-  #takeBatch(): Item<To>[] {
+  #takeBatch(): Item<Watch>[] {
     const { batchEvents } = this.#limits;
     const [first] = this.#items;
     if (first !== undefined && 'changes' in first && first.changes.length > batchEvents) {
-      const changes = first.changes.slice(this.#taken, (this.#taken += batchEvents));
-      if (this.#taken < first.changes.length && !first.to.hasFailed)
+      const changes = first.changes.slice(this.#eventsTaken, (this.#eventsTaken += batchEvents));
+      if (this.#eventsTaken < first.changes.length && !first.to.hasFailed)
         return [{ ...first, changes, isLast: false, bytes: 0 }];
-      this.#taken = 0;
+      this.#eventsTaken = 0;
       this.#items.shift();
       return [{ ...first, changes }];
     }
@@ -244,19 +247,19 @@ export class Outbox<To extends Recipient> {
     return this.#items.splice(0, end < 0 ? this.#items.length : end);
   }
 
-  async #readPrevious(item: Item<To>): Promise<(KvEntry | Failure | undefined)[]> {
+  async #readPrevious(item: Item<Watch>): Promise<(KvEntry | Failure | undefined)[]> {
     if ('response' in item || item.to.hasFailed || this.#isClosed) return [];
     const read = async (change: Change): Promise<KvEntry | Failure | undefined> => {
       if (!needsPrevious(item.to, change)) return undefined;
       const found = await this.#withRetries(() => this.#source.previous(change));
       if (found.kind === 'not-found') return historyGone();
-      return found.kind === 'found' ? detached(found.entry) : found;
+      return found.kind === 'found' ? withCopiedValue(found.entry) : found;
     };
     return Promise.all(item.changes.map(read));
   }
 
   async #sendEvents(
-    { to, revision, changes, isLast }: Events<To>,
+    { to, revision, changes, isLast }: Events<Watch>,
     previous: readonly (KvEntry | Failure | undefined)[],
   ): Promise<void> {
     const { fragmentBytes, responseBytes } = this.#limits;
@@ -292,14 +295,14 @@ export class Outbox<To extends Recipient> {
     }
   }
 
-  async #sendFragment(to: To, revision: number): Promise<void> {
+  async #sendFragment(to: Watch, revision: number): Promise<void> {
     if (this.#partialEvents.length === 0) return;
     await this.#sendGathered();
     this.#send({ id: to.id, revision, events: this.#takePartialEvents(), isFragment: true });
     await this.#drained?.promise;
   }
 
-  async #gather(to: To, revision: number): Promise<void> {
+  async #gather(to: Watch, revision: number): Promise<void> {
     const bytes = this.#partialBytes;
     if ((this.#gathered?.bytes ?? 0) + bytes > this.#limits.fragmentBytes)
       await this.#sendGathered();
@@ -357,7 +360,10 @@ export class Outbox<To extends Recipient> {
   }
 }
 
-function canShareResponse<To extends Recipient>(item: Item<To>, { to }: Gathered<To>): boolean {
+function canShareResponse<Watch extends Recipient>(
+  item: Item<Watch>,
+  { to }: Gathered<Watch>,
+): boolean {
   return 'changes' in item && item.to === to && item.revision <= to.createdAt;
 }
 
@@ -407,7 +413,7 @@ function worstCaseBytes(batch: readonly Item<Recipient>[], fragmentBytes: number
  * Copies a small value. A view would keep the whole reply buffer alive, including large values from
  * other reads.
  */
-function detached(entry: KvEntry): KvEntry {
+function withCopiedValue(entry: KvEntry): KvEntry {
   return entry.value.length > SMALL_MESSAGE_BYTES
     ? entry
     : { ...entry, value: new Uint8Array(entry.value) };

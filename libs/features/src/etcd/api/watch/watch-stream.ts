@@ -84,7 +84,7 @@ export class WatchStream {
       output,
       {
         hasRoom: () => this.#resumeWatches(),
-        failed: (watch, why, revision) => this.#failed(watch, why, revision),
+        failed: (watch, why, revision) => this.#onEventFailed(watch, why, revision),
         threw: (error) => this.end(failureOf(error)),
       },
       limits,
@@ -133,7 +133,7 @@ export class WatchStream {
   }
 
   async #create({ key, rangeEnd, ...request }: CreateRequest): Promise<void> {
-    const history = await this.#history();
+    const history = await this.#readHistory();
     if (this.#isClosed) return;
     if (isFailure(history)) return this.#refuse(history);
     const { present, oldest } = history;
@@ -146,7 +146,7 @@ export class WatchStream {
       return this.#refuse('mvcc: duplicate watch ID provided on the WatchStream');
     }
     const startRevision = request.startRevision || present + 1;
-    const id = request.id || this.#freeId();
+    const id = request.id || this.#nextFreeId();
     const watch: StreamWatch = {
       ...request,
       id,
@@ -195,7 +195,7 @@ export class WatchStream {
       progress: (revision) => this.#notifyProgress(watch, revision),
       end: (why, delivered = after) => {
         if (!isOpen) return resolve(why);
-        const response = this.#canceledBy(watch, why, delivered + 1);
+        const response = this.#cancelForFailure(watch, why, delivered + 1);
         if (response !== undefined) this.#outbox.add(response, watch);
       },
     };
@@ -264,7 +264,7 @@ export class WatchStream {
     if (isAnswering) return;
     while (this.#progress === 'asked-again' && !this.#isClosed) {
       this.#progress = 'answering';
-      if ((await this.#history()).kind === 'history') await this.#sendProgress(this.#revision);
+      if ((await this.#readHistory()).kind === 'history') await this.#sendProgress(this.#revision);
     }
     this.#progress = 'idle';
   }
@@ -291,7 +291,7 @@ export class WatchStream {
     }
   }
 
-  async #history(): Promise<History | Failure> {
+  async #readHistory(): Promise<History | Failure> {
     const history = await this.#source.history();
     if (history.kind === 'history') this.#revision = Math.max(this.#revision, history.present);
     return history;
@@ -301,13 +301,13 @@ export class WatchStream {
    * Handles an event that could not be completed. The watch's later responses are dropped,
    * including a cancellation by the store.
    */
-  #failed(watch: StreamWatch, why: Failure, revision: number): StreamResponse | undefined {
+  #onEventFailed(watch: StreamWatch, why: Failure, revision: number): StreamResponse | undefined {
     watch.hasFailed = true;
-    return this.#canceledBy(watch, why, revision);
+    return this.#cancelForFailure(watch, why, revision);
   }
 
   /** `next` is the first undelivered revision. Returns undefined if the failure ends the whole stream. */
-  #canceledBy(watch: StreamWatch, why: Failure, next: number): StreamResponse | undefined {
+  #cancelForFailure(watch: StreamWatch, why: Failure, next: number): StreamResponse | undefined {
     // Expired credentials end the whole stream, because clients then log in again and resume. They
     // would abandon a watch that is canceled.
     const isExpired = why.code === 'UNAUTHENTICATED';
@@ -340,7 +340,7 @@ export class WatchStream {
     return id === NO_WATCH || this.#watches.has(id) || this.#ended.has(id);
   }
 
-  #freeId(): bigint {
+  #nextFreeId(): bigint {
     while (this.#isTaken(this.#nextId)) this.#nextId += 1n;
     return this.#nextId;
   }
@@ -382,9 +382,10 @@ export function rangeOf(
   requestedKey: Uint8Array,
   end: Uint8Array,
 ): WatchRange | undefined {
-  const cut = (bound: Uint8Array) => Uint8Array.from(bound.subarray(0, Limits.keyBytesMax + 1));
+  const truncate = (bound: Uint8Array) =>
+    Uint8Array.from(bound.subarray(0, Limits.keyBytesMax + 1));
   const key = requestedKey.length === 0 ? Uint8Array.of(0) : requestedKey;
-  const from = cut(key);
+  const from = truncate(key);
   if (end.length === 0) return { namespace, kind: 'key', key: from };
   if (end.length === 1 && end[0] === 0) {
     // A range from one zero byte to no upper bound is the whole namespace, because no key is empty.
@@ -396,7 +397,7 @@ export function rangeOf(
   const afterPrefix = prefixEnd(from, from.length);
   const isPrefix = afterPrefix !== undefined && compareBytes(afterPrefix, end) === 0;
   if (isPrefix && from.length === key.length) return { namespace, kind: 'prefix', prefix: from };
-  return { namespace, kind: 'range', from, to: cut(end) };
+  return { namespace, kind: 'range', from, to: truncate(end) };
 }
 
 /** Where a watch can start after `REVISION_COMPACTED` at revision `next`. */

@@ -23,7 +23,7 @@ import { type EdgePage, type NodeName, search } from './search.ts';
 
 const DEPTH_MAX = 5;
 const NODES_MAX = 10_000;
-const WINDOW_MAX = 32;
+const CONCURRENT_READS_MAX = 32;
 const STARTS_MAX = 1_000;
 /** An index has up to three fields. The first is the source node, which leaves two for `eq` to filter by. */
 const FILTERS_MAX = 2;
@@ -43,7 +43,7 @@ export const traverse: Handler<'Traverse'> = async (request, context) => {
   const equal = [request.start[0] as string, ...request.eq];
   const index = await askIndex(run, { ...query, equal }, memory);
   const { at } = index.page;
-  const reader = new EdgeReader(withCaseOf(index, follow));
+  const reader = new EdgeReader(withCaseSensitivityOf(index, follow));
   let edges = 0;
   let skipped = 0;
   let warning: string | undefined;
@@ -78,7 +78,7 @@ export const traverse: Handler<'Traverse'> = async (request, context) => {
       depth,
       nodes: nodesMax,
       bytes: Limits.answerBytesMax,
-      window: memory.budget.readsAtOnce(Limits.entryBytesMax, WINDOW_MAX),
+      window: memory.budget.readsAtOnce(Limits.entryBytesMax, CONCURRENT_READS_MAX),
     },
     (bytes) => memory.add(bytes),
   );
@@ -108,7 +108,7 @@ function startNodes({ start }: RequestOf<'Traverse'>, reader: EdgeReader): NodeN
  * Gives `follow` the case sensitivity of the index's first field. So two spellings count as one
  * node exactly when the index treats them as equal.
  */
-function withCaseOf({ spec }: FoundResult, follow: IndexField): IndexField {
+function withCaseSensitivityOf({ spec }: FoundResult, follow: IndexField): IndexField {
   const ignoresCase = spec.fields[0]?.ignoresCase === true;
   if (follow.ignoresCase && !ignoresCase) {
     refuseField(

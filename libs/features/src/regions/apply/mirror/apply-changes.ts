@@ -43,12 +43,17 @@ export function applyChanges(
   // own, which must not happen in the middle of this revision.
   const lookups: LoadedKey[] = [];
   for (const { namespace, key } of changes) {
-    const at = keyspace.touch(namespace, key);
-    if (lookups.length < CACHED_LOOKUPS_MAX) lookups.push(at);
+    const loadedKey = keyspace.touch(namespace, key);
+    if (lookups.length < CACHED_LOOKUPS_MAX) lookups.push(loadedKey);
   }
   keyspace.atOnce(() => {
     for (const [n, change] of changes.entries())
-      write(keyspace, lookups[n] ?? keyspace.touch(change.namespace, change.key), change, slot);
+      writeChange(
+        keyspace,
+        lookups[n] ?? keyspace.touch(change.namespace, change.key),
+        change,
+        slot,
+      );
   });
   return undefined;
 }
@@ -119,21 +124,30 @@ function chunksOf(
   return change.kind === 'put-chunks' ? uploadOf(keyspace, slot) : undefined;
 }
 
-function write(keyspace: Keyspace, at: LoadedKey, change: MirroredChange, slot: UploadSlot): void {
+function writeChange(
+  keyspace: Keyspace,
+  loadedKey: LoadedKey,
+  change: MirroredChange,
+  slot: UploadSlot,
+): void {
   if (change.kind === 'delete') {
-    return void keyspace.delete(at, change.hasExpired ? 'expire' : 'delete');
+    return void keyspace.delete(loadedKey, change.hasExpired ? 'expire' : 'delete');
   }
   const { expiresAt } = change.content;
   const ttlMs = expiresAt === undefined ? undefined : Math.max(expiresAt - keyspace.logTime, 0);
-  if (ttlMs === 0 && !recordsExpiry(keyspace, at)) {
-    keyspace.delete(at, 'expire');
+  if (ttlMs === 0 && !shouldWriteExpiredKey(keyspace, loadedKey)) {
+    keyspace.delete(loadedKey, 'expire');
     if (change.kind === 'put-upload')
       keyspace.uploads.discard(chunksOf(keyspace, change, slot) as Upload);
   } else if (change.kind === 'put') {
-    keyspace.put(at, valueOf(change.content, ttlMs));
+    keyspace.put(loadedKey, valueOf(change.content, ttlMs));
   } else {
     const chunks = keyspace.uploads.take(chunksOf(keyspace, change, slot) as Upload);
-    keyspace.put(at, { ...valueOf(change.content, ttlMs), chunks, checksum: change.checksum });
+    keyspace.put(loadedKey, {
+      ...valueOf(change.content, ttlMs),
+      chunks,
+      checksum: change.checksum,
+    });
   }
   if (change.kind === 'put-chunks') discardUpload(keyspace, slot);
 }
@@ -143,7 +157,7 @@ function write(keyspace: Keyspace, at: LoadedKey, change: MirroredChange, slot: 
  * but writing it produces an expiry event. Sinks that move to this standby after a failover need
  * that event, because the demoted source no longer reports expiries.
  */
-function recordsExpiry(keyspace: Keyspace, { live }: LoadedKey): boolean {
+function shouldWriteExpiredKey(keyspace: Keyspace, { live }: LoadedKey): boolean {
   const { featureLevel } = keyspace;
   const mirror = keyspace.table(MirrorTable);
   return (

@@ -23,8 +23,8 @@ export class ChangeRoom {
 
   /** Accepts the leading changes that fit, and returns the rest. */
   take(offered: readonly MirroredChange[]): readonly MirroredChange[] {
-    for (const [place, change] of offered.entries()) {
-      if (!this.#fits(change)) return offered.slice(place);
+    for (const [index, change] of offered.entries()) {
+      if (!this.#fits(change)) return offered.slice(index);
       this.changes.push(change);
     }
     return [];
@@ -44,14 +44,17 @@ export class ChangeRoom {
     const keyspace = this.#keyspace;
     const { namespace, key } = change;
     if (!isNamespace(namespace)) return 0;
-    const at = keyspace.peek(namespace, key);
-    if (change.kind === 'delete') return changeWork(keyspace, at, undefined);
+    const loadedKey = keyspace.peek(namespace, key);
+    if (change.kind === 'delete') return changeWork(keyspace, loadedKey, undefined);
     const content = valueOf(change.content, change.content.expiresAt);
-    const endsAt = Math.min(at.live?.expiresAt ?? Infinity, change.content.expiresAt ?? Infinity);
-    if (endsAt > keyspace.logTime) return changeWork(keyspace, at, content);
+    const endsAt = Math.min(
+      loadedKey.live?.expiresAt ?? Infinity,
+      change.content.expiresAt ?? Infinity,
+    );
+    if (endsAt > keyspace.logTime) return changeWork(keyspace, loadedKey, content);
     // The old or the new value has expired. Count a removal plus a fresh write, because an expired
     // key loses all its index rows, even those that the new value adds back.
     const removed = keyspace.withRecord(namespace, key, undefined);
-    return changeWork(keyspace, at, undefined) + changeWork(keyspace, removed, content);
+    return changeWork(keyspace, loadedKey, undefined) + changeWork(keyspace, removed, content);
   }
 }

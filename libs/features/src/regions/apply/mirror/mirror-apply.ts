@@ -56,7 +56,7 @@ const ORIGIN = {
 /** The item has to be applied again, in a later entry. */
 const UNFINISHED = Symbol('unfinished');
 /** The reason why a step stops. A string describes an invalid item. */
-type Stop = string | typeof UNFINISHED | undefined;
+type StopReason = string | typeof UNFINISHED | undefined;
 
 export function applyMirrorStep(
   keyspace: Keyspace,
@@ -121,7 +121,7 @@ class Step {
       if (stop === UNFINISHED) return this.#postpone(items.slice(place));
       if (stop !== undefined) return stop;
     }
-    const stop = this.#stage();
+    const stop = this.#stagePending();
     return stop === UNFINISHED ? this.#postpone([]) : stop;
   }
 
@@ -130,7 +130,7 @@ class Step {
     return undefined;
   }
 
-  #applyItem(item: MirrorItem): Stop {
+  #applyItem(item: MirrorItem): StopReason {
     const keyspace = this.#keyspace;
     const mirror = keyspace.table(MirrorTable);
     const { copy } = mirror.state;
@@ -186,10 +186,10 @@ class Step {
       case 'access': {
         if (compareBytes(item.document, keyspace.access.stored.document) === 0) return undefined;
         const rules = { replaces: keyspace.access.revision, document: item.document };
-        return this.#run(setAccess, { kind: 'set-access', ...ORIGIN, ...rules });
+        return this.#runCommand(setAccess, { kind: 'set-access', ...ORIGIN, ...rules });
       }
       case 'retention':
-        return this.#run(setRetention, { kind: 'set-retention', ...ORIGIN, ...item.rule });
+        return this.#runCommand(setRetention, { kind: 'set-retention', ...ORIGIN, ...item.rule });
       case 'definition': {
         const { id, body } = item;
         const kind = keyspace.table(DefinitionKinds).of(id.kind);
@@ -199,14 +199,17 @@ class Step {
         }
         const change: DefinitionChange = body ? { kind: 'set', body } : { kind: 'delete' };
         const command = { ...ORIGIN, id, ifVersion: undefined, change, level };
-        return this.#run(changeDefinition, { kind: 'change-definition', ...command });
+        return this.#runCommand(changeDefinition, { kind: 'change-definition', ...command });
       }
       default:
         return assertNever(item);
     }
   }
 
-  #run<Command extends Write>(type: WriteType<Command>, command: Command): string | undefined {
+  #runCommand<Command extends Write>(
+    type: WriteType<Command>,
+    command: Command,
+  ): string | undefined {
     const invalid = type.invalidReason(command, this.#keyspace.table(DefinitionKinds));
     if (invalid !== undefined) return invalid;
     const outcome = type.apply(this.#keyspace, command);
@@ -214,7 +217,7 @@ class Step {
   }
 
   /** Writes the staged and pending changes in one revision, or as many of them as fit. */
-  #flush(): Stop {
+  #flush(): StopReason {
     const keyspace = this.#keyspace;
     const mirror = keyspace.table(MirrorTable);
     const { copy, stagedParts } = mirror.state;
@@ -231,7 +234,7 @@ class Step {
     return invalid ?? (this.#pending.length > 0 ? UNFINISHED : undefined);
   }
 
-  #stage(): Stop {
+  #stagePending(): StopReason {
     const { featureLevel } = this.#keyspace;
     const mirror = this.#keyspace.table(MirrorTable);
     const { stagedParts } = mirror.state;

@@ -12,7 +12,7 @@ const VALID_MS = 10_000;
 export class ClockSkew {
   readonly #log: EventLog;
   #aheadMs = 0;
-  #measuredMs = -Infinity;
+  #measuredAtMs = -Infinity;
 
   constructor(metrics: MetricRegistry, log: EventLog) {
     this.#log = log;
@@ -43,10 +43,10 @@ export class ClockSkew {
 
   set(aheadMs: number): void {
     this.#aheadMs = aheadMs;
-    this.#measuredMs = performance.now();
+    this.#measuredAtMs = performance.now();
   }
 
   get currentMs(): number {
-    return performance.now() - this.#measuredMs < VALID_MS ? this.#aheadMs : 0;
+    return performance.now() - this.#measuredAtMs < VALID_MS ? this.#aheadMs : 0;
   }
 }

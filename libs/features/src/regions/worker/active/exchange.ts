@@ -51,7 +51,7 @@ const RETRY_MS = 500;
 const BATCH_DELAY_MS = 25;
 const PROBLEM_LENGTH_MAX = 1_000;
 const EVENTUAL: QueryOptions = { consistency: { kind: 'eventual' }, minRevision: undefined };
-const ALL = { kind: 'active', namespace: '', after: undefined } as const;
+const ALL_NAMESPACES_QUERY = { kind: 'active', namespace: '', after: undefined } as const;
 
 export class Exchange {
   readonly skew: ClockSkew;
@@ -86,7 +86,7 @@ export class Exchange {
   /** Reads the current status of the active-active namespaces. Throws `FailureException`. */
   async readDocuments(): Promise<readonly Draft<ActiveNamespace>[]> {
     if (!this.#isSupported) return [];
-    const { states } = await ask(this.#parts.client, ALL);
+    const { states } = await ask(this.#parts.client, ALL_NAMESPACES_QUERY);
     return states.map((state) =>
       activeDocument(state, this.#parts.client.logTimeMs, this.skew.warning),
     );
@@ -113,7 +113,7 @@ export class Exchange {
   async poll(mayPull: boolean): Promise<void> {
     const { client, gateway, log } = this.#parts;
     if (!this.#isSupported) return;
-    const found = await client.query(ALL, EVENTUAL, RETRY_MS);
+    const found = await client.query(ALL_NAMESPACES_QUERY, EVENTUAL, RETRY_MS);
     if (isFailure(found) || this.#signal.aborted) return;
     this.#observed = found.result.states.map((state) => this.#observe(state));
     for (const { state, stepMs } of mayPull ? this.#observed : []) {

@@ -12,7 +12,7 @@ import type { KvClient, Watch, WatchRequest, WatchSink } from '@kvstore/cluster-
 import { type Failure, failure, isFailure } from '@kvstore/contract';
 import type { DefinitionKinds, Query } from '@kvstore/state-machine';
 
-const UNFENCED: ReadonlySet<Query['kind']> = new Set([
+const UNFENCED_QUERY_KINDS: ReadonlySet<Query['kind']> = new Set([
   'access',
   'active',
   'changes',
@@ -35,7 +35,7 @@ export class FencedClient implements KvClient {
   readonly backups: KvClient['backups'];
   readonly #client: KvClient;
   readonly #refusal: () => Failure | undefined;
-  readonly #watches = new Set<(why: Failure) => void>();
+  readonly #endWatchCallbacks = new Set<(why: Failure) => void>();
 
   /** `refusal` returns undefined while the gateway holds a lease. */
   constructor(client: KvClient, refusal: () => Failure | undefined) {
@@ -88,23 +88,23 @@ export class FencedClient implements KvClient {
     const read = () => this.#client.query(query, options, timeoutMs);
     const isHistorical = 'at' in query && query.at !== undefined;
     const mayBeStale = options.consistency.kind === 'eventual' || isHistorical;
-    return mayBeStale || UNFENCED.has(query.kind) ? read() : this.#fenced(read);
+    return mayBeStale || UNFENCED_QUERY_KINDS.has(query.kind) ? read() : this.#fenced(read);
   };
 
   watch(request: WatchRequest, sink: WatchSink): Watch {
     const refusal = this.#refusal();
     let watch: Watch | undefined;
     const close = (): void => {
-      this.#watches.delete(end);
+      this.#endWatchCallbacks.delete(end);
       watch?.close();
     };
     const end = (why: Failure): void => {
-      if (!this.#watches.has(end)) return;
+      if (!this.#endWatchCallbacks.has(end)) return;
       const delivered = watch?.delivered;
       close();
       sink.end(why, delivered);
     };
-    this.#watches.add(end);
+    this.#endWatchCallbacks.add(end);
     // Deferred, so that the caller receives the watch before being notified of its end.
     if (refusal !== undefined) queueMicrotask(() => end(refusal));
     else {
@@ -112,7 +112,7 @@ export class FencedClient implements KvClient {
         open: (revision) => sink.open(revision),
         deliver: (revision) => sink.deliver(revision),
         end: (why, delivered) => {
-          this.#watches.delete(end);
+          this.#endWatchCallbacks.delete(end);
           sink.end(why, delivered);
         },
       });
@@ -127,7 +127,7 @@ export class FencedClient implements KvClient {
   }
 
   endWatches(why: Failure): void {
-    for (const end of this.#watches) end(why);
+    for (const end of this.#endWatchCallbacks) end(why);
   }
 
   async #fenced<Result>(read: () => Promise<Result>): Promise<Result | Failure> {

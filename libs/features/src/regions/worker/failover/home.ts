@@ -16,7 +16,7 @@ export class Home {
   readonly #client: DefinitionsClient;
   readonly #definitions: Definitions;
   readonly #cluster: () => string;
-  readonly #key: string;
+  readonly #lockKey: string;
   readonly #timeoutMs: number;
 
   /** `cluster` is called only after the cluster has answered. */
@@ -24,7 +24,7 @@ export class Home {
     this.#client = client;
     this.#definitions = new Definitions(client, 'failover');
     this.#cluster = cluster;
-    this.#key = key;
+    this.#lockKey = key;
     this.#timeoutMs = timeoutMs;
   }
 
@@ -98,6 +98,10 @@ export class Home {
   }
 
   #idOf({ cluster, generation }: Pick<Region, 'cluster' | 'generation'>): DefinitionId {
-    return { kind: FAILOVER_KIND, namespace: '', name: `${cluster}/${generation}/${this.#key}` };
+    return {
+      kind: FAILOVER_KIND,
+      namespace: '',
+      name: `${cluster}/${generation}/${this.#lockKey}`,
+    };
   }
 }

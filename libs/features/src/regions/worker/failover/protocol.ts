@@ -85,23 +85,23 @@ export class Protocol {
 
   /** Checked before a request is carried out, and again before it is answered. */
   get isServing(): boolean {
-    const since = this.#lease;
-    if (since === undefined) return false;
-    const isWithin = (ms: number): boolean => ms >= 0 && ms < since.lastsMs;
+    const lease = this.#lease;
+    if (lease === undefined) return false;
+    const isWithin = (ms: number): boolean => ms >= 0 && ms < lease.lastsMs;
     return (
-      isWithin(this.#clock.monotonicMs() - since.monotonicMs) &&
-      isWithin(this.#clock.wallMs() - since.wallMs)
+      isWithin(this.#clock.monotonicMs() - lease.monotonicMs) &&
+      isWithin(this.#clock.wallMs() - lease.wallMs)
     );
   }
 
   /** Must not be called while another round is in progress. */
   *round(): Steps {
-    const began = this.#now();
+    const roundStart = this.#now();
     const region = yield* request('read');
     this.region = region;
     if (region === undefined) return;
     if (region.role !== 'primary' || region.state.phase !== 'established') this.#lease = undefined;
-    if (region.state.phase === 'taking-over') this.#waitedMs(region);
+    if (region.state.phase === 'taking-over') this.#startOrMeasureWait(region);
     else this.#wait = undefined;
     const answers = yield* request('ask');
     this.#observe(region, answers);
@@ -112,7 +112,7 @@ export class Protocol {
       case 'taking-over':
         return yield* this.#takeOver(region, answers);
       case 'established':
-        if (region.role === 'primary') yield* this.#serve(region, answers, began);
+        if (region.role === 'primary') yield* this.#serve(region, answers, roundStart);
         return;
       case 'yielded':
         return;
@@ -127,14 +127,14 @@ export class Protocol {
     const nowMs = this.#clock.monotonicMs();
     const { peer, lock } = answers;
     const before = this.answers.lock;
-    const isSame =
+    const isLockUnchanged =
       typeof lock === 'object' &&
       typeof before === 'object' &&
       lock.id === before.id &&
       lock.beat === before.beat;
     // A missing reply from the witness also resets the timers, because this region may be the one
     // that is cut off.
-    if (!isSame) this.#silentSinceMs = this.#beatSeenMs = nowMs;
+    if (!isLockUnchanged) this.#silentSinceMs = this.#beatSeenMs = nowMs;
     if (peer?.isServing === true && peer.state.pair === state.pair) this.#silentSinceMs = nowMs;
     this.answers = answers;
   }
@@ -183,14 +183,14 @@ export class Protocol {
       } else if (lock.generation !== generation) return;
     }
     const version = yield* request('store', region, { ...state, phase: 'taking-over' });
-    if (version !== undefined) this.#waitedMs(region);
+    if (version !== undefined) this.#startOrMeasureWait(region);
   }
 
   /**
    * Returns how many milliseconds the takeover has waited. The first call for a generation starts
    * the wait.
    */
-  #waitedMs({ generation }: Region): number {
+  #startOrMeasureWait({ generation }: Region): number {
     const nowMs = this.#clock.monotonicMs();
     if (this.#wait?.generation !== generation) this.#wait = { generation, sinceMs: nowMs };
     return nowMs - this.#wait.sinceMs;
@@ -209,7 +209,7 @@ export class Protocol {
     // because it may still copy the last writes in that time.
     const isFenced = region.role === 'primary' && hasYielded(region, peer);
     const waitMs = Math.max(this.#times.waitMs, region.state.times?.waitMs ?? 0);
-    if (this.#waitedMs(region) < waitMs && !isFenced) return;
+    if (this.#startOrMeasureWait(region) < waitMs && !isFenced) return;
     if (region.role === 'standby' && !(yield* request('promote', region))) return;
     yield* request('store', region, { ...region.state, phase: 'established', isConfirmed: true });
   }
@@ -218,25 +218,25 @@ export class Protocol {
    * Renews the lease. Then takes the next step for the lock: create it, bind it, confirm that the
    * standby has the binding, or send a heartbeat.
    */
-  *#serve(region: Region, { peer, lock }: Answers, began: Moment): Steps {
+  *#serve(region: Region, { peer, lock }: Answers, roundStart: Moment): Steps {
     const { generation, state } = region;
     const { pair = '', binding, isConfirmed = false } = state;
-    const byPeer = grantsLease(region, peer);
-    const byWitness =
+    const isGrantedByPeer = grantsLease(region, peer);
+    const isGrantedByWitness =
       isConfirmed &&
       typeof lock === 'object' &&
       isBound(state, lock) &&
       lock.generation === generation;
     const lastsMs = Math.min(this.#times.promiseMs, state.times?.promiseMs ?? 0);
-    if (byPeer || byWitness) this.#lease = { ...began, lastsMs };
+    if (isGrantedByPeer || isGrantedByWitness) this.#lease = { ...roundStart, lastsMs };
     if (lock === undefined || !this.isServing) return;
     if (lock === 'missing') {
       yield* request('swap', lock, { pair, id: this.#randomId(), generation, beat: 0 });
     } else if (!isBound(state, lock)) {
-      if (!byPeer || lock.pair !== pair) return;
+      if (!isGrantedByPeer || lock.pair !== pair) return;
       const next = { lock: lock.id, serial: (binding?.serial ?? 0) + 1 };
       yield* request('store', region, { ...state, binding: next, isConfirmed: false });
-    } else if (!isConfirmed && byPeer) {
+    } else if (!isConfirmed && isGrantedByPeer) {
       const isCopied = hasYielded(region, peer) || (peer && isSameBinding(peer.state, state));
       if (isCopied === true) yield* request('store', region, { ...state, isConfirmed: true });
     } else if (lock.generation < generation || this.#isBeatDue()) {

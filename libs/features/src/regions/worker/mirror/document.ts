@@ -8,12 +8,12 @@ import { REVISIONS_APART } from '../../apply/generations.ts';
 import { isIncomplete } from './roles.ts';
 import type { Status } from './status.ts';
 
-/** `shared`: the last revision that both regions are known to have, for a store that was demoted or promoted by force. */
+/** `commonRevision`: the last revision that both regions are known to have, for a store that was demoted or promoted by force. */
 export function mirrorDocument(
   state: MirrorState,
   cluster: string,
   logTimeMs: number,
-  shared?: number,
+  commonRevision?: number,
 ): Status {
   // `turn` counts the store's role changes.
   const { role, lineage, turn, changedAt, source, sourceLineage, cursor } = state;
@@ -25,7 +25,7 @@ export function mirrorDocument(
     changed_at: changedAt || undefined,
     changed_revision: state.changedRevision,
     ...(source !== '' && { source, source_lineage: sourceLineage, cursor }),
-    ...fieldsOfRole(state, logTimeMs, shared),
+    ...fieldsOfRole(state, logTimeMs, commonRevision),
   };
 }
 
@@ -51,30 +51,37 @@ export function lagOf({ sourceRevision, cursor }: MirrorState): number {
   return Math.max(sourceRevision - cursor, 0);
 }
 
-function fieldsOfRole(state: MirrorState, logTimeMs: number, shared: number | undefined): Status {
-  if (state.role === 'demoted') return withWarnings(demotedFields(state, shared), [state.problem]);
-  return state.role === 'primary' ? primaryFields(state, shared) : mirrorFields(state, logTimeMs);
+function fieldsOfRole(
+  state: MirrorState,
+  logTimeMs: number,
+  commonRevision: number | undefined,
+): Status {
+  if (state.role === 'demoted')
+    return withWarnings(demotedFields(state, commonRevision), [state.problem]);
+  return state.role === 'primary'
+    ? primaryFields(state, commonRevision)
+    : mirrorFields(state, logTimeMs);
 }
 
 function primaryFields(
   { isForced, source, cursor, syncedAt, problem }: MirrorState,
-  shared: number = cursor,
+  commonRevision: number = cursor,
 ): Status {
   if (!isForced) return { detail: problem || undefined };
-  const hasDiverged = shared < cursor;
+  const hasDiverged = commonRevision < cursor;
   const since =
     syncedAt === 0 || hasDiverged
       ? ''
       : `, but none from before ${new Date(syncedAt).toISOString()}`;
-  const detail = `This store was promoted by force. Writes of the cluster ${source} from revision ${shared + 1} on may be lost${since}.`;
-  return { lost_from: shared + 1, detail: `${problem} ${detail}`.trim() };
+  const detail = `This store was promoted by force. Writes of the cluster ${source} from revision ${commonRevision + 1} on may be lost${since}.`;
+  return { lost_from: commonRevision + 1, detail: `${problem} ${detail}`.trim() };
 }
 
-function demotedFields({ cursor, changedRevision }: MirrorState, shared = 0): Status {
-  // The last revision that the other region has copied. If neither `cursor` nor `shared` knows it,
+function demotedFields({ cursor, changedRevision }: MirrorState, commonRevision = 0): Status {
+  // The last revision that the other region has copied. If neither `cursor` nor `commonRevision` knows it,
   // assume that nothing was copied. This store's revisions start at a multiple of
   // `REVISIONS_APART`, which is above 0 for a former standby.
-  const copied = cursor || shared || changedRevision - (changedRevision % REVISIONS_APART);
+  const copied = cursor || commonRevision || changedRevision - (changedRevision % REVISIONS_APART);
   if (copied >= changedRevision)
     return { detail: 'This store does not accept writes. All its writes were copied.' };
   const detail = `This store does not accept writes. Writes from revision ${copied + 1} on may not be copied: \`kvstore mirror export\` prints them.`;

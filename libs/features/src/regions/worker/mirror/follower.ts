@@ -58,7 +58,7 @@ export class Follower {
   readonly monitor: PeerMonitor;
   readonly #parts: FollowerParts;
   /** The channel to the main thread, which does the copying. Undefined in the main thread. */
-  readonly #copier: ThreadChannel<undefined, CopyReport> | undefined;
+  readonly #mainThread: ThreadChannel<undefined, CopyReport> | undefined;
   readonly #stop = new AbortController();
   #state: MirrorState | undefined;
   /** When this gateway last saw the turn or the step change. */
@@ -90,7 +90,7 @@ export class Follower {
       problem: this.#problem,
       skewMs: this.active.skew.currentMs,
     }));
-    this.#copier = thread?.index === 0 ? undefined : reports;
+    this.#mainThread = thread?.index === 0 ? undefined : reports;
     metrics.gauge(
       'kvstore_gateway_mirror_two_primaries',
       '1 if both regions are primaries, or one was set up again and does not follow the other. 0 with active-active.',
@@ -283,11 +283,13 @@ export class Follower {
         // An error is only logged: reads do not depend on copying, and the next turn resumes at the
         // stored cursor.
         this.#work ??= (
-          this.#copier ? this.#syncFromMainThread(state, this.#copier) : this.#runRole(state)
+          this.#mainThread
+            ? this.#syncFromMainThread(state, this.#mainThread)
+            : this.#runRole(state)
         )
           .catch((error: unknown) => log.event('error', 'the mirror has failed', { err: error }))
           .finally(() => (this.#work = undefined));
-        await this.active.poll(state.role === 'primary' && this.#copier === undefined);
+        await this.active.poll(state.role === 'primary' && this.#mainThread === undefined);
         this.#hasPolled = true;
       }
       await delay(POLL_MS, undefined, { signal }).catch(() => undefined);
@@ -327,9 +329,9 @@ export class Follower {
 
   async #syncFromMainThread(
     state: MirrorState,
-    copier: ThreadChannel<undefined, CopyReport>,
+    mainThread: ThreadChannel<undefined, CopyReport>,
   ): Promise<void> {
-    const { problem, skewMs } = await copier.ask(0, undefined);
+    const { problem, skewMs } = await mainThread.ask(0, undefined);
     this.#problem = problem;
     this.active.skew.set(skewMs);
     if (this.#parts.link.edge === undefined && !isMirror(state)) await this.#checkPeer(state);
@@ -376,10 +378,10 @@ export class Follower {
     let state: MirrorState | Failure = found.result;
     if (state.role === 'primary') {
       const range = { namespace, prefix: encodeUtf8(prefix), base: revision(found.revision + 1) };
-      const unknown = { source: '', sourceLineage: 0, discards: false };
+      const unknownSource = { source: '', sourceLineage: 0, discards: false };
       state = await control(
         client,
-        { kind: 'follow', role: 'edge', ...unknown, ...range },
+        { kind: 'follow', role: 'edge', ...unknownSource, ...range },
         TIMEOUT_MS,
       );
     }

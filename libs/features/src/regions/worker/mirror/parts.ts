@@ -19,18 +19,18 @@ export class Parts {
   }
 
   add(item: MirrorItem): void {
-    const isFull = this.#writer.length + payloadOf(item) > PART_MAX.bytes;
-    if (isFull || this.#items === PART_MAX.items) this.#cut();
+    const isFull = this.#writer.length + payloadBytesOf(item) > PART_MAX.bytes;
+    if (isFull || this.#items === PART_MAX.items) this.#endPart();
     writeMirrorItem(this.#writer, item);
     this.#items += 1;
   }
 
   finish(): readonly Uint8Array[] {
-    this.#cut();
+    this.#endPart();
     return this.#parts;
   }
 
-  #cut(): void {
+  #endPart(): void {
     if (this.#items === 0) return;
     this.#bytes = this.bytes;
     this.#parts.push(this.#writer.finish());
@@ -49,7 +49,7 @@ export function partsOf(items: Iterable<MirrorItem>): readonly Uint8Array[] {
  * The size of an item's value. Its key and attributes are not counted, because `PART_MAX` leaves
  * room for them in a command.
  */
-function payloadOf(item: MirrorItem): number {
+function payloadBytesOf(item: MirrorItem): number {
   if (item.kind === 'put') return item.content.value.length;
   if (item.kind === 'chunk') return item.bytes.length;
   if (item.kind === 'access') return item.document.length;

@@ -235,13 +235,13 @@ export class PeerMonitor {
     // Find the last revision of this store that the other region has. If `copiedBy` does not know
     // it, and this store was that region's standby, use the revision of this store's promotion:
     // everything before came from that region.
-    const inherited =
+    const inheritedRevision =
       state.source === cluster && state.sourceLineage === lineage ? state.changedRevision : 0;
-    const copied = (await copiedBy(client, other)) ?? inherited;
+    const copiedRevision = (await copiedBy(client, other)) ?? inheritedRevision;
     // Check again: the role may have changed while the peer was asked.
     if ((await ask(client, { kind: 'mirror' })).turn !== state.turn) return;
-    if (isPrimary || (state.cursor === 0 && copied > 0))
-      orThrow(await demote(client, TIMEOUT_MS, copied));
+    if (isPrimary || (state.cursor === 0 && copiedRevision > 0))
+      orThrow(await demote(client, TIMEOUT_MS, copiedRevision));
     if (isPrimary) {
       const remedy = `run kvstore mirror status, and see ${manualPage('operate/regions')}`;
       log.event('error', 'this store is demoted, because the other region was promoted', {

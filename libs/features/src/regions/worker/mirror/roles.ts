@@ -20,7 +20,7 @@ import { catchFailure, type MirrorClient, ORIGIN, refuse, sharedDefinitions } fr
 import { copiedBy } from './uncopied.ts';
 
 type Client = Pick<KvClient, 'query' | 'write'>;
-type Changed = Promise<MirrorState | Failure>;
+type StateResult = Promise<MirrorState | Failure>;
 
 export interface FollowOptions {
   /** Allows this store's keys to be replaced, even if the source does not have their writes. */
@@ -58,13 +58,13 @@ export async function mirrorState(
   client: Pick<KvClient, 'query'>,
   timeoutMs: number,
   options = LINEARIZABLE,
-): Changed {
+): StateResult {
   const answer = await client.query({ kind: 'mirror' }, options, timeoutMs);
   return isFailure(answer) ? answer : answer.result;
 }
 
 /** Makes the store refuse writes. `copied` is the last revision that its successor has. */
-export function demote(client: Client, timeoutMs: number, copied = 0): Changed {
+export function demote(client: Client, timeoutMs: number, copied = 0): StateResult {
   return control(client, { kind: 'demote', copied: revision(copied) }, timeoutMs);
 }
 
@@ -72,7 +72,7 @@ export function demote(client: Client, timeoutMs: number, copied = 0): Changed {
  * Promotes without contacting the source. If the source still accepts writes, the result is two
  * primaries.
  */
-export async function promote(client: Client, how: Promotion, timeoutMs: number): Changed {
+export async function promote(client: Client, how: Promotion, timeoutMs: number): StateResult {
   const state = await mirrorState(client, timeoutMs);
   if (isFailure(state)) return state;
   if (how.kind === 'forced' && state.role === 'standby' && isIncomplete(state)) return INCOMPLETE;
@@ -80,7 +80,7 @@ export async function promote(client: Client, how: Promotion, timeoutMs: number)
 }
 
 /** Moves a primary to a later generation. */
-export function advance(client: Client, generation: number, timeoutMs: number): Changed {
+export function advance(client: Client, generation: number, timeoutMs: number): StateResult {
   // The + 1 puts the start of the generation outside the readable history. An export from there
   // must fail, because it would silently miss the keys of earlier generations.
   const base = revision(generation * REVISIONS_APART + 1);
@@ -88,7 +88,11 @@ export function advance(client: Client, generation: number, timeoutMs: number): 
 }
 
 /** Makes the store a mirror of its peer. The copy itself is the work of a `Follower`. */
-export function follow(client: MirrorClient, link: MirrorLink, options: FollowOptions): Changed {
+export function follow(
+  client: MirrorClient,
+  link: MirrorLink,
+  options: FollowOptions,
+): StateResult {
   const { peer, edge } = link;
   const { timeoutMs } = options;
   return catchFailure(async () => {
@@ -151,7 +155,11 @@ export function peerStatus(peer: Peer, timeoutMs: number, signal?: AbortSignal) 
   return peer.call<Status>('GET', '/admin/mirror', {}, timeoutMs, signal);
 }
 
-export async function control(client: Client, action: MirrorAction, timeoutMs: number): Changed {
+export async function control(
+  client: Client,
+  action: MirrorAction,
+  timeoutMs: number,
+): StateResult {
   const done = await client.write({ kind: 'mirror-control', ...ORIGIN, action }, timeoutMs);
   if (isFailure(done)) return done;
   if (done.outcome.kind !== 'rejected') return mirrorState(client, timeoutMs);

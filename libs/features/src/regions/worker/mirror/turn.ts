@@ -80,10 +80,10 @@ export class Turn {
   #step = 0;
   #progress: Progress;
   /** The source's access revision and settings digest, as last applied in this turn. */
-  #access = 0;
-  #digest = '';
+  #accessRevision = 0;
+  #settingsDigest = '';
   /** All changes up to this revision of the source have been applied. */
-  #applied: number;
+  #appliedRevision: number;
   #acknowledgedMs = -Infinity;
   #fingerprint = '';
   /** The record about the source that was last stored. */
@@ -95,7 +95,7 @@ export class Turn {
     this.#parts = parts;
     this.#state = state;
     this.#progress = { kind: 'progress', sourceRevision, syncedAt, drained, problem };
-    this.#applied = state.cursor;
+    this.#appliedRevision = state.cursor;
   }
 
   /** Resolves after `stop`, or with the reason why the turn cannot continue. Rejects only on a bug. */
@@ -146,8 +146,8 @@ export class Turn {
         continue;
       }
       position = page.next as string;
-      this.#access = page.access ?? this.#access;
-      this.#digest = page.digest ?? this.#digest;
+      this.#accessRevision = page.access ?? this.#accessRevision;
+      this.#settingsDigest = page.digest ?? this.#settingsDigest;
       this.#fingerprint = page.fingerprint ?? this.#fingerprint;
       fetched = position.endsWith(END)
         ? undefined
@@ -172,7 +172,7 @@ export class Turn {
   async #rememberDivergence({ extra }: Failure): Promise<void> {
     const common = extra?.['common_revision'];
     if (typeof common !== 'number') return;
-    const state = { ...this.#state, cursor: revision(this.#applied) };
+    const state = { ...this.#state, cursor: revision(this.#appliedRevision) };
     await rememberDivergence(this.#parts.client, state, common);
   }
 
@@ -185,7 +185,7 @@ export class Turn {
     // The source sends its definitions only in reply to an acknowledgement. So one is always due
     // until their digest has arrived: a standby must not count as complete without them.
     const isAcknowledgementDue =
-      this.#digest === '' || performance.now() - this.#acknowledgedMs >= ACKNOWLEDGE_MS;
+      this.#settingsDigest === '' || performance.now() - this.#acknowledgedMs >= ACKNOWLEDGE_MS;
     const askedAt = client.logTimeMs;
     const fields = {
       mirror: clusterOf(client),
@@ -195,10 +195,10 @@ export class Turn {
       level: client.featureLevel,
       only_namespace: namespace,
       prefix: decodeUtf8(prefix),
-      access: this.#access,
-      digest: this.#digest,
+      access: this.#accessRevision,
+      digest: this.#settingsDigest,
       fingerprint: this.#fingerprint,
-      acknowledged: isAcknowledgementDue ? this.#applied : undefined,
+      acknowledged: isAcknowledgementDue ? this.#appliedRevision : undefined,
     };
     const page = await peer.call<Partial<MirrorReadResponse>>(
       'GET',
@@ -228,7 +228,7 @@ export class Turn {
       problem: '',
       ...(!more && { syncedAt: page.askedAt }),
     });
-    this.#applied = reached;
+    this.#appliedRevision = reached;
     this.#parts.onApplied();
   }
 

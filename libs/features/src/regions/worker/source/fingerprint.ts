@@ -35,15 +35,21 @@ export async function fingerprintAt(
 export async function isForeign(
   client: MirrorClient,
   fingerprint: string,
-  present: Revision,
+  currentRevision: Revision,
 ): Promise<boolean> {
   if (fingerprint === '') return false;
-  const [revision = 0, changed = 0, time] = fingerprint.split('.').map(Number);
-  if (!isCount(revision) || !isCount(changed) || changed === 0 || revision > present) return true;
+  const [revision = 0, changeRevision = 0, time] = fingerprint.split('.').map(Number);
+  if (
+    !isCount(revision) ||
+    !isCount(changeRevision) ||
+    changeRevision === 0 ||
+    revision > currentRevision
+  )
+    return true;
   const isOwn = await unlessCompacted(async () => {
-    const record = await firstChange(client, changed, revision);
-    if (record?.modRevision !== changed || writtenAt(record) !== time) return false;
-    return (await firstChange(client, changed + 1, revision)) === undefined;
+    const record = await firstChange(client, changeRevision, revision);
+    if (record?.modRevision !== changeRevision || writtenAt(record) !== time) return false;
+    return (await firstChange(client, changeRevision + 1, revision)) === undefined;
   });
   return isOwn === false;
 }

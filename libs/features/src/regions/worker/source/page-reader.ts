@@ -35,7 +35,7 @@ const PAGE_MS = 1_000;
  * only this often.
  */
 const WAIT_MS = 500;
-const KEYS = { limit: 1_000, bytesMax: 192 * 1024 } as const;
+const KEY_READ_LIMITS = { limit: 1_000, bytesMax: 192 * 1024 } as const;
 /** Sorts after every key, including keys written through the etcd API, which may contain any byte. */
 const AFTER_ALL_KEYS = new Uint8Array(Limits.keyBytesMax + 1).fill(0xff);
 
@@ -163,7 +163,7 @@ export class PageReader {
       reverse: false,
       delimiter: undefined,
       resumeAt: undefined,
-      ...KEYS,
+      ...KEY_READ_LIMITS,
     });
     let { chunk } = from;
     for (const { key, record } of entries) {

@@ -53,14 +53,14 @@ export async function readPage(
   owner: Sink['owner'],
   room: PageRoom,
 ): Promise<Page> {
-  const { result: state, revision: present } = orThrow(
+  const { result: state, revision: currentRevision } = orThrow(
     await client.query({ kind: 'mirror' }, LINEARIZABLE, TIMEOUT_MS),
   );
   const source = {
     source: clusterOf(client),
     lineage: state.lineage,
     turn: state.turn,
-    revision: present,
+    revision: currentRevision,
   };
   expectSource(source.source, state, request);
   const isStandby = range.namespace === '';
@@ -71,14 +71,14 @@ export async function readPage(
   const reader = new PageReader(client, range, room);
   const isNew = request.position === START;
   const from = isNew
-    ? reader.begin(await startOfCopy(client, state, present))
+    ? reader.begin(await startOfCopy(client, state, currentRevision))
     : parsePosition(request.position);
-  const proof = await proofOfRollback(client, request, from.revision, present);
+  const proof = await proofOfRollback(client, request, from.revision, currentRevision);
   if (proof !== undefined) {
     // Recording a rollback pauses this store's sinks. Only a standby may cause that, because an
     // edge needs no more than read permission.
     const extra = isStandby
-      ? { common_revision: await recordRollback(client, standby, present) }
+      ? { common_revision: await recordRollback(client, standby, currentRevision) }
       : {};
     throw new FailureException(
       failure('CONDITION_FAILED', `${proof} ${START_OVER_REMEDY}`, { extra }),
@@ -89,10 +89,10 @@ export async function readPage(
   if (isStale && from.place === '' && from.revision >= state.changedRevision) refuse(DEMOTED);
   const revisionToHold = isNew ? from.revision : (request.acknowledged ?? undefined);
   if (isStandby && revisionToHold !== undefined) {
-    await hold(client, standby, Math.min(revisionToHold, present) as Revision);
+    await hold(client, standby, Math.min(revisionToHold, currentRevision) as Revision);
   }
-  const next = await reader.read(from, present);
-  const more = isStale || next.place !== '' || next.revision < present;
+  const next = await reader.read(from, currentRevision);
+  const more = isStale || next.place !== '' || next.revision < currentRevision;
   const hasSettings = isStandby && !more && (isDemoted || revisionToHold !== undefined);
   const definitions = hasSettings ? await sharedDefinitions(client) : [];
   // A standby builds an index without checks, so it gets only the indexes that the keys are known
@@ -106,9 +106,9 @@ export async function readPage(
     client.featureLevel >= REGION_CHECKS_LEVEL &&
     !request.fingerprint.startsWith(`${next.revision}.`);
   const fingerprint = needsFingerprint ? await fingerprintAt(client, next.revision) : undefined;
-  const after = await ask(client, { kind: 'mirror' });
-  expectSource(clusterOf(client), after, request);
-  const rules = isStandby && after.access !== request.access && (await rulesOf(client));
+  const stateAfterRead = await ask(client, { kind: 'mirror' });
+  expectSource(clusterOf(client), stateAfterRead, request);
+  const rules = isStandby && stateAfterRead.access !== request.access && (await rulesOf(client));
   return {
     ...source,
     ...settings,
@@ -148,12 +148,12 @@ async function proofOfRollback(
   client: MirrorClient,
   { fingerprint }: Request,
   copied: Revision,
-  present: Revision,
+  currentRevision: Revision,
 ): Promise<string | undefined> {
-  if (copied > present) {
-    return `The source is at revision ${present}, and the mirror has ${copied}: the source has lost writes.`;
+  if (copied > currentRevision) {
+    return `The source is at revision ${currentRevision}, and the mirror has ${copied}: the source has lost writes.`;
   }
-  if (!(await isForeign(client, fingerprint, present))) return undefined;
+  if (!(await isForeign(client, fingerprint, currentRevision))) return undefined;
   return 'The source has lost writes that the mirror has, for example by starting from an older copy of its disk.';
 }
 
@@ -165,11 +165,11 @@ async function proofOfRollback(
 async function startOfCopy(
   client: MirrorClient,
   state: MirrorState,
-  present: Revision,
+  currentRevision: Revision,
 ): Promise<Revision> {
-  if (state.role !== 'demoted') return present;
+  if (state.role !== 'demoted') return currentRevision;
   const { oldest } = await ask(client, { kind: 'retention' });
-  return state.changedRevision >= oldest ? state.changedRevision : present;
+  return state.changedRevision >= oldest ? state.changedRevision : currentRevision;
 }
 
 /** Identifies the store that was the primary before this one, if known. */
@@ -210,12 +210,12 @@ async function settingsOf(
   request: Request,
   definitions: readonly FoundDefinition[],
 ): Promise<Page> {
-  const unknown = definitions.find(
+  const unsupported = definitions.find(
     ({ id, body }) => DEFINITION_KINDS.of(id.kind).level(body) > request.level,
   );
-  if (unknown !== undefined) {
+  if (unsupported !== undefined) {
     refuse(
-      `The source has a definition of the kind ${unknown.id.kind}, which needs feature level ${DEFINITION_KINDS.of(unknown.id.kind).level(unknown.body)}, and the standby has ${request.level}: upgrade the standby.`,
+      `The source has a definition of the kind ${unsupported.id.kind}, which needs feature level ${DEFINITION_KINDS.of(unsupported.id.kind).level(unsupported.body)}, and the standby has ${request.level}: upgrade the standby.`,
     );
   }
   const settings = Buffer.concat(partsOf(await settingItems(client, definitions)));

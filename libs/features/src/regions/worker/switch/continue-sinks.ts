@@ -15,18 +15,22 @@ const PAGE_BYTES = 192 * 1024;
 
 /**
  * Resumes this store's copies of `sinks`. `demotedAt` is the old primary's log time at its
- * demotion. `promoted` is this store's revision at its promotion. Throws `FailureException`.
+ * demotion. `promotionRevision` is this store's revision at its promotion. Throws `FailureException`.
  */
 export async function continueSinks(
   client: MirrorClient,
   sinks: readonly Sink[],
   demotedAt: number,
-  promoted: Revision,
+  promotionRevision: Revision,
 ): Promise<void> {
   if (sinks.length === 0) return;
   const definitions = new Definitions(client, ORIGIN.principal);
   const cursor = cursorAfter(
-    await beforeFirstExpiry(client, await revisionAt(client, demotedAt, promoted), promoted),
+    await beforeFirstExpiry(
+      client,
+      await revisionAt(client, demotedAt, promotionRevision),
+      promotionRevision,
+    ),
   );
   for (const { name, state } of sinks) {
     const answer = await definitions.get(sinkId(name), TIMEOUT_MS);

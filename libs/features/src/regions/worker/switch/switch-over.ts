@@ -115,7 +115,7 @@ async function takeOver(
   // `drained` is set to that number once it has copied all of the source's writes.
   const { turn = 0 } = demoted;
   // An earlier release does not say at which revision it was demoted.
-  const last = demoted.changed_revision ?? revisionOf(await sinksAt(peer));
+  const lastRevision = demoted.changed_revision ?? revisionOf(await sinksAt(peer));
   let sinks: readonly Sink[] = [];
   const remaining = await waitFor(async () => {
     const builds = await unfinishedIndexes(client, peer);
@@ -123,7 +123,7 @@ async function takeOver(
     const { drained } = await ask(client, { kind: 'mirror' });
     if (drained !== turn) return ['This store has not copied all writes of its source.'];
     sinks = await sinksAt(peer);
-    const behind = skipsSinks ? [] : backlogs(sinks, last);
+    const behind = skipsSinks ? [] : backlogs(sinks, lastRevision);
     return behind.length === 0 ? [] : [...behind, SINK_REMEDY];
   }, endMs);
   if (remaining !== '') refuse(remaining);
@@ -132,7 +132,11 @@ async function takeOver(
   await catchFailure(() => rememberDemotion(client, promoted, demoted));
   // The time arrives as a string in JSON.
   const demotedAt = new Date(demoted.changed_at ?? 0).getTime();
-  return { promoted, demotedAt, delivered: sinks.filter((sink) => hasDelivered(sink, last)) };
+  return {
+    promoted,
+    demotedAt,
+    delivered: sinks.filter((sink) => hasDelivered(sink, lastRevision)),
+  };
 }
 
 /**

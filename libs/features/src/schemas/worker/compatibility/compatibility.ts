@@ -56,11 +56,12 @@ export function compare(
   for (const direction of ['backward', 'forward'] as const) {
     if (rule !== direction && rule !== 'full') continue;
     const [writer, reader] = direction === 'backward' ? [previous, next] : [next, previous];
-    const words = DIRECTIONS[direction];
-    const comparison = new Comparison(writer.definitions, reader.definitions, words.reader);
+    const wording = DIRECTIONS[direction];
+    const comparison = new Comparison(writer.definitions, reader.definitions, wording.reader);
     const loss = comparison.loss([writer.root], reader.root, '#');
     if (loss !== undefined) return { loss, assumed: [] };
-    for (const at of comparison.assumed) assumed.add(`At ${shortPointer(at)}, ${words.risk}.`);
+    for (const pointer of comparison.assumed)
+      assumed.add(`At ${shortPointer(pointer)}, ${wording.risk}.`);
   }
   return { assumed: [...assumed] };
 }
@@ -87,7 +88,7 @@ class Comparison {
   }
 
   /** Returns why `reader` may refuse a value that matches all of `writers`. */
-  loss(writers: readonly Subschema[], reader: Subschema, at: string): Loss {
+  loss(writers: readonly Subschema[], reader: Subschema, pointer: string): Loss {
     const allOf = [...new Set(writers)];
     const pair = JSON.stringify([allOf, reader]);
     if (this.#pairs.has(pair)) return undefined;
@@ -96,11 +97,11 @@ class Comparison {
     return this.#compareConstraints(
       this.#writerConstraints({ allOf }),
       this.#readerConstraints(reader),
-      at,
+      pointer,
     );
   }
 
-  #compareConstraints(writer: Constraints, reader: Constraints, at: string): Loss {
+  #compareConstraints(writer: Constraints, reader: Constraints, pointer: string): Loss {
     if (++this.#steps > STEPS_MAX) return 'the schemas have too many alternatives to be compared';
     const changed = reader.filter((read) => !writer.some((written) => this.#isSame(written, read)));
     if (changed.length === 0) return undefined;
@@ -108,34 +109,41 @@ class Comparison {
       (written) => branchesOf(written) && !reader.some((read) => this.#isSame(written, read)),
     );
     if (union === undefined)
-      return firstLoss(changed, (each) => this.#compareConstraint(writer, each, at));
+      return firstLoss(changed, (each) => this.#compareConstraint(writer, each, pointer));
     const others = writer.filter((each) => each !== union);
     return firstLoss(branchesOf(union) ?? [], (branch) =>
-      this.#compareConstraints([...others, ...this.#writerConstraints(branch)], changed, at),
+      this.#compareConstraints([...others, ...this.#writerConstraints(branch)], changed, pointer),
     );
   }
 
-  #compareConstraint(writer: Constraints, reader: Constraint, at: string): Loss {
+  #compareConstraint(writer: Constraints, reader: Constraint, pointer: string): Loss {
     const { kind, keywords } = reader;
     if (!constraintApplies(kind, writer)) return undefined;
     if (ASSERTIONS.has(kind)) {
       const how = narrowing(writer, reader);
-      return how && this.#describeLoss(at, how);
+      return how && this.#describeLoss(pointer, how);
     }
     switch (kind) {
       case 'anyOf':
       case 'oneOf':
-        return this.#compareUnion(writer, reader, at);
+        return this.#compareUnion(writer, reader, pointer);
       case 'properties':
-        return this.#compareProperties(writer, keywords, at);
+        return this.#compareProperties(writer, keywords, pointer);
       case 'items':
-        return this.#compareItems(writer, keywords, at);
+        return this.#compareItems(writer, keywords, pointer);
       case 'propertyNames': {
         const names = ofKind(writer, kind).map((each) => each[kind] ?? true);
-        return this.loss([{ type: ['string'] }, ...names], keywords[kind] ?? true, below(at, kind));
+        return this.loss(
+          [{ type: ['string'] }, ...names],
+          keywords[kind] ?? true,
+          below(pointer, kind),
+        );
       }
       default:
-        return undecidable(at, kind.startsWith('unevaluated') ? `a keyword beside ${kind}` : kind);
+        return undecidable(
+          pointer,
+          kind.startsWith('unevaluated') ? `a keyword beside ${kind}` : kind,
+        );
     }
   }
 
@@ -144,16 +152,16 @@ class Comparison {
    * values. Failing that, the values are split by type or enum choice, and each part is checked
    * separately. For `oneOf`, a value must also match no second branch.
    */
-  #compareUnion(writer: Constraints, union: Constraint, at: string): Loss {
+  #compareUnion(writer: Constraints, union: Constraint, pointer: string): Loss {
     const candidates = (branchesOf(union) ?? [])
       .map((branch, index) => ({
         reader: this.#readerConstraints(branch),
-        place: below(below(at, union.kind), index),
+        place: below(below(pointer, union.kind), index),
       }))
       .filter(({ reader }) => !this.#areDisjoint(writer, reader, DISCRIMINATOR_DEPTH_MAX));
     let loss: Loss;
     if (union.kind === 'oneOf' && candidates.length > 1) {
-      loss = this.#describeLoss(at, 'has several branches of oneOf that one value may match');
+      loss = this.#describeLoss(pointer, 'has several branches of oneOf that one value may match');
     } else {
       for (const { reader, place } of candidates) {
         const branchLoss = this.#attempt(() => this.#compareConstraints(writer, reader, place));
@@ -163,11 +171,11 @@ class Comparison {
     }
     const cases = casesOf(writer);
     if (cases.length > 1)
-      return firstLoss(cases, (each) => this.#compareConstraints(each, [union], at));
+      return firstLoss(cases, (each) => this.#compareConstraints(each, [union], pointer));
     return (
       loss ??
       this.#describeLoss(
-        at,
+        pointer,
         `has no branch of ${union.kind} for some values of the type "${typesOf(writer)[0]}"`,
       )
     );
@@ -178,19 +186,19 @@ class Comparison {
    * Patterns are compared only as text, so the writer needs a group with exactly the reader's
    * patterns.
    */
-  #compareProperties(writer: Constraints, reader: Keywords, at: string): Loss {
+  #compareProperties(writer: Constraints, reader: Keywords, pointer: string): Loss {
     const groups = ofKind(writer, 'properties');
     const required = requiredOf(writer);
     const patterns = patternsOf(reader);
     if ((groups.length > 0 ? groups : [{}]).every((each) => !hasPatterns(each, patterns))) {
-      return undecidable(at, 'patternProperties');
+      return undecidable(pointer, 'patternProperties');
     }
     const samePatternGroups = groups.filter((each) => hasPatterns(each, patterns));
     const names = new Set(
       [reader, ...samePatternGroups].flatMap((each) => Object.keys(each.properties ?? {})),
     );
     const compareProperty = (name: string): Loss => {
-      const place = below(below(at, 'properties'), name);
+      const place = below(below(pointer, 'properties'), name);
       const read = declared(reader, name) ?? reader.additionalProperties ?? true;
       const written = memberSchemas(writer, name);
       const isUnconstrainedByWriter =
@@ -211,14 +219,14 @@ class Comparison {
       firstLoss(patterns, (pattern) =>
         comparePart(
           (each) => each.patternProperties?.[pattern],
-          below(below(at, 'patternProperties'), pattern),
+          below(below(pointer, 'patternProperties'), pattern),
         ),
       ) ??
-      comparePart((each) => each.additionalProperties, below(at, 'additionalProperties'))
+      comparePart((each) => each.additionalProperties, below(pointer, 'additionalProperties'))
     );
   }
 
-  #compareItems(writer: Constraints, reader: Keywords, at: string): Loss {
+  #compareItems(writer: Constraints, reader: Keywords, pointer: string): Loss {
     const groups = ofKind(writer, 'items');
     const tupleLength = Math.max(
       ...[reader, ...groups].map((each) => each.prefixItems?.length ?? 0),
@@ -228,7 +236,7 @@ class Comparison {
     return firstLoss(Array.from({ length: positions }).keys(), (index) => {
       const itemOf = (each: Keywords): Subschema => each.prefixItems?.[index] ?? each.items ?? true;
       const place =
-        index < tupleLength ? below(below(at, 'prefixItems'), index) : below(at, 'items');
+        index < tupleLength ? below(below(pointer, 'prefixItems'), index) : below(pointer, 'items');
       return this.loss(groups.map(itemOf), itemOf(reader), place);
     });
   }
@@ -276,8 +284,8 @@ class Comparison {
     return constraintsOf(schema, this.#readerDefinitions);
   }
 
-  #describeLoss(at: string, what: string): string {
-    return `at ${shortPointer(at)}, ${this.#readerName} ${what}`;
+  #describeLoss(pointer: string, what: string): string {
+    return `at ${shortPointer(pointer)}, ${this.#readerName} ${what}`;
   }
 }
 
@@ -317,6 +325,6 @@ function hasPatterns(group: Keywords, patterns: readonly string[]): boolean {
   return JSON.stringify(patternsOf(group)) === JSON.stringify(patterns);
 }
 
-function undecidable(at: string, what: string): string {
-  return `at ${shortPointer(at)}, ${what} has changed, and the effect cannot be determined`;
+function undecidable(pointer: string, what: string): string {
+  return `at ${shortPointer(pointer)}, ${what} has changed, and the effect cannot be determined`;
 }

@@ -3,11 +3,11 @@ import type { JsonNumber } from '../json.ts';
 import { comparable } from '../large-integers.ts';
 import type { Check } from './replace-keyword.ts';
 
-type Size = number | bigint;
+type Numeric = number | bigint;
 
 interface Bound {
   readonly sign: string;
-  readonly holds: (value: Size, limit: Size) => boolean;
+  readonly holds: (value: Numeric, limit: Numeric) => boolean;
 }
 
 export const BOUNDS = new Map<string, Bound>([

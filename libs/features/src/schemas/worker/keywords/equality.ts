@@ -13,14 +13,14 @@ export function enumCheck(allowed: readonly Json[]): Check {
 }
 
 export function duplicateIn(value: Json): Fault | undefined {
-  const places = new Map<string, number>();
-  for (const [place, item] of (Array.isArray(value) ? (value as readonly Json[]) : []).entries()) {
+  const firstIndexByText = new Map<string, number>();
+  for (const [index, item] of (Array.isArray(value) ? (value as readonly Json[]) : []).entries()) {
     const text = canonical(item);
-    const first = places.get(text);
+    const first = firstIndexByText.get(text);
     if (first !== undefined) {
-      return { message: `must have unique items, but ${first} and ${place} are equal` };
+      return { message: `must have unique items, but ${first} and ${index} are equal` };
     }
-    places.set(text, place);
+    firstIndexByText.set(text, index);
   }
   return undefined;
 }

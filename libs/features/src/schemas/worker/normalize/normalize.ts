@@ -78,13 +78,13 @@ class Normalizer implements Normalized {
    * wrote it, with its location.
    */
   readonly #targets = new Map<string, { name: string; at: Located; scope: DynamicScope }>();
-  #subschemas = 0;
+  #subschemaCount = 0;
 
   constructor(schema: Json, dialect: Dialect) {
     this.#dialect = dialect;
     this.#references = new References(schema);
     this.#hasUnevaluated = hasMember(schema, (name) => name.startsWith('unevaluated'));
-    this.root = this.#refer(this.#references.root, new Map());
+    this.root = this.#referenceTo(this.#references.root, new Map());
     const pointers = new Map<string, string>();
     // The loop also visits the targets that it adds.
     for (const { name, at, scope } of this.#targets.values()) {
@@ -94,7 +94,7 @@ class Normalizer implements Normalized {
     checkExpansion(this.definitions, pointers);
   }
 
-  #refer(at: Located, scope: DynamicScope): Keywords {
+  #referenceTo(at: Located, scope: DynamicScope): Keywords {
     const anchors = Array.from(scope.values(), ({ pointer }) => pointer).sort();
     const key = JSON.stringify([at.pointer, anchors]);
     const target = this.#targets.get(key) ?? { name: `target${this.#targets.size}`, at, scope };
@@ -102,7 +102,7 @@ class Normalizer implements Normalized {
     return { $ref: target.name };
   }
 
-  #define(schema: Subschema): Keywords {
+  #addDefinition(schema: Subschema): Keywords {
     const name = `part${this.definitions.size}`;
     this.definitions.set(name, schema);
     return { $ref: name };
@@ -110,7 +110,7 @@ class Normalizer implements Normalized {
 
   #translate(at: Located, outer: DynamicScope): Subschema {
     const { schema, resource } = at;
-    if (++this.#subschemas > SUBSCHEMAS_MAX) {
+    if (++this.#subschemaCount > SUBSCHEMAS_MAX) {
       throw new UnusableSchema(`its references expand to more than ${SUBSCHEMAS_MAX} subschemas`);
     }
     if (typeof schema === 'boolean') return schema;
@@ -122,7 +122,7 @@ class Normalizer implements Normalized {
     const entries = this.#enforcedKeywords(at, schema).map(
       (keyword) => [keyword, this.#translateKeyword(keyword, at, scope)] as const,
     );
-    return respell(Object.fromEntries(entries), (part) => this.#define(part));
+    return respell(Object.fromEntries(entries), (part) => this.#addDefinition(part));
   }
 
   #translateKeyword(keyword: string, parent: Located, scope: DynamicScope): Json {
@@ -134,7 +134,7 @@ class Normalizer implements Normalized {
       const isDynamic = keyword === '$dynamicRef';
       const isInRoot = parent.resource === this.#references.root.resource;
       this.hasNewReferences ||= isDynamic || !isInRoot || !/^#(\/|$)/.test(value);
-      return this.#refer(
+      return this.#referenceTo(
         this.#references.resolve(value, parent, isDynamic ? scope : undefined),
         scope,
       );
@@ -144,7 +144,9 @@ class Normalizer implements Normalized {
       if (keyword.startsWith('dependen') && Array.isArray(inner.schema))
         return { required: inner.schema };
       const schema = this.#translate(inner, scope);
-      return this.#hasUnevaluated && EVALUATED_ALONE.has(keyword) ? this.#define(schema) : schema;
+      return this.#hasUnevaluated && EVALUATED_ALONE.has(keyword)
+        ? this.#addDefinition(schema)
+        : schema;
     };
     if (!isCollection(keyword, value)) return translate(at);
     const entries = Object.keys(value).map(

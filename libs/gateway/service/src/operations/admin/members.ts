@@ -27,18 +27,20 @@ const memberHandler =
     return { members: membersDocument(list, await identity.addresses?.()) };
   };
 
-const onNode = (kind: 'add' | 'remove' | 'promote' | 'transfer'): MemberHandler =>
+const nodeHandler = (kind: 'add' | 'remove' | 'promote' | 'transfer'): MemberHandler =>
   memberHandler(({ node }) => ({ kind, node: node as NodeId }));
 
 const remove: Handler<'MemberRemove'> = async (request, context) => {
   // Look up which nodes make backups first, because a removed node can no longer be queried.
-  const duties = await context.identity.backups?.();
-  const reply = await onNode('remove')(request, context);
-  if (isFailure(reply) || duties === undefined) return reply;
+  const backupStatus = await context.identity.backups?.();
+  const reply = await nodeHandler('remove')(request, context);
+  if (isFailure(reply) || backupStatus === undefined) return reply;
   const { node } = request;
-  const backupNodes = [duties.node, ...duties.standby].filter((each) => each !== undefined);
+  const backupNodes = [backupStatus.node, ...backupStatus.standby].filter(
+    (each) => each !== undefined,
+  );
   const isOnlyBackupNode = backupNodes.length === 1 && backupNodes[0] === node;
-  const runsElsewhere = duties.isRunning && duties.node !== node;
+  const runsElsewhere = backupStatus.isRunning && backupStatus.node !== node;
   if (!isOnlyBackupNode || runsElsewhere) return reply;
   const warning = `${node} made the backups, and no other node is on standby: no backups are made from now on. Restart a member with backup_folder or backup_bucket.`;
   return { members: { ...reply.members, warning } };
@@ -47,13 +49,13 @@ const remove: Handler<'MemberRemove'> = async (request, context) => {
 export const memberHandlers = {
   MemberList: memberHandler(() => ({ kind: 'list' })),
   MemberCanStop: canStop,
-  MemberAdd: onNode('add'),
+  MemberAdd: nodeHandler('add'),
   MemberRemove: remove,
-  MemberPromote: onNode('promote'),
+  MemberPromote: nodeHandler('promote'),
   MemberPriority: memberHandler(({ node, priority }) => ({
     kind: 'priority',
     node: node as NodeId,
     priority,
   })),
-  LeaderTransfer: onNode('transfer'),
+  LeaderTransfer: nodeHandler('transfer'),
 } satisfies Partial<Handlers>;

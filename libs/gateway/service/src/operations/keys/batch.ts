@@ -163,12 +163,12 @@ function checkBatch(items: readonly unknown[], idempotencyKey: string): void {
 class BatchSummary {
   /** The newest revision in any result. */
   revision = 0 as Revision;
-  #isAnyDone = false;
+  #hasAnySucceeded = false;
   /** A failure of the cluster and not of an item. The same request may succeed later. */
   #outage: Failure | undefined;
 
   done(revision: Revision): void {
-    this.#isAnyDone = true;
+    this.#hasAnySucceeded = true;
     this.#noteRevision(revision);
   }
 
@@ -193,7 +193,7 @@ class BatchSummary {
    * decide by the status whether to retry.
    */
   reply<Result>(results: readonly Result[]) {
-    if (!this.#isAnyDone && this.#outage !== undefined) return this.#outage;
+    if (!this.#hasAnySucceeded && this.#outage !== undefined) return this.#outage;
     return { results, revision: this.revision };
   }
 }

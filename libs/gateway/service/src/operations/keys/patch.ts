@@ -12,6 +12,6 @@ export const patch: Handler<'Patch'> = async (request, { kv, principal, timeoutM
     patch: bytesOf(request.patch),
     ttlMs: ttl_seconds === undefined ? ('keep' as const) : ttlOf({ ttl_seconds }),
   };
-  const done = await kv.write(write, timeoutMs);
-  return isFailure(done) ? done : writtenReply(write.namespace, request.key, done);
+  const result = await kv.write(write, timeoutMs);
+  return isFailure(result) ? result : writtenReply(write.namespace, request.key, result);
 };

@@ -9,6 +9,6 @@ export const setTtl: Handler<'SetTtl'> = async (request, { kv, principal, timeou
     ...keyWriteOf(request, principal),
     ttlMs: ttlOf(request),
   };
-  const done = await kv.write(write, timeoutMs);
-  return isFailure(done) ? done : writtenReply(write.namespace, request.key, done);
+  const result = await kv.write(write, timeoutMs);
+  return isFailure(result) ? result : writtenReply(write.namespace, request.key, result);
 };

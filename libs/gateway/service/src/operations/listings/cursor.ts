@@ -32,12 +32,13 @@ export function decodeCursor<Position>(
 ): Position {
   const bytes = Buffer.from(CURSOR.test(cursor) ? cursor : '', 'base64url');
   const position = bytes.subarray(DIGEST_BYTES);
-  if (position.length > POSITION_BYTES_MAX) throw invalid();
-  if (!bytes.subarray(0, DIGEST_BYTES).equals(digestOf(listing, position))) throw invalid();
+  if (position.length > POSITION_BYTES_MAX) throw invalidCursorError();
+  if (!bytes.subarray(0, DIGEST_BYTES).equals(digestOf(listing, position)))
+    throw invalidCursorError();
   try {
     return read(position);
   } catch (error) {
-    if (error instanceof DecodeError) throw invalid();
+    if (error instanceof DecodeError) throw invalidCursorError();
     throw error;
   }
 }
@@ -56,7 +57,7 @@ function digestOf(listing: Listing, position: Uint8Array): Buffer {
   return hash('sha256', signed, 'buffer').subarray(0, DIGEST_BYTES);
 }
 
-function invalid(): FailureException {
+function invalidCursorError(): FailureException {
   const detail =
     'The cursor does not belong to this listing: send next_cursor unchanged, with the same parameters as for the first page.';
   return new FailureException(failure('CURSOR_INVALID', detail));

@@ -106,7 +106,7 @@ export class ListPage {
           json.clear();
         }
         if (count++ > 0) json.literal(COMMA);
-        if (isDirect(items, form)) writeJson(this.#namespace, items);
+        if (canWriteDirectly(items, form)) writeJson(this.#namespace, items);
         else yield* writeLongJson(this.#namespace, items, form);
       }
     }
@@ -149,7 +149,7 @@ export function* linesOf(
       yield json.finish();
       json.clear();
     }
-    if (isDirect(items, form)) writeJson(namespace, items);
+    if (canWriteDirectly(items, form)) writeJson(namespace, items);
     else yield* writeLongJson(namespace, items, form);
     json.literal(NEWLINE);
   }
@@ -166,7 +166,7 @@ function writeJson(namespace: string, items: RangeItems): void {
  * after its key (from `to` to `end`) must be short. In other forms, the item must be a key without
  * a record.
  */
-function isDirect(items: RangeItems, form: ValueForm): boolean {
+function canWriteDirectly(items: RangeItems, form: ValueForm): boolean {
   return form === 'text' ? items.end - items.to <= SLICE_BYTES : items.record === undefined;
 }
 

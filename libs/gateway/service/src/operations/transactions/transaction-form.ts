@@ -29,12 +29,12 @@ export function checkForm(request: TransactionRequest): void {
 
 function checkList(operations: readonly TransactionOperation[], list: string): void {
   operations.forEach((operation, index) => {
-    const fault = unusedField(operation) ?? conditionFault(operation, list === 'operations');
+    const fault = unusedFieldFault(operation) ?? conditionFault(operation, list === 'operations');
     if (fault !== undefined) refuse(`${list}[${index}] has ${fault}.`);
   });
 }
 
-function unusedField(operation: TransactionOperation): string | undefined {
+function unusedFieldFault(operation: TransactionOperation): string | undefined {
   const { type, by } = operation;
   if (type === 'OPERATION_TYPE_UNSPECIFIED') return undefined;
   const content = type === 'PUT' ? undefined : firstPutOnlyField(operation);

@@ -15,7 +15,7 @@ import type { TimeLeft } from '../time-left.ts';
 import type { ExecutedOperation } from './transaction-answer.ts';
 
 /** Number of values that are read at a time. */
-const READS_AT_ONCE = 64;
+const READ_CONCURRENCY = 64;
 const TOO_LARGE = failure(
   'INVALID_ARGUMENT',
   'The values that the transaction reads exceed 3.5 MiB: read fewer keys.',
@@ -63,8 +63,8 @@ export async function readLargeValues(
     if (isFailure(found)) throw readError(found);
     operation.entry = found.entry;
   };
-  for (let at = 0; at < executed.length; at += READS_AT_ONCE) {
-    const part = executed.slice(at, at + READS_AT_ONCE);
+  for (let at = 0; at < executed.length; at += READ_CONCURRENCY) {
+    const part = executed.slice(at, at + READ_CONCURRENCY);
     await Promise.all(part.filter(revisionToRead).map(read));
   }
 }

@@ -41,12 +41,12 @@ export const transaction: Handler<'Transaction'> = async (request, context) => {
   }
   const { succeeded, revision } = outcome;
   if (!succeeded && !isBranching) return conflict(outcome, conditions);
-  const done = executedOperations(succeeded ? onSuccess : request.failure, outcome);
+  const executed = executedOperations(succeeded ? onSuccess : request.failure, outcome);
   // `revisionToRead` is non-zero for a get whose value is not in the outcome, and must be read
   // separately.
-  if (done.some(revisionToRead))
-    await readLargeValues(done, revision, command.namespace, context, time);
-  return new TransactionAnswer(command.namespace, outcome, done);
+  if (executed.some(revisionToRead))
+    await readLargeValues(executed, revision, command.namespace, context, time);
+  return new TransactionAnswer(command.namespace, outcome, executed);
 };
 
 const CONFLICT = 409;

@@ -41,9 +41,9 @@ interface Backlog {
 export class Backlogs {
   readonly #bytesMax: number;
   readonly #isContended: () => boolean;
-  readonly #all = new Map<WatchConnection, Backlog>();
+  readonly #backlogs = new Map<WatchConnection, Backlog>();
   #sweeper: NodeJS.Timeout | undefined;
-  #allowedMs = STALLED_MS_MAX;
+  #stallTimeoutMs = STALLED_MS_MAX;
   disconnects = 0;
 
   /** `bytesMax` limits the total of unsent bytes that have no reservation. */
@@ -56,8 +56,8 @@ export class Backlogs {
   wrote(connection: WatchConnection, hold?: Pick<Hold, 'release'>): void {
     const { unsentBytes } = connection;
     if (unsentBytes < BACKED_UP_BYTES) return hold?.release();
-    const backlog = this.#all.get(connection) ?? { holds: [], stalledMs: 0, unsentBytes };
-    this.#all.set(connection, backlog);
+    const backlog = this.#backlogs.get(connection) ?? { holds: [], stalledMs: 0, unsentBytes };
+    this.#backlogs.set(connection, backlog);
     this.#sweeper ??= setInterval(() => this.#sweep(), SWEEP_MS).unref();
     if (unsentBytes <= UNSENT_BYTES_FREE) hold?.release();
     else if (hold !== undefined) backlog.holds.push(hold);
@@ -65,7 +65,7 @@ export class Backlogs {
 
   /** Called when the client has read enough for its watches to continue. */
   drained(connection: WatchConnection): void {
-    const backlog = this.#all.get(connection);
+    const backlog = this.#backlogs.get(connection);
     if (backlog === undefined) return;
     backlog.stalledMs = 0;
     if (connection.unsentBytes <= UNSENT_BYTES_FREE) release(backlog);
@@ -73,28 +73,29 @@ export class Backlogs {
 
   #sweep(): void {
     let bytes = 0;
-    for (const [connection, backlog] of this.#all) {
+    for (const [connection, backlog] of this.#backlogs) {
       const { unsentBytes } = connection;
       if (unsentBytes <= UNSENT_BYTES_FREE) release(backlog);
-      if (unsentBytes < BACKED_UP_BYTES) this.#all.delete(connection);
+      if (unsentBytes < BACKED_UP_BYTES) this.#backlogs.delete(connection);
       bytes += Math.min(unsentBytes, UNSENT_BYTES_FREE);
       const earnedMs = Math.max(0, backlog.unsentBytes - unsentBytes) / READ_BYTES_PER_MS;
       backlog.stalledMs = Math.max(0, backlog.stalledMs + SWEEP_MS - earnedMs);
       backlog.unsentBytes = unsentBytes;
     }
     if (bytes > this.#bytesMax || this.#isContended()) this.#disconnectStalled();
-    else this.#allowedMs = STALLED_MS_MAX;
-    if (this.#all.size > 0 || this.#allowedMs < STALLED_MS_MAX) return;
+    else this.#stallTimeoutMs = STALLED_MS_MAX;
+    if (this.#backlogs.size > 0 || this.#stallTimeoutMs < STALLED_MS_MAX) return;
     clearInterval(this.#sweeper);
     this.#sweeper = undefined;
   }
 
   #disconnectStalled(): void {
-    const allowedMs = this.#allowedMs;
-    for (const [connection, backlog] of this.#all) {
-      if (backlog.stalledMs < allowedMs * (1 + backlog.unsentBytes / BACKLOG_STEP_BYTES)) continue;
-      this.#allowedMs = Math.max(STALLED_MS_MIN, allowedMs / 2);
-      this.#all.delete(connection);
+    const stallTimeoutMs = this.#stallTimeoutMs;
+    for (const [connection, backlog] of this.#backlogs) {
+      if (backlog.stalledMs < stallTimeoutMs * (1 + backlog.unsentBytes / BACKLOG_STEP_BYTES))
+        continue;
+      this.#stallTimeoutMs = Math.max(STALLED_MS_MIN, stallTimeoutMs / 2);
+      this.#backlogs.delete(connection);
       this.disconnects += 1;
       connection.cut();
       release(backlog);

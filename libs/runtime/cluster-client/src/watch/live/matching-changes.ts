@@ -13,7 +13,8 @@ export async function readMatchingChanges(
   timeoutMs: number,
 ): Promise<QueryAnswer<ChangesQuery>> {
   const { build } = match.index;
-  if (changes.at !== undefined && changes.at.revision <= build.readyAt) return builtLater(build);
+  if (changes.at !== undefined && changes.at.revision <= build.readyAt)
+    return indexBuiltLater(build);
   const query: IndexChangesQuery = { kind: 'index-changes', build, terms: match.terms, changes };
   const answer = await source.query(query, options, timeoutMs);
   if (isFailure(answer)) return answer;
@@ -25,16 +26,16 @@ export async function readMatchingChanges(
   // A missing `page` means that this storage does not know the index. But creating an index does
   // not advance the revision, so a storage at the right revision may not know a new index yet. Only
   // a linearizable read proves that the index is gone.
-  if (options.consistency.kind === 'linearizable') return removed(build);
+  if (options.consistency.kind === 'linearizable') return indexRemoved(build);
   return readMatchingChanges(source, match, changes, LINEARIZABLE, timeoutMs);
 }
 
-function builtLater({ name, readyAt }: IndexBuild): Failure {
+function indexBuiltLater({ name, readyAt }: IndexBuild): Failure {
   const detail = `The index ${name} was built later: it can be watched from revision ${readyAt} on. Query it, and watch from the revision of the result.`;
   return failure('REVISION_COMPACTED', detail, { extra: { oldest: readyAt } });
 }
 
-function removed({ name }: IndexBuild): Failure {
+function indexRemoved({ name }: IndexBuild): Failure {
   const detail = `The index ${name} was removed or rebuilt. Start a new watch when \`kvstore index get ${name}\` shows it as ready.`;
   return failure('CONDITION_FAILED', detail, { extra: { state: 'removed' } });
 }
